@@ -96,7 +96,8 @@ final class KeyValueImporter {
       var pair = next.get();
       checksum.add(pair);
       var checkpointAfter = new Checkpoint(sentCount() + 1, checksum.value());
-      inFlight.add(new PendingPut(pair, checkpointAfter, kv.put(pair.key(), pair.value())));
+      var put = kv.put(pair.key(), pair.value(), pair.options());
+      inFlight.add(new PendingPut(pair, checkpointAfter, put));
     }
   }
 

@@ -18,7 +18,8 @@ final class KeyValueSourceOptions {
       description =
           "Input file, or - for stdin. Accepts TSV (KEY, tab, VALUE, with the escapes \\t \\n"
               + " \\r"
-              + " \\\\ \\xNN) or JSONL ({\"key\",\"value\"} or {\"key_base64\",\"value_base64\"}).")
+              + " \\\\ \\xNN) or JSONL ({\"key\",\"value\"} or {\"key_base64\",\"value_base64\"})."
+              + " A time to live is a third column ttl_ms=N, or the field \"ttl_ms\".")
   private @Nullable Path file;
 
   @Option(

@@ -13,6 +13,7 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -24,8 +25,9 @@ import picocli.CommandLine.Parameters;
     name = "export",
     description = {
       "Exports a consistent snapshot of the keys and values as JSONL or TSV.",
-      "`kv import` reads the output back byte for byte. Revisions, versions, leases and times to"
-          + " live are not exported."
+      "`kv import` reads the output back byte for byte. A key with a time to live is exported with"
+          + " the time that remains, which starts again when it is imported. Revisions, versions"
+          + " and leases are not exported."
     },
     footer = {
       "",
@@ -60,24 +62,19 @@ final class KvExportCommand extends ClientCommand {
   protected int run(QuorateClient client) throws IOException {
     var lines = lineFormat();
     var count = 0L;
-    var expiring = 0L;
     try (var out = open();
         var cursor = read.applyTo(client.kv()).scan(ScanOptions.prefix(prefix));
         var progress =
             new ProgressLine(terminal(), keys -> "exported " + PluralFormatter.of(keys, "key"))) {
       for (var kv : cursor) {
-        out.write((lines.write(kv.key(), kv.value()) + "\n").getBytes(StandardCharsets.UTF_8));
+        // A scan can return a key that has expired but has not been deleted yet.
+        if (kv.ttl().filter(Duration::isZero).isPresent()) continue;
+        var line = lines.write(kv.key(), kv.value(), kv.ttl());
+        out.write((line + "\n").getBytes(StandardCharsets.UTF_8));
         progress.show(++count);
-        if (kv.ttl().isPresent()) expiring++;
       }
     }
     output().note("exported " + PluralFormatter.of(count, "key"));
-    if (expiring > 0) {
-      output()
-          .note(
-              PluralFormatter.of(expiring, "key", "has", "have")
-                  + " a time to live, which `kv import` does not restore");
-    }
     return ExitCode.OK;
   }
 

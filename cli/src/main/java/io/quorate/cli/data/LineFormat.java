@@ -6,12 +6,19 @@ import io.quorate.cli.data.JsonInput.Field;
 import io.quorate.client.Bytes;
 import io.quorate.json.Json;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The formats that store one key-value pair per line. Every format round-trips arbitrary bytes. */
+/**
+ * The formats that store one key-value pair per line. Every format round-trips arbitrary bytes. A
+ * time to live is the field {@code ttl_ms} in JSONL, and a third column {@code ttl_ms=N} in TSV.
+ * That column is labeled so that a value with an unescaped tab is not mistaken for it.
+ */
 enum LineFormat {
   /** {@code KEY<tab>VALUE}, with special characters escaped by {@link TsvEscaper}. */
   TSV {
@@ -21,8 +28,8 @@ enum LineFormat {
     }
 
     @Override
-    String write(Bytes key, Bytes value) {
-      return TsvEscaper.escape(key) + "\t" + TsvEscaper.escape(value);
+    String write(Bytes key, Bytes value, Optional<Duration> ttl) {
+      return TsvEscaper.escape(key) + "\t" + TsvEscaper.escape(value) + ttlColumn(ttl);
     }
   },
 
@@ -34,8 +41,11 @@ enum LineFormat {
     }
 
     @Override
-    String write(Bytes key, Bytes value) {
-      return ByteEncoding.BASE64.encode(key) + "\t" + ByteEncoding.BASE64.encode(value);
+    String write(Bytes key, Bytes value, Optional<Duration> ttl) {
+      return ByteEncoding.BASE64.encode(key)
+          + "\t"
+          + ByteEncoding.BASE64.encode(value)
+          + ttlColumn(ttl);
     }
   },
 
@@ -49,6 +59,7 @@ enum LineFormat {
       try (var input = new JsonInput(file, line, Math.toIntExact(number))) {
         var key = new OptionalJsonField<Bytes>();
         var value = new OptionalJsonField<Bytes>();
+        var ttlMs = new OptionalJsonField<Long>();
         var start = input.currentPosition();
         input.object(
             "a line",
@@ -57,25 +68,31 @@ enum LineFormat {
                 new Field("key_base64", () -> key.set(ByteEncoding.BASE64.decode(input.string()))),
                 new Field("value", () -> value.set(Bytes.utf8(input.string()))),
                 new Field(
-                    "value_base64", () -> value.set(ByteEncoding.BASE64.decode(input.string())))));
+                    "value_base64", () -> value.set(ByteEncoding.BASE64.decode(input.string()))),
+                new Field("ttl_ms", () -> ttlMs.set(input.number()))));
         input.expectEnd();
-        return new KeyValueSource.Pair(
-            number,
-            key.get().orElseThrow(() -> input.error(start, "a line needs a \"key\"")),
-            value.get().orElseThrow(() -> input.error(start, "a line needs a \"value\"")));
+        var pair =
+            new KeyValueSource.Pair(
+                number,
+                key.get().orElseThrow(() -> input.error(start, "a line needs a \"key\"")),
+                value.get().orElseThrow(() -> input.error(start, "a line needs a \"value\"")));
+        return ttlMs.get().map(pair::withTtlMs).orElse(pair);
       } catch (IllegalArgumentException e) {
         throw malformed(file, number, String.valueOf(e.getMessage()));
       }
     }
 
     @Override
-    String write(Bytes key, Bytes value) {
+    String write(Bytes key, Bytes value, Optional<Duration> ttl) {
       var fields = Json.fields();
       add(fields, "key", key);
       add(fields, "value", value);
+      ttl.ifPresent(remaining -> fields.add("ttl_ms", remaining.toMillis()));
       return Json.text(fields);
     }
   };
+
+  private static final Pattern TTL_COLUMN = Pattern.compile("\tttl_ms=([0-9]{1,18})");
 
   /**
    * Parses one line.
@@ -85,22 +102,33 @@ enum LineFormat {
   abstract KeyValueSource.Pair read(String file, long number, String line) throws IOException;
 
   /** Formats a pair as one line, without a line terminator. */
-  abstract String write(Bytes key, Bytes value);
+  abstract String write(Bytes key, Bytes value, Optional<Duration> ttl);
 
   private static KeyValueSource.Pair cells(
       String file, long number, String line, Function<String, Bytes> cell) {
     var tab = line.indexOf('\t');
     if (tab < 0) throw malformed(file, number, "expected KEY, tab, VALUE; found no tab");
-    if (line.indexOf('\t', tab + 1) >= 0) {
+    var secondTab = line.indexOf('\t', tab + 1);
+    var end = secondTab < 0 ? line.length() : secondTab;
+    var ttl = TTL_COLUMN.matcher(line).region(end, line.length());
+    if (secondTab >= 0 && !ttl.matches()) {
       throw malformed(
-          file, number, "expected exactly one tab; escape tabs in keys and values as \\t");
+          file,
+          number,
+          "expected only ttl_ms=N after a second tab; escape tabs in keys and values as \\t");
     }
     try {
-      return new KeyValueSource.Pair(
-          number, cell.apply(line.substring(0, tab)), cell.apply(line.substring(tab + 1)));
+      var pair =
+          new KeyValueSource.Pair(
+              number, cell.apply(line.substring(0, tab)), cell.apply(line.substring(tab + 1, end)));
+      return secondTab < 0 ? pair : pair.withTtlMs(Long.parseLong(ttl.group(1)));
     } catch (IllegalArgumentException e) {
       throw malformed(file, number, String.valueOf(e.getMessage()));
     }
+  }
+
+  private static String ttlColumn(Optional<Duration> ttl) {
+    return ttl.map(remaining -> "\tttl_ms=" + remaining.toMillis()).orElse("");
   }
 
   static CommandFailure malformed(String file, long number, String message) {

@@ -129,7 +129,6 @@ class DataCommandsTest {
     var get = JsonDocument.of(runOk("kv", "get", "k", "-o", "json").out());
     assertEquals(revision, get.get("revision"));
     assertTrue(get.get("ttl_ms") instanceof Long ttlMs && ttlMs > 59_000, get::toString);
-    assertTrue(runOk("kv", "export").err().contains("1 key has a time to live"));
     runOk("kv", "put", "k", "w", "--if-revision", String.valueOf(revision));
     var stale = cluster.run("kv", "delete", "k", "--if-revision", String.valueOf(revision));
     assertEquals(ExitCode.FAILED, stale.code(), stale::toString);

@@ -47,7 +47,8 @@ class ImportExportTest {
     for (var i = 0; i < pairs; i++) {
       var value = new byte[random.nextInt(50)];
       random.nextBytes(value);
-      lines.add(format.write(Bytes.utf8("key\t%05d".formatted(i)), Bytes.of(value)));
+      lines.add(
+          format.write(Bytes.utf8("key\t%05d".formatted(i)), Bytes.of(value), Optional.empty()));
     }
     return Files.write(directory.resolve(name), lines);
   }
@@ -63,6 +64,20 @@ class ImportExportTest {
     runOk("kv", "export", copy.toString());
     assertEquals(Files.readAllLines(file), Files.readAllLines(copy));
     assertEquals(ExitCode.OK, cluster.run("kv", "verify", file.toString()).code());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"tsv", "jsonl"})
+  void exportAndImportPreserveTimesToLive(String format) {
+    runOk("kv", "put", "lasting", "v");
+    runOk("kv", "put", "session", "v", "--ttl", "1m");
+    var exported = runOk("kv", "export", "--format", format).out().getBytes(StandardCharsets.UTF_8);
+    try (var other = new FakeCluster()) {
+      var result = other.run(exported, "kv", "import", "--format", format, "-");
+      assertEquals(ExitCode.OK, result.code(), result::toString);
+      var copy = other.run("kv", "export", "--format", "tsv").out();
+      assertTrue(copy.matches("lasting\tv\nsession\tv\tttl_ms=(59\\d{3}|60000)\n"), copy);
+    }
   }
 
   @Test

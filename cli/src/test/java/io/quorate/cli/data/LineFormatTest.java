@@ -21,8 +21,10 @@ class LineFormatTest {
     for (var i = 0; i < 500; i++) {
       var key = i % 2 == 0 ? Bytes.utf8("käy\t\"" + i) : bytes(random);
       var value = i % 3 == 0 ? Bytes.utf8("line\nline\\" + i) : bytes(random);
-      var pair = format.read("f", 7, format.write(key, value));
-      assertEquals(new KeyValueSource.Pair(7, key, value), pair, "seed 11, pair " + i);
+      var plain = new KeyValueSource.Pair(7, key, value);
+      var expected = i % 5 == 0 ? plain.withTtlMs(i + 1) : plain;
+      var pair = format.read("f", 7, format.write(key, value, expected.options().ttl()));
+      assertEquals(expected, pair, "seed 11, pair " + i);
     }
   }
 
@@ -36,6 +38,10 @@ class LineFormatTest {
   @CsvSource({
     "TSV,no tab here",
     "TSV_BASE64,no tab here",
+    "TSV,a\tb\t5000",
+    "TSV,a\tb\tttl_ms=0",
+    "TSV,a\tb\tttl_ms=5\tc",
+    "JSONL,'{\"key\":\"a\",\"value\":\"b\",\"ttl_ms\":0}'",
     "JSONL,no json",
     "JSONL,'{\"key\":\"a\"}'",
     "JSONL,'{\"value\":\"a\"}'",
