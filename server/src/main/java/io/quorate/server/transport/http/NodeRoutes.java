@@ -76,6 +76,8 @@ record NodeRoutes(AdminCalls admin) {
       @Nullable String value,
       @Nullable String valueBase64,
       @Nullable String lease,
+      @JsonPropertyDescription("the time to live that remained when the key was rolled back")
+          @Nullable Long ttlMs,
       @Nullable StoredDocument document,
       @JsonPropertyDescription("true if the write is known never to have been committed")
           boolean uncommitted) {
@@ -88,6 +90,7 @@ record NodeRoutes(AdminCalls admin) {
           record.hasValue() ? JsonFields.text(record.getValue()) : null,
           JsonFields.base64(record.getValue()),
           JsonFields.unsignedUnlessZero(record.getLeaseId()),
+          record.getTtlMs() == 0 ? null : record.getTtlMs(),
           record.hasDocument() ? StoredDocument.of(record.getDocument()) : null,
           record.getUncommitted());
     }

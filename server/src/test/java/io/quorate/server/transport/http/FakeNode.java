@@ -1,5 +1,6 @@
 package io.quorate.server.transport.http;
 
+import com.google.protobuf.ByteString;
 import io.quorate.proto.v1.AuthChange;
 import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.ChangePolicyReply;
@@ -9,6 +10,7 @@ import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.proto.v1.ResyncReply;
 import io.quorate.proto.v1.RollbackReply;
+import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.server.api.AuthApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
@@ -33,7 +35,7 @@ final class FakeNode implements NodeHealth {
       new NodeHandlers(
           FakeNode::configure,
           FakeNode::promote,
-          _ -> RollbackReply.getDefaultInstance(),
+          FakeNode::rollbacks,
           _ -> ResyncReply.getDefaultInstance(),
           _ -> PromoteMirrorReply.getDefaultInstance());
 
@@ -104,6 +106,21 @@ final class FakeNode implements NodeHealth {
         .setTo(request.getNode())
         .setDone(!request.getDryRun())
         .build();
+  }
+
+  /** Simulates a set of rolled-back writes named r1, which has one key with a time to live. */
+  static RollbackReply rollbacks(RollbackRequest request) {
+    RollbackReply.Builder reply = RollbackReply.newBuilder();
+    if (request.getName().isEmpty()) {
+      reply.addRollbacksBuilder().setName("r1");
+    } else {
+      reply
+          .addRecordsBuilder()
+          .setKey(ByteString.copyFromUtf8("k"))
+          .setValue(ByteString.copyFromUtf8("v"))
+          .setTtlMs(5_000);
+    }
+    return reply.build();
   }
 
   /**
