@@ -301,8 +301,7 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
     CompiledPolicy policy = authorizer.policy();
     Identity identity = Authorizer.authenticate(policy, context.caller());
     Caller caller = context.caller().authorizedAs(identity.principal());
-    return new Access(
-        policy, identity, new RequestContext(context.deadline(), caller, context.memory()));
+    return new Access(policy, identity, context.withCaller(caller));
   }
 
   private <Q, R> List<CompletableFuture<R>> dispatch(

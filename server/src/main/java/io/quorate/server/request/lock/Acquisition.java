@@ -95,7 +95,8 @@ final class Acquisition {
   /** Takes the lock if it is unused, and otherwise joins the queue if the caller wants to wait. */
   private State start() {
     if (mayJoin && queues.isBusy(keys)) {
-      return write(keys.enqueue(lease, value));
+      // Behind another waiter, the request can join the queue in the next handover's log entry.
+      return stateAfter(store.write(keys.enqueue(lease, value), queues.hasWaiters(keys)));
     }
     State state = read();
     if (state.holder == null && state.place == null && !hasWaiters(state.token)) {

@@ -132,27 +132,40 @@ final class LockQueue {
    * the claim, and the waiter continues to wait.
    */
   synchronized void handOver(long releasedLease) {
+    Waiter waiter = successor(releasedLease);
+    if (waiter != null) {
+      waiters.remove(waiter);
+      KeyValue ahead = places.lower(waiter.place);
+      waiter.turn.complete(Optional.of(waiter.claim.submit(ahead == null ? null : ahead.getKey())));
+      waiter.caughtUp.complete(null);
+    }
+  }
+
+  /** Returns the call whose turn comes when the lease releases the lock, if it is on this node. */
+  synchronized @Nullable Waiter successor(long releasedLease) {
     if (revision < 0 || places.isEmpty()) {
-      return;
+      return null;
     }
     // The copy may not yet show that the releasing lease has moved from the queue to the holder.
-    ByteString released = keys.waiter(releasedLease);
     KeyValue first = places.first();
-    boolean stillQueued = first.getKey().equals(released);
+    boolean stillQueued = first.getKey().equals(keys.waiter(releasedLease));
     boolean holds = holder != null && holder.getLeaseId() == releasedLease;
     KeyValue next = stillQueued ? places.higher(first) : holds ? first : null;
     if (next == null) {
-      return;
+      return null;
     }
     for (Waiter waiter : waiters) {
       if (waiter.place.getCreateRevision() == next.getCreateRevision()
           && waiter.place.getKey().equals(next.getKey())) {
-        waiters.remove(waiter);
-        waiter.turn.complete(Optional.of(waiter.claim.submit(stillQueued ? released : null)));
-        waiter.caughtUp.complete(null);
-        return;
+        return waiter;
       }
     }
+    return null;
+  }
+
+  /** Returns whether the lock appears to have a waiter on any node. */
+  synchronized boolean hasWaiters() {
+    return !places.isEmpty();
   }
 
   /** Returns whether the lock appears to have a holder or a waiter. */

@@ -57,6 +57,18 @@ final class LockQueues {
     return queue != null && queue.isBusy();
   }
 
+  /** Returns whether this node knows, without a read, that the lock has waiters. */
+  boolean hasWaiters(LockKeys keys) {
+    LockQueue queue = queues.get(keys);
+    return queue != null && queue.hasWaiters();
+  }
+
+  /** Returns whether {@link #handOver} would submit a claim now. */
+  boolean canHandOver(LockKeys keys, long releasedLease) {
+    LockQueue queue = queues.get(keys);
+    return queue != null && queue.successor(releasedLease) != null;
+  }
+
   /** See {@link LockQueue#handOver}. */
   void handOver(LockKeys keys, long releasedLease) {
     LockQueue queue = queues.get(keys);

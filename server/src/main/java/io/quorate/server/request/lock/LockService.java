@@ -83,8 +83,10 @@ public final class LockService implements LockApi, AutoCloseable {
           LockKeys keys = LockKeys.of(request.getName());
           long lease = request.getLeaseId();
           validateLease(lease);
+          // If the next waiter's claim follows, the release waits for it to share its log entry.
           CompletableFuture<WriteReply> write =
-              new LockStore(kv, context).write(keys.release(lease));
+              new LockStore(kv, context)
+                  .write(keys.release(lease), queues.canHandOver(keys, lease));
           if (!write.isCompletedExceptionally()) {
             queues.handOver(keys, lease);
           }

@@ -29,6 +29,9 @@ record LockStore(KvApi kv, Caller caller, Duration timeout) {
   private static final Concern MAJORITY =
       Concern.newBuilder().setKind(Concern.Kind.MAJORITY).build();
 
+  /** How long a write waits for the next one, if no caller gets the lock later as a result. */
+  private static final Duration LINGER = Duration.ofMillis(5);
+
   LockStore(KvApi kv, RequestContext context) {
     this(kv, context.caller(), context.deadline().remaining());
   }
@@ -40,6 +43,16 @@ record LockStore(KvApi kv, Caller caller, Duration timeout) {
 
   /** Submits a transaction. The future fails if the state machine rejects it. */
   CompletableFuture<WriteReply> write(Transaction transaction) {
+    return write(transaction, false);
+  }
+
+  /**
+   * Submits a transaction, like {@link #write(Transaction)}.
+   *
+   * @param linger whether to wait briefly for another write, so that both share a log entry
+   */
+  CompletableFuture<WriteReply> write(Transaction transaction, boolean linger) {
+    RequestContext context = linger ? context().withLinger(LINGER) : context();
     WriteRequest write =
         WriteRequest.newBuilder()
             .setOperation(Operation.newBuilder().setTransaction(transaction))
@@ -47,7 +60,7 @@ record LockStore(KvApi kv, Caller caller, Duration timeout) {
             .setTimeoutMs(timeoutMs())
             .build();
     return AsyncCalls.call(
-            () -> kv.writes().writeAll(List.of(write), context(), AsyncCalls.REPLIES).getFirst())
+            () -> kv.writes().writeAll(List.of(write), context, AsyncCalls.REPLIES).getFirst())
         .thenApply(LockStore::requireAccepted);
   }
 

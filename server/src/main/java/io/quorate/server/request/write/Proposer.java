@@ -47,8 +47,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Batches client commands into log entries on the leader. Raft's overhead is mostly per entry
  * rather than per command. Commands that arrive while the maximum number of entries is in flight
- * share the next entry, so batches grow under load, and a single command is never delayed to fill a
- * batch.
+ * share the next entry, so batches grow under load, and a command is delayed to fill a batch only
+ * if its caller asks for that.
  *
  * <p>How much work a command causes is known only when it is applied. Commands that an entry
  * deferred because its work budget was used up are proposed again, ahead of the queue.
@@ -65,6 +65,8 @@ public final class Proposer implements AutoCloseable {
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(1);
 
   private static final int POLL_INTERVAL_MS = 5;
+
+  private static final long IDLE_NANOS = Duration.ofMillis(200).toNanos();
 
   /**
    * The maximum number of uncommitted log entries that the leader may have when it is configured to
@@ -174,6 +176,12 @@ public final class Proposer implements AutoCloseable {
      * before the command is proposed.
      */
     boolean acceptsTentative;
+
+    /**
+     * The time until which the command waits for another one to share its log entry, or null if it
+     * does not wait. Must be set before the command is proposed.
+     */
+    @Nullable Deadline lingerUntil;
 
     /**
      * The maximum number of commands in the log entry that retries this command, or 0 if this is
@@ -400,9 +408,11 @@ public final class Proposer implements AutoCloseable {
     try {
       while (!closed) {
         wakeup.drainPermits();
-        Item next = next();
+        long lingerNanos = lingerNanos();
+        Item next = next(lingerNanos == 0);
         if (next == null) {
-          var _ = wakeup.tryAcquire(200, TimeUnit.MILLISECONDS);
+          var _ =
+              wakeup.tryAcquire(lingerNanos == 0 ? IDLE_NANOS : lingerNanos, TimeUnit.NANOSECONDS);
           continue;
         }
         dequeued = next;
@@ -420,7 +430,19 @@ public final class Proposer implements AutoCloseable {
     }
   }
 
-  private @Nullable Item next() {
+  /** Returns how long all queued commands can still wait, or 0 if one of them is due. */
+  private long lingerNanos() {
+    long nanos = IDLE_NANOS;
+    for (Item item : queue) {
+      if (item.lingerUntil == null || item.lingerUntil.isPast()) {
+        return 0;
+      }
+      nanos = Math.min(nanos, item.lingerUntil.remaining().toNanos());
+    }
+    return nanos;
+  }
+
+  private @Nullable Item next(boolean queueIsDue) {
     Item exclusive = priorityQueue.poll();
     boolean canSubmit =
         (submitted.size() < bounds.entriesInFlight() || (acknowledgesEarly && mayRunAhead()))
@@ -429,7 +451,7 @@ public final class Proposer implements AutoCloseable {
       return exclusive;
     }
     Item retried = deferred.poll();
-    return retried != null ? retried : queue.poll();
+    return retried != null || !queueIsDue ? retried : queue.poll();
   }
 
   private boolean mayRunAhead() {

@@ -119,6 +119,7 @@ public final class WriteService implements WriteApi {
     Optional<WriteRejection> currentRejection = rejection.get();
     Principal principal = call.caller().principal();
     Requester requester = Requester.of(principal.user(), principal.restricted());
+    Deadline lingerUntil = call.linger().isZero() ? null : Deadline.after(call.linger());
     for (WriteRequest write : writes) {
       try {
         ProposedCommand proposed =
@@ -136,6 +137,7 @@ public final class WriteService implements WriteApi {
         var item = new Proposer.Item(proposed, bytes, deadline, replyExecutor);
         item.acceptsTentative =
             write.getAcceptTentative() && WriteConcernWaiter.requiresOnlyLeader(write);
+        item.lingerUntil = lingerUntil;
         if (dependsOnVersion(proposed) && !memberVersionsKnown.get().isDone()) {
           NodeThreads.watch(
               memberVersionsKnown.get().thenRun(() -> proposer.propose(List.of(item))));

@@ -169,6 +169,23 @@ class ProposerTest {
     submitted.getLast().complete(committed(3));
   }
 
+  @Test
+  void aLingeringCommandWaitsForTheNextCommandOrItsTime() {
+    group.becomeLeader(1);
+    Proposer.Item first = put(Runnable::run);
+    first.lingerUntil = Deadline.after(Duration.ofHours(1));
+    proposer.propose(List.of(first));
+    Awaitility.await().during(Duration.ofMillis(50)).until(entries::isEmpty);
+    proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30))).join();
+    assertEquals(1, first.future.join().entryIndex());
+
+    Proposer.Item alone = put(Runnable::run);
+    alone.lingerUntil = Deadline.after(Duration.ofMillis(5));
+    proposer.propose(List.of(alone));
+    alone.future.join();
+    assertEquals(List.of(2, 1), entries.stream().map(entry -> entry.commands().size()).toList());
+  }
+
   private static CommittedEntry committed(int commands) {
     return new CommittedEntry(new TermIndex(1, 1), Collections.nCopies(commands, APPLIED));
   }
