@@ -11,15 +11,17 @@ import io.quorate.server.concurrent.NodeThreads;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Follows the change log on its own thread, and distributes new changes to the feeds. The thread is
- * parked while there are no watchers, so that followers can still apply entries in batches.
- * Thread-safe.
+ * parked while there are no watchers. Only an urgent watcher makes a follower stop applying entries
+ * in batches, because that slows down writes. Thread-safe.
  */
 final class WatchDispatcher implements AutoCloseable {
   private static final Duration TICK = Duration.ofMillis(100);
@@ -38,6 +40,8 @@ final class WatchDispatcher implements AutoCloseable {
   @GuardedBy("this")
   private final FeedIndex feeds;
 
+  private final Set<Watcher> urgentWatchers = ConcurrentHashMap.newKeySet();
+
   /** Null while there are no watchers. Written under the lock, after the feeds. */
   private volatile @Nullable Position position;
 
@@ -46,6 +50,7 @@ final class WatchDispatcher implements AutoCloseable {
   // The wait for the next log entry. Only the dispatcher's thread uses these fields.
   private CompletableFuture<Void> nextEntry = CompletableFuture.completedFuture(null);
   private long nextIndex;
+  private boolean nextIsUrgent;
 
   /**
    * Creates a dispatcher, without starting it.
@@ -70,10 +75,15 @@ final class WatchDispatcher implements AutoCloseable {
    * Creates a watcher and adds it to the feed of its target.
    *
    * @param head the position of a recent view of the given generation
+   * @param urgent whether a follower must apply each entry at once while the watcher is open
    * @throws RequestException UNAVAILABLE if the node is stopping or the state has been replaced
    */
   synchronized Watcher subscribe(
-      WatchTarget target, long generation, WatchCursor head, Function<Feed, Watcher> factory) {
+      WatchTarget target,
+      long generation,
+      WatchCursor head,
+      boolean urgent,
+      Function<Feed, Watcher> factory) {
     Position current = position;
     if (closed) {
       throw stopping();
@@ -88,10 +98,15 @@ final class WatchDispatcher implements AutoCloseable {
     Feed feed = feeds.open(target, current.cursor.counter());
     Watcher watcher = factory.apply(feed);
     feed.watchers.add(watcher);
+    if (urgent) {
+      urgentWatchers.add(watcher);
+      wakeUp.signal();
+    }
     return watcher;
   }
 
   synchronized void unsubscribe(Feed feed, Watcher watcher) {
+    urgentWatchers.remove(watcher);
     if (feed.watchers.remove(watcher) && feed.watchers.isEmpty()) {
       feeds.remove(feed);
       if (feeds.isEmpty()) {
@@ -187,10 +202,13 @@ final class WatchDispatcher implements AutoCloseable {
   }
 
   private void awaitEntry(long index) {
-    if (nextEntry.isDone() || nextIndex != index) {
+    boolean urgent = !urgentWatchers.isEmpty();
+    if (nextEntry.isDone() || nextIndex != index || nextIsUrgent != urgent) {
       nextEntry.cancel(false);
       nextIndex = index;
-      nextEntry = source.state().awaitApplied(index);
+      nextIsUrgent = urgent;
+      nextEntry =
+          urgent ? source.state().awaitApplied(index) : source.state().observeApplied(index);
       // A failure means that the state is no longer served, which the next tick detects.
       NodeThreads.watch(nextEntry.thenRun(wakeUp::signal));
     }

@@ -6,6 +6,7 @@ import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.WatchRequest;
+import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.GroupIdCodec;
@@ -90,6 +91,8 @@ public final class WatchManager implements WatchApi, AutoCloseable {
     ByteString groupId = GroupIdCodec.bytes(source.reads().groupId());
     WatchStart start = WatchStart.of(request, target, groupId);
     boolean needsLeader = request.getOptions().getConsistency() != Consistency.EVENTUAL;
+    // The node's own watches follow lock queues, where a delay would slow down every handover.
+    boolean urgent = context.caller().origin() == Caller.Origin.SELF;
     long generation = source.state().generation();
     Runnable release = limiter.acquire(context.caller());
     return AsyncCalls.call(
@@ -103,6 +106,7 @@ public final class WatchManager implements WatchApi, AutoCloseable {
                   target,
                   generation,
                   resolved.head,
+                  urgent,
                   feed ->
                       new Watcher(shared, feed, generation, resolved.cursor, needsLeader, release));
             })

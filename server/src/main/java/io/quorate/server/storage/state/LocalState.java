@@ -56,7 +56,7 @@ public final class LocalState implements StateAccess {
   private final PriorityQueue<Waiter> waiters =
       new PriorityQueue<>((a, b) -> Long.compare(a.index, b.index));
 
-  private record Waiter(long index, long term, CompletableFuture<Void> future) {}
+  private record Waiter(long index, long term, boolean endsPause, CompletableFuture<Void> future) {}
 
   public LocalState(Executor executor) {
     this.executor = executor;
@@ -248,7 +248,8 @@ public final class LocalState implements StateAccess {
   }
 
   private boolean hasWaiters() {
-    return !waiters.isEmpty() || noPauseUntilNanos - System.nanoTime() > 0;
+    return waiters.stream().anyMatch(Waiter::endsPause)
+        || noPauseUntilNanos - System.nanoTime() > 0;
   }
 
   /**
@@ -310,6 +311,15 @@ public final class LocalState implements StateAccess {
 
   @Override
   public CompletableFuture<Void> awaitApplied(long index, long term) {
+    return addWaiter(index, term, true);
+  }
+
+  @Override
+  public CompletableFuture<Void> observeApplied(long index) {
+    return addWaiter(index, Long.MAX_VALUE, false);
+  }
+
+  private CompletableFuture<Void> addWaiter(long index, long term, boolean endsPause) {
     String halted = haltReason;
     if (halted != null) {
       return CompletableFuture.failedFuture(rejection(halted));
@@ -317,13 +327,15 @@ public final class LocalState implements StateAccess {
     if (applied.index() >= index) {
       return CompletableFuture.completedFuture(null);
     }
-    Waiter waiter = new Waiter(index, term, new CompletableFuture<>());
+    Waiter waiter = new Waiter(index, term, endsPause, new CompletableFuture<>());
     synchronized (lock) {
       if (applied.index() >= index || applied.term() > term) {
         return CompletableFuture.completedFuture(null);
       }
       waiters.add(waiter);
-      lock.notifyAll();
+      if (endsPause) {
+        lock.notifyAll();
+      }
     }
     // If the future fails, for example because the caller timed out, remove it from the waiters so
     // that it does not leak.

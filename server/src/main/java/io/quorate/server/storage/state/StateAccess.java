@@ -33,6 +33,14 @@ public interface StateAccess {
   }
 
   /**
+   * Like {@link #awaitApplied(long)}, but lets a busy follower continue to apply entries in
+   * batches, so the future may complete up to 25 ms later.
+   */
+  default CompletableFuture<Void> observeApplied(long index) {
+    return awaitApplied(index);
+  }
+
+  /**
    * Returns the search indexes for the given value of {@link #generation}, which increases whenever
    * a checkpoint replaces the data.
    */

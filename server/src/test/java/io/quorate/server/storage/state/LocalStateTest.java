@@ -87,6 +87,20 @@ class LocalStateTest {
 
   @Test
   @Timeout(30)
+  void anObserverDoesNotEndThePause() {
+    CompletableFuture<Void> observed = state.observeApplied(7);
+    long pauseNanos = Duration.ofMillis(20).toNanos();
+    long start = System.nanoTime();
+    state.pauseApply(pauseNanos);
+    assertTrue(System.nanoTime() - start >= pauseNanos);
+
+    assertFalse(observed.isDone());
+    state.applied(new TermIndex(1, 7));
+    observed.join();
+  }
+
+  @Test
+  @Timeout(30)
   void resumesWhenPausesAreSuspended() {
     Thread pausedThread =
         Thread.ofPlatform().start(() -> state.pauseApply(Duration.ofHours(1).toNanos()));
