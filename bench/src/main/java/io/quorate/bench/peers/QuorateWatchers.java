@@ -11,7 +11,10 @@ import java.util.function.Consumer;
 record QuorateWatchers(List<String> endpoints) implements WatchLoad.Watchers {
   @Override
   public Runnable open(Consumer<ByteBuffer> onValue) {
-    var url = "quorate://%s/?client-name=bench".formatted(String.join(",", endpoints));
+    // Without this preference, a new client starts its first watch on whichever node responds
+    // first.
+    var url =
+        "quorate://%s/?client-name=bench&preference=primary".formatted(String.join(",", endpoints));
     var clients = new ArrayList<QuorateClient>();
     for (var i = 0; i < WatchLoad.CONNECTIONS; i++) {
       var client = QuorateClient.builder().connectionString(url).build();
