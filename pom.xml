@@ -281,6 +281,30 @@
         <artifactId>micrometer-registry-prometheus</artifactId>
         <version>1.17.2</version>
       </dependency>
+      <!-- The web console's component, template and chart libraries, which the browser loads as ES modules. -->
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>preact</artifactId>
+        <version>10.28.0</version>
+      </dependency>
+      <dependency>
+        <groupId>org.mvnpm</groupId>
+        <artifactId>htm</artifactId>
+        <version>3.1.1</version>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>uplot</artifactId>
+        <version>1.6.30</version>
+      </dependency>
+      <!-- Traces. The client uses only the API. -->
+      <dependency>
+        <groupId>io.opentelemetry</groupId>
+        <artifactId>opentelemetry-bom</artifactId>
+        <version>1.68.0</version>
+        <scope>import</scope>
+        <type>pom</type>
+      </dependency>
       <!-- The HTTP server. Only Jetty's core is used: Javalin would add 31 jars and half as much startup time again (design 028). -->
       <dependency>
         <groupId>org.eclipse.jetty</groupId>
