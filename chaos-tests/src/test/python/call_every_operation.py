@@ -156,6 +156,10 @@ def maintenance():
     call("promoteMirror", "m1", body={"dry_run": True})
     call("configureReplication", "n1", body={"role": "primary"})
     call("okToStop", "n2")
+    assert call("getNode", "n2").id == "n2"
+    until(lambda: any(sample.write_p99_ms for sample in call("getActivity").samples))
+    assert call("listBackups").backups == []
+    call("createBackup", body={"dry_run": True}, refused="REFUSED")  # There is no repository.
     call("startScrub", body={})
     until(lambda: call("getScrub").result == "match")
     call("startResync", "n3")

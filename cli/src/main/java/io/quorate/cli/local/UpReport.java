@@ -8,6 +8,7 @@ import io.quorate.harness.text.CliCommandName;
 import io.quorate.json.Json;
 import io.quorate.server.config.IntendedRole;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * Prints the nodes that {@code quorate up} has started, and commands to try next.
@@ -22,6 +23,7 @@ record UpReport(ClusterFile file, Output output, boolean hasDataOption) {
               .add("nodes", file.nodes().stream().map(LocalNode::toJson).toList())
               .add("mirrors", file.mirrors().stream().map(LocalNode::toJson).toList())
               .add("endpoints", file.endpoints())
+              .add("console_url", consoleUrl().orElse(null))
               .add("data_dir", file.directory().toString())
               .add("tls_dir", file.tls() ? file.certificates().path().toString() : null)
               .add("took_ms", elapsed.toMillis()));
@@ -33,7 +35,14 @@ record UpReport(ClusterFile file, Output output, boolean hasDataOption) {
           "  %s  gRPC %s  HTTP %s  process %d%s"
               .formatted(node.name(), node.grpc(), file.httpUrl(node), node.pid(), role(node)));
     }
+    consoleUrl().ifPresent(url -> output.line("Console: " + url));
     output.text(nextSteps());
+  }
+
+  private Optional<String> consoleUrl() {
+    return "false".equals(file.settings().get("console.enabled"))
+        ? Optional.empty()
+        : Optional.of(file.httpUrl(file.nodes().getFirst()) + "/console/");
   }
 
   /** Does not label nodes as primary or replica, because a promotion may have changed the roles. */
@@ -76,6 +85,7 @@ record UpReport(ClusterFile file, Output output, boolean hasDataOption) {
       %1$s kv put user:1 Ada%2$s
       %1$s auth whoami%2$s
       %1$s status%2$s
+      %1$s token create admin%2$s  # to log in to the console
       curl --cacert %4$s --cert %5$s --key %6$s %7$s/status
       %1$s down%2$s
     """

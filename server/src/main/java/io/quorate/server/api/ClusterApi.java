@@ -9,17 +9,20 @@ import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.OkToStopReply;
+import io.quorate.proto.v1.RollbackReply;
+import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.proto.v1.ScrubReport;
 import io.quorate.proto.v1.ScrubRequest;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.StepDownRequest;
 import io.quorate.proto.v1.TransferRequest;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The cluster administration calls defined in cluster.proto. Any node accepts them, and forwards
- * those that require the leader. Failures are reported as {@link RequestException}. The methods may
- * block and are called on virtual threads.
+ * The cluster administration calls of cluster.proto and the HTTP API. Any node accepts them, and
+ * forwards those that require the leader. Failures are reported as {@link RequestException}. The
+ * methods may block and are called on virtual threads.
  */
 public interface ClusterApi {
   CompletableFuture<ClusterStatus> status(StatusRequest request, RequestContext context);
@@ -46,4 +49,14 @@ public interface ClusterApi {
   CompletableFuture<OkToStopReply> okToStop(NodeRequest request, RequestContext context);
 
   CompletableFuture<ScrubReport> scrub(ScrubRequest request, RequestContext context);
+
+  /** Returns the throughput and latency of the requests that completed within the window. */
+  CompletableFuture<ClusterActivity> activity(Duration window, RequestContext context);
+
+  /** Asks another member, given by name or ID, for its own status on behalf of the caller. */
+  CompletableFuture<NodeStatus> memberStatus(String member, RequestContext context);
+
+  /** Asks another member for its rolled-back writes on behalf of the caller. */
+  CompletableFuture<RollbackReply> memberRollbacks(
+      String member, RollbackRequest request, RequestContext context);
 }

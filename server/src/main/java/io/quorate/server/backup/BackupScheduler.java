@@ -21,6 +21,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -53,9 +55,10 @@ public final class BackupScheduler implements AutoCloseable {
    */
   private static final Duration RECHECK_INTERVAL = Duration.ofHours(1);
 
-  private final NodeConfig.Backup config;
-  private final Supplier<Optional<NodeState>> nodeStates;
-  private final Environment environment;
+  final NodeConfig.Backup config;
+  final Supplier<Optional<NodeState>> nodeStates;
+  final Environment environment;
+
   private final InstantSource clock;
   private final Thread thread = NodeThreads.platform().name("quorate-backup").unstarted(this::run);
 
@@ -64,6 +67,8 @@ public final class BackupScheduler implements AutoCloseable {
 
   /** The callback of the pending {@link #request}, or null if there is none. */
   private final AtomicReference<@Nullable Runnable> request = new AtomicReference<>();
+
+  private final Queue<Task> tasks = new ConcurrentLinkedQueue<>();
 
   private volatile String error = "";
   private volatile @Nullable CatalogEntry latest;
@@ -102,6 +107,11 @@ public final class BackupScheduler implements AutoCloseable {
 
     BackupJob.Result run(BackupStore store, BackupJob.Source source, BackupJob.Options options)
         throws IOException, InterruptedException;
+  }
+
+  /** Work that must not overlap with a scheduled backup. It handles its own failures. */
+  interface Task {
+    void run() throws InterruptedException;
   }
 
   private record Production(NodeConfig.Backup config, CheckpointServer checkpoints)
@@ -211,6 +221,12 @@ public final class BackupScheduler implements AutoCloseable {
     request.set(null);
   }
 
+  /** Runs a task on the scheduler's thread as soon as possible, and then polls the repository. */
+  void execute(Task task) {
+    tasks.add(task);
+    wake.release();
+  }
+
   private void run() {
     Duration interval = min(config.interval().dividedBy(20), MAX_POLL_INTERVAL);
     Duration maxRetry = min(config.interval(), MAX_RETRY_INTERVAL);
@@ -220,6 +236,9 @@ public final class BackupScheduler implements AutoCloseable {
         if (wake.tryAcquire(pause.toMillis(), TimeUnit.MILLISECONDS)) {
           wake.drainPermits();
           pause = REQUESTED_POLL_INTERVAL;
+        }
+        for (Task task = tasks.poll(); task != null; task = tasks.poll()) {
+          task.run();
         }
         // Back off after a failure, because each attempt takes a snapshot of the node and usually
         // fails for the same reason.

@@ -4,6 +4,9 @@ import io.quorate.proto.v1.AddNodeRequest;
 import io.quorate.proto.v1.LeaderChange;
 import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
+import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.RollbackReply;
+import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.proto.v1.ScrubReport;
 import io.quorate.proto.v1.ScrubRequest;
 import io.quorate.proto.v1.StepDownRequest;
@@ -38,4 +41,9 @@ public interface PeerAdminClient {
       String address, NodeRequest request, Deadline deadline);
 
   CompletableFuture<ScrubReport> scrub(String address, ScrubRequest request, Deadline deadline);
+
+  CompletableFuture<NodeStatus> localStatus(String address, Deadline deadline);
+
+  CompletableFuture<RollbackReply> rollbacks(
+      String address, RollbackRequest request, Deadline deadline);
 }

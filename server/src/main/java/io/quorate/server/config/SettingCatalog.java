@@ -113,6 +113,13 @@ final class SettingCatalog {
           "The host names, besides advertise_host and localhost, by which browsers and proxies"
               + " address the HTTP port, such as the name of an ingress. The list protects against"
               + " DNS rebinding.");
+  static final Setting<Boolean> CONSOLE_ENABLED =
+      constant(
+          "console.enabled",
+          SettingTypes.BOOLEAN,
+          true,
+          "Whether to serve the web console at /console/ on the HTTP port. The HTTP API that it"
+              + " uses is always available.");
   static final Setting<String> ADVERTISE_HOST =
       byRole(
           "advertise_host",

@@ -509,6 +509,11 @@ public final class Metrics implements AutoCloseable {
     return registry.scrape();
   }
 
+  /** Creates a history of this node's requests, which the caller must poll. */
+  public ActivityHistory newActivityHistory() {
+    return new ActivityHistory(registry);
+  }
+
   @Override
   public void close() {
     NODES.remove(peerId, registry);

@@ -9,6 +9,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.backup.Archiver;
 import io.quorate.server.backup.BackupScheduler;
+import io.quorate.server.backup.ManualBackups;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.cluster.bootstrap.Bootstrap;
 import io.quorate.server.cluster.bootstrap.BootstrapState;
@@ -176,6 +177,7 @@ public final class Node implements ServerNode {
               serving::status,
               admin.handlers());
       this.backups = new BackupScheduler(config.backup(), checkpoints, serving::backupTurn);
+      http.enableBackups(new ManualBackups(backups, serving::status));
       this.archiver =
           new Archiver(
               config.backup(),

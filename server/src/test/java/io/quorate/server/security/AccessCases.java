@@ -293,9 +293,12 @@ final class AccessCases {
         List.of(
             "cluster",
             "cluster/elections",
+            "cluster/activity",
+            "backups",
             "replication",
             "nodes",
             "nodes/_local",
+            "nodes/n1",
             "nodes/n1/ok-to-stop")) {
       add(null, "GET /v1/" + path, OK, READ_CLUSTER);
     }
@@ -306,6 +309,7 @@ final class AccessCases {
             "GET /v1/nodes/_local/resync",
             "DELETE /v1/nodes/_local/staged-backup",
             "GET /v1/nodes/_local/rollbacks",
+            "GET /v1/nodes/n1/rollbacks",
             "GET /v1/auth",
             "POST /v1/auth/users {'name':'$NEW'}",
             "POST /v1/auth/roles {'name':'$NEW'}",
@@ -315,6 +319,7 @@ final class AccessCases {
     String grants = " {'grants':[{'permission':'read','cluster':true}]}";
     for (String request :
         List.of(
+            "POST /v1/backups {'initialize':true}",
             "PUT /v1/cluster/leader {'node':'n9'}",
             "POST /v1/cluster/recover {'dry_run':true}",
             "POST /v1/cluster/restore {'term':1,'index':1}",
@@ -330,6 +335,7 @@ final class AccessCases {
             "POST /v1/nodes/n9/resync",
             "PUT /v1/nodes/n9/staged-backup {'repository':'r','backup':'b','term':1,'index':1}",
             "GET /v1/nodes/_local/rollbacks/none",
+            "GET /v1/nodes/n1/rollbacks/none",
             "PUT /v1/nodes/_local/replication-settings {'role':'none'}",
             "POST /v1/mirrors/_local/promote {'dry_run':true}",
             "PATCH /v1/auth {'enabled':false}",

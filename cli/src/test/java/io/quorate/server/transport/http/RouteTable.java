@@ -19,7 +19,8 @@ public final class RouteTable {
   @SuppressWarnings("NullAway") // The server is never started, so it calls none of its handlers.
   public static List<List<String>> rows() {
     var access = new AccessControl(Authorizer.DISABLED, true, false, List.of());
-    var config = new HttpConfig("", 0, TransportSecurity.DISABLED, access, Duration.ZERO, 0, "", 0);
+    var config =
+        new HttpConfig("", 0, TransportSecurity.DISABLED, access, Duration.ZERO, 0, "", 0, true);
     var health =
         (NodeHealth)
             Proxy.newProxyInstance(

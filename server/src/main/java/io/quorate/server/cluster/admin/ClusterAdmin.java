@@ -9,11 +9,14 @@ import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.OkToStopReply;
+import io.quorate.proto.v1.RollbackReply;
+import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.proto.v1.ScrubReport;
 import io.quorate.proto.v1.ScrubRequest;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.StepDownRequest;
 import io.quorate.proto.v1.TransferRequest;
+import io.quorate.server.api.ClusterActivity;
 import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
@@ -29,6 +32,7 @@ import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.Replicator;
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -47,6 +51,7 @@ public final class ClusterAdmin implements ClusterApi {
 
   private final Replicator replicator;
   private final StatusService status;
+  private final ActivityService activity;
   private final ElectionRecorder elections;
   private final LeadershipTransfer leadershipTransfer;
   private final DrainState drain;
@@ -58,6 +63,7 @@ public final class ClusterAdmin implements ClusterApi {
   public ClusterAdmin(
       Replicator replicator,
       StatusService status,
+      ActivityService activity,
       ElectionRecorder elections,
       LeadershipTransfer leadershipTransfer,
       DrainState drain,
@@ -66,6 +72,7 @@ public final class ClusterAdmin implements ClusterApi {
       BiFunction<ScrubRequest, Set<String>, ScrubReport> scrub) {
     this.replicator = replicator;
     this.status = status;
+    this.activity = activity;
     this.elections = elections;
     this.leadershipTransfer = leadershipTransfer;
     this.drain = drain;
@@ -83,6 +90,22 @@ public final class ClusterAdmin implements ClusterApi {
   @Override
   public CompletableFuture<NodeStatus> localStatus(StatusRequest request, RequestContext call) {
     return completed(status.local());
+  }
+
+  @Override
+  public CompletableFuture<ClusterActivity> activity(Duration window, RequestContext call) {
+    return activity.cluster(window, call.deadline());
+  }
+
+  @Override
+  public CompletableFuture<NodeStatus> memberStatus(String member, RequestContext call) {
+    return remote.localStatus(find(member).grpc(), call.deadline());
+  }
+
+  @Override
+  public CompletableFuture<RollbackReply> memberRollbacks(
+      String member, RollbackRequest request, RequestContext call) {
+    return remote.rollbacks(find(member).grpc(), request, call.deadline());
   }
 
   @Override

@@ -411,6 +411,15 @@ public final class ElectionRecorder {
    */
   public ElectionList elections(int limit) {
     BlockingWaits.until(this::isCurrentTermRecorded, Deadline.after(RECORD_TIMEOUT));
+    return list(registry, limit);
+  }
+
+  /**
+   * Returns the elections in a node's local state, newest first.
+   *
+   * @param limit at most 1000; 0 means 20
+   */
+  public static ElectionList list(ClusterRegistry registry, int limit) {
     int count = limit <= 0 ? DEFAULT_LISTED : Math.min(limit, MAX_LISTED);
     ElectionList.Builder list = ElectionList.newBuilder();
     for (RecordElection election : registry.elections(count)) {

@@ -12,6 +12,7 @@ import io.quorate.server.cluster.ClusterRegistry;
 import io.quorate.server.cluster.CommandProposer;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.cluster.StateMachineClusterRegistry;
+import io.quorate.server.cluster.admin.ActivityService;
 import io.quorate.server.cluster.admin.ClusterAdmin;
 import io.quorate.server.cluster.election.DrainState;
 import io.quorate.server.cluster.election.ElectionRecorder;
@@ -34,6 +35,7 @@ import io.quorate.server.cluster.status.LocalNodeStatusSupplier;
 import io.quorate.server.cluster.status.StatusService;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.concurrent.VirtualThreadExecutor;
+import io.quorate.server.metrics.ActivityHistory;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.ratis.RatisGroup;
 import io.quorate.server.request.write.Proposer;
@@ -69,6 +71,7 @@ final class ClusterManager implements AutoCloseable {
   private final OwnMembershipMonitor admission;
   final DrainState drain;
   private final ElectionRecorder elections;
+  private final ActivityHistory activity;
 
   ClusterManager(
       GroupCoreComponents core,
@@ -127,6 +130,7 @@ final class ClusterManager implements AutoCloseable {
             drain::isDraining,
             reconciler::pendingReasons,
             new NodeStatusPopulator(core, checks.checker)::addTo);
+    this.activity = core.metrics.newActivityHistory();
     this.api =
         new ClusterAdmin(
             replicator,
@@ -135,6 +139,7 @@ final class ClusterManager implements AutoCloseable {
                 replicator,
                 localStatus,
                 new GrpcPeerStatusClient(core.peerConnections)),
+            new ActivityService(replicator, core.peerConnections, activity::recent),
             elections,
             leadership.transfer,
             drain,
@@ -167,6 +172,13 @@ final class ClusterManager implements AutoCloseable {
         KindCase.STATUS_REQUEST,
         (_, _) ->
             CompletableFuture.completedFuture(PeerFrame.newBuilder().setStatus(localStatus.get())));
+    core.dispatcher.onRequest(
+        KindCase.ACTIVITY_REQUEST,
+        (_, frame) -> {
+          Duration window = Duration.ofMillis(frame.getActivityRequest().getWindowMs());
+          return CompletableFuture.completedFuture(
+              PeerFrame.newBuilder().setActivity(activity.recent(window)));
+        });
     core.dispatcher.onRequest(
         KindCase.FAILURE_REPORT_REQUEST,
         (peer, frame) ->
@@ -204,6 +216,8 @@ final class ClusterManager implements AutoCloseable {
             this::report,
             System::nanoTime);
     core.resources.add(new PeriodicTask("quorate-report", REPORT_INTERVAL, report::poll));
+    core.resources.add(
+        new PeriodicTask("quorate-activity", ActivityHistory.POLL_INTERVAL, activity::poll));
   }
 
   private void onHello(Identity from) {

@@ -12,29 +12,42 @@ import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.OkToStopReply;
+import io.quorate.proto.v1.RollbackReply;
+import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.proto.v1.ScrubReport;
 import io.quorate.proto.v1.ScrubRequest;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.StepDownRequest;
+import io.quorate.proto.v1.TopologyNode;
 import io.quorate.proto.v1.TransferRequest;
 import io.quorate.server.api.AuthApi;
+import io.quorate.server.api.ClusterActivity;
 import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.cluster.ClusterRegistry;
+import io.quorate.server.cluster.admin.ActivityService;
 import io.quorate.server.cluster.admin.AuthAdmin;
+import io.quorate.server.cluster.election.ElectionRecorder;
+import io.quorate.server.metrics.ActivityHistory;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Serves the administrative calls on a mirror. A mirror reports status and the access control
- * policy, and refuses everything else, because its certificate may not change the cluster.
+ * Serves the administrative calls on a mirror. A mirror reports status, elections, its own activity
+ * and the access control policy. It refuses everything else, because its certificate may not change
+ * the cluster.
  */
 final class MirrorAdmin implements ClusterApi, AuthApi {
   private final String name;
   private final MirrorSource source;
   private final MirrorStatusReporter reporter;
+  private final ClusterRegistry registry;
+  private final ActivityHistory activity;
   private final Supplier<NodeStatus> localStatus;
   private final Function<RequestContext, CompletableFuture<AuthPolicy>> policy;
 
@@ -42,11 +55,15 @@ final class MirrorAdmin implements ClusterApi, AuthApi {
       String name,
       MirrorSource source,
       MirrorStatusReporter reporter,
+      ClusterRegistry registry,
+      ActivityHistory activity,
       Supplier<NodeStatus> localStatus,
       Function<RequestContext, CompletableFuture<AuthPolicy>> policy) {
     this.name = name;
     this.source = source;
     this.reporter = reporter;
+    this.registry = registry;
+    this.activity = activity;
     this.localStatus = localStatus;
     this.policy = policy;
   }
@@ -68,6 +85,20 @@ final class MirrorAdmin implements ClusterApi, AuthApi {
   @Override
   public CompletableFuture<NodeStatus> localStatus(StatusRequest request, RequestContext context) {
     return CompletableFuture.completedFuture(localStatus.get());
+  }
+
+  @Override
+  public CompletableFuture<ElectionList> elections(
+      ElectionsRequest request, RequestContext context) {
+    return CompletableFuture.completedFuture(ElectionRecorder.list(registry, request.getLimit()));
+  }
+
+  @Override
+  public CompletableFuture<ClusterActivity> activity(Duration window, RequestContext context) {
+    List<String> members =
+        source.topology().getNodesList().stream().map(TopologyNode::getName).toList();
+    return CompletableFuture.completedFuture(
+        ActivityService.merge(List.of(activity.recent(window)), members, window));
   }
 
   @Override
@@ -106,8 +137,13 @@ final class MirrorAdmin implements ClusterApi, AuthApi {
   }
 
   @Override
-  public CompletableFuture<ElectionList> elections(
-      ElectionsRequest request, RequestContext context) {
+  public CompletableFuture<NodeStatus> memberStatus(String member, RequestContext context) {
+    throw refusal();
+  }
+
+  @Override
+  public CompletableFuture<RollbackReply> memberRollbacks(
+      String member, RollbackRequest request, RequestContext context) {
     throw refusal();
   }
 

@@ -14,11 +14,13 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.api.WatchApi.WatchStream;
 import io.quorate.server.api.WriteApi;
+import io.quorate.server.cluster.StateMachineClusterRegistry;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.FatalErrorHandler;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.metrics.ActivityHistory;
 import io.quorate.server.metrics.Metrics;
 import io.quorate.server.node.NodeComponents;
 import io.quorate.server.node.ServerNode;
@@ -97,6 +99,7 @@ public final class MirrorNode implements ServerNode {
   private final MirrorPromoter promoter;
   private final CheckpointServer checkpoints;
   private final Metrics metrics;
+  private final ActivityHistory activity;
   private final GrpcErrorMapper errors;
   private final GrpcServer grpc;
   private final HttpServer http;
@@ -148,17 +151,20 @@ public final class MirrorNode implements ServerNode {
           resources.add(
               new WatchManager(
                   reader, state.local(), name, config.watch(), WatchManager.Tuning.DEFAULT));
+      this.metrics = resources.add(new Metrics(config.cluster(), name, directory.nodeId()));
+      this.activity = metrics.newActivityHistory();
       this.admin =
           new MirrorAdmin(
               name,
               source,
               reporter,
+              new StateMachineClusterRegistry(state.local()::view),
+              activity,
               this::status,
               call -> reads.serve(call, () -> reader.authPolicy(call)));
       this.checkpoints =
           resources.add(
               new CheckpointServer(dataDir, state::checkpoints, TransferConfig.of(config)));
-      this.metrics = resources.add(new Metrics(config.cluster(), name, directory.nodeId()));
       this.errors = new GrpcErrorMapper(name);
       this.grpc =
           NodeComponents.grpcServer(
@@ -363,6 +369,7 @@ public final class MirrorNode implements ServerNode {
   private void refresh() {
     grpc.setServing(reporter.notReadyReason().isEmpty());
     reporter.announce();
+    activity.poll();
   }
 
   private long bytesSent() {

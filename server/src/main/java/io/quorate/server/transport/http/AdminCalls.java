@@ -92,20 +92,48 @@ record AdminCalls(Supplier<ClusterApi> cluster, NodeHandlers handlers, Supplier<
    * the client to that node. The task does not depend on the rest of the cluster being available.
    */
   <A> CompletableFuture<A> onNode(String node, ApiCall call, Supplier<A> task) {
-    NodeStatus local = self.get();
-    if (List.of("_local", local.getId(), local.getNodeId()).contains(node)) {
+    return isLocal(node) ? run(task) : status(call).thenCompose(all -> redirect(all, node, call));
+  }
+
+  /**
+   * Works like {@link #onNode}, but forwards the request if both nodes are members. A browser
+   * cannot follow a redirect to another origin.
+   *
+   * @param forward sends the request to the member with the given name or ID
+   */
+  <A> CompletableFuture<A> onNodeOrForward(
+      String node, ApiCall call, Supplier<A> task, Method<String, A> forward) {
+    if (isLocal(node)) {
       return run(task);
     }
+    String ownId = self.get().getNodeId();
     return status(call)
-        .thenApply(
-            status -> {
-              String address = httpAddress(status, node);
-              throw new HttpException(
-                  307,
-                  ErrorCode.REFUSED,
-                  "only %s can serve this request; send it to %s".formatted(node, address),
-                  Map.of("Location", call.urlAt(address)));
-            });
+        .thenCompose(
+            all ->
+                isMember(all, ownId) && isMember(all, node)
+                    ? query(forward, node, call)
+                    : redirect(all, node, call));
+  }
+
+  private boolean isLocal(String node) {
+    NodeStatus local = self.get();
+    return List.of("_local", local.getId(), local.getNodeId()).contains(node);
+  }
+
+  private static boolean isMember(ClusterStatus status, String node) {
+    return status.getNodesList().stream()
+        .anyMatch(member -> List.of(member.getId(), member.getNodeId()).contains(node));
+  }
+
+  private static <A> CompletableFuture<A> redirect(
+      ClusterStatus status, String node, ApiCall call) {
+    String address = httpAddress(status, node);
+    return CompletableFuture.failedFuture(
+        new HttpException(
+            307,
+            ErrorCode.REFUSED,
+            "only %s can serve this request; send it to %s".formatted(node, address),
+            Map.of("Location", call.urlAt(address))));
   }
 
   private static String httpAddress(ClusterStatus status, String node) {
@@ -125,8 +153,8 @@ record AdminCalls(Supplier<ClusterApi> cluster, NodeHandlers handlers, Supplier<
     return address;
   }
 
-  /** Uses a platform thread, because the tasks can spend a long time in RocksDB. */
-  private static <A> CompletableFuture<A> run(Supplier<A> task) {
+  /** Uses a platform thread, because the tasks can spend a long time in RocksDB or file I/O. */
+  static <A> CompletableFuture<A> run(Supplier<A> task) {
     return CompletableFuture.supplyAsync(
         task, runnable -> NodeThreads.platform().name("quorate-http-admin").start(runnable));
   }

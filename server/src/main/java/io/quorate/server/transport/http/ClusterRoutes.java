@@ -23,9 +23,11 @@ import io.quorate.proto.v1.ScrubReport;
 import io.quorate.proto.v1.ScrubRequest;
 import io.quorate.proto.v1.StepDownRequest;
 import io.quorate.proto.v1.TransferRequest;
+import io.quorate.server.api.ClusterActivity;
 import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.transport.http.Route.NoParameters;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -37,8 +39,12 @@ import org.jspecify.annotations.Nullable;
  */
 record ClusterRoutes(AdminCalls admin) {
   record Elections(
-      @JsonPropertyDescription("the maximum number of leader changes; default: all that are kept")
+      @JsonPropertyDescription("the maximum number of leader changes, up to 1,000; default: 20")
           @Nullable Long limit) {}
+
+  record Activity(
+      @JsonPropertyDescription("the maximum age of the samples; default and limit: 15 minutes")
+          @Nullable Long windowMs) {}
 
   record Transfer(@JsonPropertyDescription("the name or ID of the next leader") String node) {}
 
@@ -119,6 +125,12 @@ record ClusterRoutes(AdminCalls admin) {
                 (_, call) -> admin.status(call)),
         Route.v1("GET", "/v1/cluster/elections", "listElections", "lists recent leader changes")
             .other(CLUSTER_READ, Elections.class, ElectionList.class, this::elections),
+        Route.v1(
+                "GET",
+                "/v1/cluster/activity",
+                "getActivity",
+                "returns recent throughput and latency")
+            .other(CLUSTER_READ, Activity.class, ClusterActivity.class, this::activity),
         Route.v1("PUT", "/v1/cluster/leader", "transferLeadership", "makes a node the leader")
             .other(CLUSTER_ADMIN, Transfer.class, LeaderChange.class, this::transfer),
         Route.v1("POST", "/v1/cluster/step-down", "stepDown", "makes the leader step down")
@@ -166,6 +178,13 @@ record ClusterRoutes(AdminCalls admin) {
     long limit = request.limit == null ? 0 : inRange("limit", request.limit, 1, Integer.MAX_VALUE);
     var elections = ElectionsRequest.newBuilder().setLimit((int) limit);
     return admin.query(ClusterApi::elections, elections.build(), call);
+  }
+
+  private CompletableFuture<ClusterActivity> activity(Activity request, ApiCall call) {
+    long limit = ClusterActivity.RETENTION.toMillis();
+    long windowMs =
+        request.windowMs == null ? limit : inRange("window_ms", request.windowMs, 1, limit);
+    return admin.query(ClusterApi::activity, Duration.ofMillis(windowMs), call);
   }
 
   private CompletableFuture<LeaderChange> transfer(Transfer request, ApiCall call) {

@@ -18,6 +18,7 @@ import org.eclipse.jetty.util.Callback;
  */
 final class ExchangeHandler extends Handler.Abstract {
   private final Router router;
+  private final ConsoleFiles console;
   private final HttpConfig config;
   private final HttpErrors errors;
   private final KvRequestExecutor requests;
@@ -31,6 +32,7 @@ final class ExchangeHandler extends Handler.Abstract {
       KvRequestExecutor requests,
       LeaderRedirects redirects) {
     this.router = router;
+    this.console = new ConsoleFiles(config.console());
     this.config = config;
     this.errors = errors;
     this.requests = requests;
@@ -46,7 +48,7 @@ final class ExchangeHandler extends Handler.Abstract {
   public boolean handle(Request request, Response response, Callback callback) {
     HttpRequestExchange exchange = begin(request, response, callback);
     if (config.security().mode().acceptsPlaintext() || exchange.tlsSession() != null) {
-      exchange.run(router);
+      exchange.run(router, console);
     } else {
       exchange.fail(
           new HttpException(

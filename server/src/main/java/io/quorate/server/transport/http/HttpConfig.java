@@ -16,6 +16,7 @@ import java.util.stream.Stream;
  * @param maxBodyBytes the maximum size of a request body, in bytes
  * @param replicationAddress the address (host:port) on which this node listens for other nodes
  * @param replicationLogSize the number of operations retained for disconnected or lagging members
+ * @param console whether to serve the web console
  */
 public record HttpConfig(
     String host,
@@ -25,7 +26,8 @@ public record HttpConfig(
     Duration clientTimeout,
     int maxBodyBytes,
     String replicationAddress,
-    long replicationLogSize) {
+    long replicationLogSize,
+    boolean console) {
   public static final Duration DEFAULT_CLIENT_TIMEOUT = Duration.ofSeconds(30);
 
   public static HttpConfig of(
@@ -42,6 +44,7 @@ public record HttpConfig(
         DEFAULT_CLIENT_TIMEOUT,
         config.limits().messageBytes(),
         config.bindAddress(),
-        config.replication().logSize());
+        config.replication().logSize(),
+        config.consoleEnabled());
   }
 }

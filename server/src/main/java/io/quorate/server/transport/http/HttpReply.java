@@ -21,10 +21,7 @@ record HttpReply(
     String type,
     List<ByteBuffer> body,
     @Nullable EventSource events) {
-  /**
-   * The content type of the Prometheus text format. Metrics are the only responses that are not
-   * JSON.
-   */
+  /** The content type of the Prometheus text format. Only metrics are returned as text. */
   private static final String METRICS = "text/plain; version=0.0.4; charset=utf-8";
 
   /** The headers that keep caches and nginx from holding back the events of a stream. */

@@ -76,13 +76,18 @@ final class HttpRequestExchange {
     this.callback = callback;
   }
 
-  void run(Router router) {
+  void run(Router router, ConsoleFiles console) {
     // Ignore Jetty's idle timeout while the request is being handled. Handlers have their own
     // deadlines, and a large delete that runs in many chunks may outlast the idle timeout.
     request.addIdleTimeoutListener(_ -> false);
     CompletableFuture<HttpReply> reply;
     try {
-      reply = dispatch(router);
+      String path = request.getHttpURI().getPath();
+      reply =
+          ConsoleFiles.owns(path)
+              ? CompletableFuture.completedFuture(
+                  console.get(request.getMethod(), path, request.getHeaders()))
+              : dispatch(router);
     } catch (RuntimeException | Error e) {
       reply = CompletableFuture.failedFuture(e);
     }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.api.AuthApi;
+import io.quorate.server.api.BackupApi;
 import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.KvApi;
@@ -26,8 +27,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node's HTTP server. Besides the API endpoints, it serves a list of them at {@code /} and
- * their OpenAPI description at {@code /openapi.json}.
+ * The node's HTTP server. Besides the API endpoints, it serves a list of them at {@code /}, their
+ * OpenAPI description at {@code /openapi.json}, and the web console at {@code /console/}.
  */
 public final class HttpServer implements AutoCloseable {
   private final HttpConfig config;
@@ -37,6 +38,7 @@ public final class HttpServer implements AutoCloseable {
   private final ExchangeHandler exchanges;
   private @Nullable JettyListener listener;
   private volatile @Nullable Supplier<CompletableFuture<ReloadResult>> reloader;
+  private volatile @Nullable BackupApi backups;
 
   /**
    * Creates the server without binding its port.
@@ -114,6 +116,7 @@ public final class HttpServer implements AutoCloseable {
     routes.addAll(new ClusterRoutes(admin).all());
     routes.addAll(new MemberRoutes(admin).all());
     routes.addAll(new NodeRoutes(admin).all());
+    routes.addAll(new BackupRoutes(() -> backups).all());
     routes.addAll(new AuthRoutes(group::auth, config.access().authorizer()).all());
     routes.addAll(new ReplicationRoutes(config, admin).all());
     routes.add(
@@ -188,6 +191,11 @@ public final class HttpServer implements AutoCloseable {
    */
   public void enableReload(Supplier<CompletableFuture<ReloadResult>> handler) {
     reloader = handler;
+  }
+
+  /** Enables the endpoints under {@code /v1/backups}, which do not need a running Raft group. */
+  public void enableBackups(BackupApi api) {
+    backups = api;
   }
 
   /**

@@ -125,7 +125,7 @@ final class JettyListener implements AutoCloseable {
     http.setRequestHeaderSize(MAX_HEADER_BYTES);
     http.setMaxResponseHeaderSize(MAX_HEADER_BYTES);
     // Allow ambiguous URIs, because a key in the path can contain any character. This is safe
-    // because routing uses the raw path and no route serves files.
+    // because routing uses the raw path, and ConsoleFiles accepts only plain file names.
     http.setUriCompliance(UriCompliance.UNSAFE);
     return http;
   }

@@ -18,6 +18,7 @@ import io.quorate.proto.v1.Rollback;
 import io.quorate.proto.v1.RollbackReply;
 import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.proto.v1.RolledBackRecord;
+import io.quorate.server.api.ClusterApi;
 import io.quorate.server.transport.http.DocumentReadRoutes.StoredDocument;
 import io.quorate.server.transport.http.MemberRoutes.Target;
 import java.util.List;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Defines the endpoints under {@code /v1/nodes} and {@code /v1/mirrors} that concern one node's own
- * files. Only that node serves them, and the others redirect to it.
+ * files. Only that node serves them, and the others redirect or forward to it.
  */
 record NodeRoutes(AdminCalls admin) {
   record StageBackup(
@@ -113,7 +114,9 @@ record NodeRoutes(AdminCalls admin) {
                 CLUSTER_READ,
                 Target.class,
                 NodeStatus.class,
-                (target, call) -> admin.onNode(target.node(), call, admin.self())),
+                (target, call) ->
+                    admin.onNodeOrForward(
+                        target.node(), call, admin.self(), ClusterApi::memberStatus)),
         resyncRoute(
             Route.v1("POST", PATH + "/resync", "startResync", "starts copying the leader's data"),
             ResyncRequest.newBuilder().setStart(true).build()),
@@ -179,7 +182,11 @@ record NodeRoutes(AdminCalls admin) {
 
   private CompletableFuture<RollbackReply> rollbacks(
       String node, RollbackRequest request, ApiCall call) {
-    return admin.onNode(node, call, () -> admin.handlers().rollbacks().apply(request));
+    return admin.onNodeOrForward(
+        node,
+        call,
+        () -> admin.handlers().rollbacks().apply(request),
+        (api, member, context) -> api.memberRollbacks(member, request, context));
   }
 
   private CompletableFuture<RollbackPage> rollback(RollbackName request, ApiCall call) {

@@ -12,8 +12,12 @@ import io.quorate.proto.v1.ClusterGrpc.ClusterFutureStub;
 import io.quorate.proto.v1.LeaderChange;
 import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
+import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.RollbackReply;
+import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.proto.v1.ScrubReport;
 import io.quorate.proto.v1.ScrubRequest;
+import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.StepDownRequest;
 import io.quorate.proto.v1.TransferRequest;
 import io.quorate.server.api.Deadline;
@@ -100,6 +104,17 @@ public final class GrpcPeerAdminClient implements PeerAdminClient {
       String address, ScrubRequest request, Deadline deadline) {
     ScrubRequest sent = request.toBuilder().setTimeoutMs(remainingMillis(deadline)).build();
     return call(address, deadline, stub -> stub.scrub(sent));
+  }
+
+  @Override
+  public CompletableFuture<NodeStatus> localStatus(String address, Deadline deadline) {
+    return call(address, deadline, stub -> stub.localStatus(StatusRequest.getDefaultInstance()));
+  }
+
+  @Override
+  public CompletableFuture<RollbackReply> rollbacks(
+      String address, RollbackRequest request, Deadline deadline) {
+    return call(address, deadline, stub -> stub.rollbacks(request));
   }
 
   /** Forwards a change to the access control policy. */

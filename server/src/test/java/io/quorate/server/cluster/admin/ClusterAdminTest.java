@@ -7,12 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.proto.internal.v1.Identity;
 import io.quorate.proto.internal.v1.LeadershipIntent;
+import io.quorate.proto.internal.v1.NodeActivity;
 import io.quorate.proto.v1.AddNodeRequest;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.LeaderChange;
 import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.RollbackReply;
+import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.proto.v1.ScrubReport;
 import io.quorate.proto.v1.ScrubRequest;
 import io.quorate.proto.v1.StepDownRequest;
@@ -42,6 +45,7 @@ import io.quorate.server.cluster.status.PeerStatusClient;
 import io.quorate.server.cluster.status.StatusService;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Role;
+import io.quorate.server.transport.peer.FakePeerTransport;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -80,6 +84,7 @@ class ClusterAdminTest {
     return new ClusterAdmin(
         raft,
         new StatusService("c", raft, NodeStatus::getDefaultInstance, probe),
+        new ActivityService(raft, new FakePeerTransport(), _ -> NodeActivity.getDefaultInstance()),
         new ElectionRecorder(
             raft,
             registry,
@@ -167,6 +172,17 @@ class ClusterAdminTest {
     public CompletableFuture<ScrubReport> scrub(
         String address, ScrubRequest request, Deadline deadline) {
       return sent("scrub", address, request.getForwarded(), ScrubReport.getDefaultInstance());
+    }
+
+    @Override
+    public CompletableFuture<NodeStatus> localStatus(String address, Deadline deadline) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<RollbackReply> rollbacks(
+        String address, RollbackRequest request, Deadline deadline) {
+      throw new UnsupportedOperationException();
     }
   }
 

@@ -32,11 +32,13 @@ import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.ReplicationSettings;
 import io.quorate.proto.v1.ResyncReply;
 import io.quorate.proto.v1.RollbackReply;
+import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.proto.v1.ScrubReport;
 import io.quorate.proto.v1.ScrubRequest;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.StepDownRequest;
 import io.quorate.proto.v1.TransferRequest;
+import io.quorate.server.api.ClusterActivity;
 import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
@@ -222,6 +224,22 @@ class GrpcServerTest {
   }
 
   private static final class FakeCluster implements ClusterApi {
+    @Override
+    public CompletableFuture<ClusterActivity> activity(Duration window, RequestContext context) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<NodeStatus> memberStatus(String member, RequestContext context) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<RollbackReply> memberRollbacks(
+        String member, RollbackRequest request, RequestContext context) {
+      throw new UnsupportedOperationException();
+    }
+
     @Override
     public CompletableFuture<ClusterStatus> status(StatusRequest request, RequestContext context) {
       return CompletableFuture.completedFuture(

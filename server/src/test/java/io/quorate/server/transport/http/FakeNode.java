@@ -71,7 +71,8 @@ final class FakeNode implements NodeHealth {
         clientTimeout,
         1 << 20,
         "0.0.0.0:7400",
-        1_000_000);
+        1_000_000,
+        true);
   }
 
   /** Starts an HTTP server for a healthy node. */
