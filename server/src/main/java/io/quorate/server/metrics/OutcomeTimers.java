@@ -75,6 +75,9 @@ final class OutcomeTimers {
         .description(description)
         .tags(tags.and("outcome", outcome))
         .serviceLevelObjectives(
+            Duration.ofNanos(100_000),
+            Duration.ofNanos(250_000),
+            Duration.ofNanos(500_000),
             Duration.ofMillis(1),
             Duration.ofMillis(2),
             Duration.ofMillis(5),
