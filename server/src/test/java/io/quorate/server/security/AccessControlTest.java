@@ -228,11 +228,12 @@ class AccessControlTest {
   }
 
   @Test
-  void probesNeedNoCredentials() throws Exception {
+  void probesAndTheConsolesFilesNeedNoCredentials() throws Exception {
     TestClient client = leader();
     for (String probe : PROBES) {
       assertEquals("OK", client.request(probe).code(), probe);
     }
+    assertEquals("OK", client.request("GET /console/").code());
     assertEquals("OK", client.call(HealthGrpc.getCheckMethod(), "").code());
     var watch = client.open(HealthGrpc.getWatchMethod(), new Metadata()).send("");
     watch.call.halfClose();
@@ -377,6 +378,15 @@ class AccessControlTest {
     awaitAudit(member, "action=PUT /v1/nodes/{node}/staged-backup", "result=NOT_FOUND");
     String log = member.audit().toString();
     assertFalse(log.contains(secret) || log.contains("password@"));
+  }
+
+  @Test
+  void aRequestForAnotherMembersRollbacksIsForwardedAsItsCaller() throws Exception {
+    TestClient client = Objects.requireNonNull(admins.get(cluster.follower()));
+    Member owner = cluster.leader();
+    assertEquals("OK", client.request("GET /v1/nodes/" + owner.name() + "/rollbacks").code());
+    awaitAudit(client.member(), "action=GET /v1/nodes/{node}/rollbacks", "user=admin");
+    awaitAudit(owner, "action=quorate.v1.Cluster/Rollbacks", "user=admin");
   }
 
   @Test
