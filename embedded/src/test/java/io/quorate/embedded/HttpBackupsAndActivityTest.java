@@ -85,7 +85,9 @@ class HttpBackupsAndActivityTest {
     String id = first.at("/current/id").asText();
     assertEquals(List.of(id), first.get("backups").findValuesAsText("id"));
     assertEquals("n2", first.at("/backups/0/node").asText());
-    soon().until(() -> call("n1", 200, "GET /v1/cluster").at("/backup/latest_id").asText(), id::equals);
+    soon()
+        .until(
+            () -> call("n1", 200, "GET /v1/cluster").at("/backup/latest_id").asText(), id::equals);
 
     try (var file = FileChannel.open(repository.resolve("LOCK"), StandardOpenOption.WRITE);
         var _ = file.lock()) {

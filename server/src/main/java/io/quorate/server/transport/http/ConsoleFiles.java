@@ -1,5 +1,6 @@
 package io.quorate.server.transport.http;
 
+import static io.quorate.server.transport.http.JsonFields.orEmpty;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
@@ -55,6 +56,10 @@ final class ConsoleFiles {
   private static final Pattern IMPORT_MAP =
       Pattern.compile("<script type=\"importmap\">(.*?)</script>", Pattern.DOTALL);
 
+  /** Matches gzip in an Accept-Encoding header, unless its quality is 0. */
+  private static final Pattern ACCEPTS_GZIP =
+      Pattern.compile("\\bgzip\\b(?! *; *q=0(?:\\.0*)? *(?:,|$))");
+
   private final boolean enabled;
   private final Map<String, Content> loaded = new ConcurrentHashMap<>();
 
@@ -103,10 +108,10 @@ final class ConsoleFiles {
     headers.put("Content-Security-Policy", file.policy);
     headers.put("X-Content-Type-Options", "nosniff");
     headers.put("Referrer-Policy", "same-origin");
-    if (request.getCSV(HttpHeader.IF_NONE_MATCH, true).contains(file.etag)) {
+    if (orEmpty(request.get(HttpHeader.IF_NONE_MATCH)).contains(file.etag)) {
       return reply(304, headers, file.type, new byte[0]);
     }
-    if (request.getQualityCSV(HttpHeader.ACCEPT_ENCODING).contains("gzip")) {
+    if (ACCEPTS_GZIP.matcher(orEmpty(request.get(HttpHeader.ACCEPT_ENCODING))).find()) {
       headers.put("Content-Encoding", "gzip");
       return reply(200, headers, file.type, file.gzipped);
     }
