@@ -82,7 +82,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <executions>
-          <!-- Tests the client with the oldest supported library versions, which are those of Spring Boot 4.1.0. -->
+          <!-- Tests the client with the oldest supported library versions. For gRPC and protobuf, they are those of Spring Boot 4.1.0. -->
           <execution>
             <id>oldest-libraries</id>
             <goals>
@@ -94,10 +94,12 @@
               <systemPropertyVariables>
                 <quorate.oldest.protobuf>4.34.2</quorate.oldest.protobuf>
                 <quorate.oldest.grpc>1.80.0</quorate.oldest.grpc>
+                <quorate.oldest.opentelemetry>1.62.0</quorate.oldest.opentelemetry>
               </systemPropertyVariables>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>com.google.protobuf:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.grpc:*</classpathDependencyExclude>
+                <classpathDependencyExclude>io.opentelemetry:*</classpathDependencyExclude>
               </classpathDependencyExcludes>
               <additionalClasspathDependencies>
                 <additionalClasspathDependency>
@@ -119,6 +121,11 @@
                   <groupId>io.grpc</groupId>
                   <artifactId>grpc-stub</artifactId>
                   <version>1.80.0</version>
+                </additionalClasspathDependency>
+                <additionalClasspathDependency>
+                  <groupId>io.opentelemetry</groupId>
+                  <artifactId>opentelemetry-api</artifactId>
+                  <version>1.62.0</version>
                 </additionalClasspathDependency>
               </additionalClasspathDependencies>
             </configuration>

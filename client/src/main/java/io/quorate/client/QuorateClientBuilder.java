@@ -1,5 +1,6 @@
 package io.quorate.client;
 
+import io.opentelemetry.api.OpenTelemetry;
 import io.quorate.client.internal.ChannelSecurity;
 import io.quorate.client.internal.ClientImpl;
 import io.quorate.tls.BearerToken;
@@ -44,6 +45,7 @@ public final class QuorateClientBuilder {
   private @Nullable TlsOptions tls;
   private @Nullable BearerToken token;
   private @Nullable Path tokenFile;
+  private @Nullable OpenTelemetry openTelemetry;
 
   QuorateClientBuilder() {}
 
@@ -338,6 +340,25 @@ public final class QuorateClientBuilder {
   }
 
   /**
+   * Traces reads and writes with OpenTelemetry. By default, the client records no spans and sends
+   * no trace context, even if a global instance is registered.
+   *
+   * <p>Each request gets a client span, whose parent is the current span of the thread that made
+   * the call. Retries are events of that span. Nodes with a {@code tracing.endpoint} add their own
+   * spans to the trace. Spans never contain keys, values or tokens.
+   *
+   * <p>Spans end on the client's I/O thread, so span processors must not block. Use a {@code
+   * BatchSpanProcessor}.
+   *
+   * @param instance the application's instance, which the client does not shut down
+   * @return this builder
+   */
+  public QuorateClientBuilder openTelemetry(OpenTelemetry instance) {
+    openTelemetry = Objects.requireNonNull(instance);
+    return this;
+  }
+
+  /**
    * Records every operation on keys to a file. See {@link #recordHistory(HistoryRecording)} for
    * details.
    *
@@ -397,7 +418,7 @@ public final class QuorateClientBuilder {
       throw new IllegalArgumentException("no endpoints are set; specify at least one as HOST:PORT");
     }
     var security = ChannelSecurity.load(tls, token, tokenFile);
-    return new ClientImpl(settings(), security, callbackExecutor, recording);
+    return new ClientImpl(settings(), security, callbackExecutor, recording, openTelemetry);
   }
 
   private static long parseLong(String option, String value) {

@@ -5,21 +5,26 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.Message;
 import io.grpc.Channel;
+import io.opentelemetry.api.OpenTelemetry;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /**
- * A smoke test that the build also runs against the oldest supported versions of gRPC and protobuf
- * (see pom.xml).
+ * A smoke test that the build also runs against the oldest supported versions of gRPC, protobuf and
+ * OpenTelemetry (see pom.xml).
  */
 class OldestLibrariesTest {
   @Test
   void putsAndScans() {
     assertVersion(Message.class, System.getProperty("quorate.oldest.protobuf"));
     assertVersion(Channel.class, System.getProperty("quorate.oldest.grpc"));
+    assertVersion(OpenTelemetry.class, System.getProperty("quorate.oldest.opentelemetry"));
+    var spans = new RecordedSpans();
     try (var cluster = new FakeCluster(1);
-        var client = cluster.client().timeout(Duration.ofSeconds(30)).build()) {
+        var client =
+            cluster.client().openTelemetry(spans).timeout(Duration.ofSeconds(30)).build()) {
       assertEquals(1, client.kv().put("a", "1").version());
+      assertEquals("applied", spans.all().get(0).attributes.get("quorate.outcome"));
       try (var cursor = client.kv().scan(ScanOptions.all())) {
         assertEquals(1, cursor.stream().count());
       }

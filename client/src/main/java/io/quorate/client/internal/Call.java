@@ -1,6 +1,7 @@
 package io.quorate.client.internal;
 
 import io.quorate.client.OperationId;
+import io.quorate.client.QuorateException;
 import io.quorate.proto.v1.Error;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -24,6 +25,9 @@ final class Call {
   final CallScope scope;
   final CompletableFuture<Response> response = new CompletableFuture<>();
   final long started = System.nanoTime();
+
+  /** The span of this call, or null if it is not traced. */
+  final @Nullable CallSpan span;
 
   /** The attempts that are still awaiting a response, oldest first. */
   final List<CallAttempt> pendingAttempts = new ArrayList<>(1);
@@ -74,11 +78,26 @@ final class Call {
   Call(Request request, CallScope scope) {
     this.request = request;
     this.scope = scope;
+    this.span = scope.startSpan(request);
     this.dueAt = deadline();
     if (request instanceof Request.Watch watch) {
       failedNodes.addAll(watch.failedNodes());
       lastNode = watch.lastNode();
     }
+  }
+
+  void complete(Response result) {
+    if (span != null) {
+      span.end(result);
+    }
+    response.complete(result);
+  }
+
+  void fail(QuorateException failure) {
+    if (span != null) {
+      span.end(failure);
+    }
+    response.completeExceptionally(failure);
   }
 
   boolean isWrite() {

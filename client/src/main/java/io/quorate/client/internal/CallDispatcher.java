@@ -171,14 +171,14 @@ final class CallDispatcher implements Connection.Events {
     drainScheduled.set(false);
     for (var call = inbox.poll(); call != null; call = inbox.poll()) {
       call.done = true;
-      call.response.completeExceptionally(CallFailure.closed(call).exception());
+      call.fail(CallFailure.closed(call).exception());
     }
   }
 
   private void begin(Call call) {
     if (closed) {
       call.done = true;
-      call.response.completeExceptionally(CallFailure.closed(call).exception());
+      call.fail(CallFailure.closed(call).exception());
       return;
     }
     outstanding.add(call);
@@ -253,6 +253,9 @@ final class CallDispatcher implements Connection.Events {
     call.pendingAttempts.add(attempt);
     call.scope.countAttempt();
     call.lastNode = connection.node();
+    if (call.span != null) {
+      call.span.onAttempt(connection.node());
+    }
     connection.send(attempt);
     scheduleCheck(call);
   }
@@ -339,6 +342,9 @@ final class CallDispatcher implements Connection.Events {
     call.addHistory(
         "%s: no response for %d ms"
             .formatted(node, TimeUnit.NANOSECONDS.toMillis(now - attempt.startNanos)));
+    if (call.span != null) {
+      call.span.onOverdue(node);
+    }
     if (unresponsive) {
       members.suspect(node);
     }
@@ -420,6 +426,9 @@ final class CallDispatcher implements Connection.Events {
       }
       call.uncertain |= call.isWrite() && attempt.isSent();
       call.addHistory(connection.node() + ": " + reason);
+      if (call.span != null) {
+        call.span.onConnectionLost(connection.node());
+      }
       if (closed || !call.pendingAttempts.isEmpty()) {
         scheduleCheck(call);
       } else if (call.connectionLosses++ == 0) {
@@ -432,6 +441,9 @@ final class CallDispatcher implements Connection.Events {
 
   private void onError(Call call, CallAttempt attempt, Error error, boolean replicated) {
     call.addHistory(attempt.connection.node() + ": " + ErrorMapper.text(error));
+    if (call.span != null) {
+      call.span.onError(attempt.connection.node(), error);
+    }
     call.lastError = error;
     call.failedNodes.add(attempt.connection.node());
     call.uncertain |= call.isWrite() && ErrorMapper.outcome(error) == Outcome.UNKNOWN;
@@ -518,14 +530,14 @@ final class CallDispatcher implements Connection.Events {
   private void complete(Call call, Response response) {
     if (markDone(call)) {
       sessions.onCallDone(call, false);
-      call.response.complete(response);
+      call.complete(response);
     }
   }
 
   private void finish(Call call, CallFailure failure) {
     if (markDone(call)) {
       sessions.onCallDone(call, failure.isUnknown());
-      call.response.completeExceptionally(failure.exception());
+      call.fail(failure.exception());
     }
   }
 

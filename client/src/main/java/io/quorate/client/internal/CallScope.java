@@ -9,14 +9,26 @@ import org.jspecify.annotations.Nullable;
  */
 final class CallScope {
   private final long timeout;
+  private final @Nullable CallTracer tracer;
   private volatile long deadline;
   private volatile boolean cancelled;
   private volatile @Nullable Call current;
   private final AtomicLong attempts = new AtomicLong();
 
+  /** Creates a scope whose requests are not traced, such as those of background work. */
   CallScope(long timeoutNanos) {
+    this(timeoutNanos, null);
+  }
+
+  CallScope(long timeoutNanos, @Nullable CallTracer tracer) {
+    this.tracer = tracer;
     timeout = timeoutNanos;
     deadline = System.nanoTime() + timeoutNanos;
+  }
+
+  /** Starts the span of one of this call's requests, or returns null if it is not traced. */
+  @Nullable CallSpan startSpan(Request request) {
+    return tracer == null ? null : tracer.start(request);
   }
 
   /** Returns the timeout of the entire API call, in nanoseconds. */

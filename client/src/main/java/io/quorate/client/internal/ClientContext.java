@@ -50,8 +50,14 @@ final class ClientContext {
   final Set<WatchCall> watches = ConcurrentHashMap.newKeySet();
 
   private final InFlightLimiter limiter;
+  private final @Nullable CallTracer tracer;
 
-  ClientContext(ClientSettings settings, ChannelSecurity security, @Nullable Executor callbacks) {
+  ClientContext(
+      ClientSettings settings,
+      ChannelSecurity security,
+      @Nullable Executor callbacks,
+      @Nullable CallTracer tracer) {
+    this.tracer = tracer;
     this.settings = settings;
     loop = new ClientEventLoop(callbacks);
     channels = new ChannelFactory(loop, security);
@@ -61,6 +67,11 @@ final class ClientContext {
     limiter = new InFlightLimiter(settings);
   }
 
+  /** Creates the scope of an API call. Must run on the thread that makes the call. */
+  private CallScope newScope(Duration timeout) {
+    return new CallScope(timeout.toNanos(), tracer == null ? null : tracer.inCurrentContext());
+  }
+
   /**
    * Starts an asynchronous call. The returned future completes on the callback executor, so it is
    * safe to expose to the application. It fails immediately if the in-flight limit has been
@@ -68,7 +79,7 @@ final class ClientContext {
    */
   <T> CompletableFuture<T> async(
       Duration timeout, long bytes, Function<CallScope, CompletableFuture<T>> body) {
-    var scope = new CallScope(timeout.toNanos());
+    var scope = newScope(timeout);
     var future = new CallFuture<T>(scope);
     try {
       limiter.acquireNow(bytes);
@@ -167,7 +178,7 @@ final class ClientContext {
   /** Starts a call. Blocks only while the client is at its limit of in-flight calls. */
   <T> Pending<T> begin(
       Duration timeout, long bytes, Function<CallScope, CompletableFuture<T>> body) {
-    var scope = new CallScope(timeout.toNanos());
+    var scope = newScope(timeout);
     try {
       limiter.acquire(bytes, scope);
     } catch (InterruptedException interrupted) {

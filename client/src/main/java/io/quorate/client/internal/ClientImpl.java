@@ -1,6 +1,7 @@
 package io.quorate.client.internal;
 
 import io.grpc.ManagedChannel;
+import io.opentelemetry.api.OpenTelemetry;
 import io.quorate.client.Admin;
 import io.quorate.client.ClientSettings;
 import io.quorate.client.CollectionInfo;
@@ -48,11 +49,13 @@ public final class ClientImpl implements QuorateClient {
       ClientSettings settings,
       ChannelSecurity security,
       @Nullable Executor callbacks,
-      @Nullable HistoryRecording recording) {
+      @Nullable HistoryRecording recording,
+      @Nullable OpenTelemetry openTelemetry) {
+    var tracer = openTelemetry == null ? null : CallTracer.of(openTelemetry);
     // Open the operation history file first, so that no threads are leaked if the file cannot be
     // opened.
     log = recording == null ? null : new OperationRecorder(recording, settings);
-    context = new ClientContext(settings, security, callbacks);
+    context = new ClientContext(settings, security, callbacks, tracer);
     kvCalls = log == null ? new KvCalls(context) : new RecordedKvCalls(context, log);
     callOptions = CallOptions.of(settings);
     unary = new UnaryRpcClient(context);

@@ -4,8 +4,10 @@ import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.MultiGet;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.TraceContext;
 import io.quorate.proto.v1.WriteRequest;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** Builds the protobuf request for each attempt of a client call. */
 final class RequestEncoder {
@@ -37,25 +39,30 @@ final class RequestEncoder {
     var request = io.quorate.proto.v1.Request.newBuilder().setId(attempt.id());
     var call = attempt.call;
     var timeoutMs = timeoutMs(call.scope.deadline() - now);
+    var trace = call.span == null ? null : call.span.context();
     if (call.request instanceof Request.Write write) {
-      request.setWrite(write(write, call, timeoutMs));
+      request.setWrite(write(write, call, timeoutMs, trace));
     } else if (call.request instanceof Request.Read read) {
-      request.setRead(withTimeout(read.request(), timeoutMs));
+      request.setRead(read(read.request(), timeoutMs, trace));
     } else if (call.request instanceof Request.Page page) {
-      request.setRead(withTimeout(page.request(), timeoutMs));
+      request.setRead(read(page.request(), timeoutMs, trace));
     } else {
       throw new AssertionError("a connection request cannot be sent to a node");
     }
     return request.build();
   }
 
-  private static WriteRequest write(Request.Write write, Call call, int timeoutMs) {
+  private static WriteRequest write(
+      Request.Write write, Call call, int timeoutMs, @Nullable TraceContext trace) {
     var request = WriteRequest.newBuilder().setOperation(write.operation()).setTimeoutMs(timeoutMs);
     var concern = write.concern();
     var committed = ProtoEncoder.COMMITTED.equals(concern);
     request.setAcceptTentative(write.operation().hasPut() && !committed);
     if (concern != null && !committed) {
       request.setConcern(concern);
+    }
+    if (trace != null) {
+      request.setTrace(trace);
     }
     var session = call.session;
     if (session != null) {
@@ -67,10 +74,13 @@ final class RequestEncoder {
     return request.build();
   }
 
-  private static ReadRequest withTimeout(ReadRequest request, int timeoutMs) {
-    return request.toBuilder()
-        .setOptions(request.getOptions().toBuilder().setTimeoutMs(timeoutMs))
-        .build();
+  private static ReadRequest read(ReadRequest read, int timeoutMs, @Nullable TraceContext trace) {
+    var request =
+        read.toBuilder().setOptions(read.getOptions().toBuilder().setTimeoutMs(timeoutMs));
+    if (trace != null) {
+      request.setTrace(trace);
+    }
+    return request.build();
   }
 
   /**
