@@ -5,7 +5,6 @@ import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
 import io.quorate.command.TermIndex;
 import java.util.List;
-import java.util.function.BiConsumer;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.TransactionContextImpl;
@@ -18,9 +17,19 @@ import org.jspecify.annotations.Nullable;
  * nodes, and after a restart, only the encoded bytes are available.
  */
 public final class EntrySubmission implements Message {
+  /** Receives the results of an entry. */
+  public interface ApplyListener {
+    /**
+     * Reports the result of each command, in order.
+     *
+     * @param startNanos the {@link System#nanoTime} at which the engine started to apply the entry
+     */
+    void applied(TermIndex position, List<AppliedCommand> results, long startNanos);
+  }
+
   private final Entry entry;
   private final ByteString content;
-  private final BiConsumer<TermIndex, List<AppliedCommand>> whenApplied;
+  private final ApplyListener whenApplied;
   private volatile @Nullable TransactionContextImpl context;
 
   /**
@@ -28,7 +37,7 @@ public final class EntrySubmission implements Message {
    * final. It must not block, and must not read the state machine's data, which does not reflect
    * the entry yet.
    */
-  public EntrySubmission(Entry entry, BiConsumer<TermIndex, List<AppliedCommand>> whenApplied) {
+  public EntrySubmission(Entry entry, ApplyListener whenApplied) {
     this.entry = entry;
     this.content = RatisBytes.wrap(EntryCodec.encode(entry));
     this.whenApplied = whenApplied;
@@ -67,8 +76,8 @@ public final class EntrySubmission implements Message {
     this.context = (TransactionContextImpl) context;
   }
 
-  void applied(TermIndex position, List<AppliedCommand> results) {
-    whenApplied.accept(position, results);
+  void applied(TermIndex position, List<AppliedCommand> results, long startNanos) {
+    whenApplied.applied(position, results, startNanos);
   }
 
   @Override

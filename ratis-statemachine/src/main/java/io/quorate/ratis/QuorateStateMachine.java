@@ -173,6 +173,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
     if (failed) {
       return;
     }
+    long startNanos = submission == null ? 0 : System.nanoTime();
     try {
       engine()
           .apply(
@@ -181,7 +182,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
               host.keepsData() ? entry : entry.withoutData(),
               results -> {
                 if (submission != null) {
-                  submission.applied(position, results);
+                  submission.applied(position, results, startNanos);
                 }
               });
     } catch (RuntimeException | java.lang.Error e) {

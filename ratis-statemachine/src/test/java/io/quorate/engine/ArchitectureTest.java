@@ -40,6 +40,7 @@ class ArchitectureTest {
         .resideInAnyPackage(
             "org.apache.ratis..",
             "io.grpc..",
+            "io.opentelemetry..",
             "io.quorate.ratis..",
             "java.time..",
             "java.util.random..")

@@ -28,6 +28,10 @@ public final class Main {
 
   private static final Logger LOG = LoggerFactory.getLogger(Main.class);
 
+  /** This strong reference keeps the logger's level, because loggers are otherwise held weakly. */
+  private static final java.util.logging.Logger OPEN_TELEMETRY_LOG =
+      java.util.logging.Logger.getLogger("io.opentelemetry");
+
   /** How long a halted node may take to transfer leadership and close its files. */
   private static final Duration FATAL_EXIT_TIMEOUT = Duration.ofSeconds(10);
 
@@ -92,6 +96,9 @@ public final class Main {
     // gRPC uses java.util.logging and prints a stack trace for every unreachable peer. Quorate
     // reports the same event in a single line.
     java.util.logging.Logger.getLogger("").setLevel(java.util.logging.Level.SEVERE);
+    // OpenTelemetry prints a stack trace for failed exports, which Quorate also reports in one
+    // line.
+    OPEN_TELEMETRY_LOG.setLevel(java.util.logging.Level.OFF);
     CountDownLatch stopped = new CountDownLatch(1);
     ServerNode node;
     try {

@@ -66,6 +66,7 @@ class ArchitectureTest {
           new Area("metrics", "metrics", "raft storage"),
           new Area("ratis", "raft.ratis..", "raft storage metrics"),
           new Area("rpc", "transport.rpc", ""),
+          new Area("tracing", "tracing", "rpc"),
           new Area("servers", "transport.grpc transport.http", "storage rpc"),
           new Area("peer", "transport.peer", "raft rpc cluster replication shipping"),
           new Area("request", "request..", "raft storage rpc peer"),
@@ -82,7 +83,7 @@ class ArchitectureTest {
               "node",
               "node..",
               "raft storage metrics ratis rpc servers peer request cluster replication backup"
-                  + " warmup shipping"));
+                  + " warmup shipping tracing"));
 
   private static String[] qualified(List<String> packages) {
     return packages.stream().map(name -> SERVER + "." + name).toArray(String[]::new);
@@ -155,6 +156,17 @@ class ArchitectureTest {
         .should()
         .dependOnClassesThat()
         .resideInAPackage("org.apache.lucene..")
+        .check(CLASSES);
+  }
+
+  @Test
+  void onlyTheTracingPackageDependsOnOpenTelemetry() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage("io.quorate.server.tracing..")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("io.opentelemetry..")
         .check(CLASSES);
   }
 

@@ -1,20 +1,30 @@
 package io.quorate.server.api;
 
+import io.quorate.proto.v1.TraceContext;
+import io.quorate.proto.v1.WriteRequest;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The context of a request: its deadline, its caller and its memory reservation.
+ * The context of a request: its deadline, its caller, its memory reservation and its trace.
  *
  * @param memory tracks the memory that the request uses; the gRPC or HTTP server releases the
  *     reservation once the reply is sent
  * @param linger how long the leader may delay the request's writes, so that they share a log entry
  *     with the next write. It does not change the order of writes, and is not forwarded
+ * @param traceParent the trace context from the headers of an HTTP request, or null if it has none
+ * @param trace the recorder of the request's phases, or null if the request is not being traced
  */
 public record RequestContext(
-    Deadline deadline, Caller caller, RequestMemoryLimiter.Reservation memory, Duration linger) {
+    Deadline deadline,
+    Caller caller,
+    RequestMemoryLimiter.Reservation memory,
+    Duration linger,
+    @Nullable TraceContext traceParent,
+    @Nullable RequestTrace trace) {
   /** Creates a context for a request whose writes are not delayed. */
   public RequestContext(Deadline deadline, Caller caller, RequestMemoryLimiter.Reservation memory) {
-    this(deadline, caller, memory, Duration.ZERO);
+    this(deadline, caller, memory, Duration.ZERO, null, null);
   }
 
   /** Creates a context for a request whose memory use is not limited. */
@@ -29,16 +39,31 @@ public record RequestContext(
 
   /** Returns a copy of this context with a different deadline. */
   public RequestContext withDeadline(Deadline other) {
-    return new RequestContext(other, caller, memory, linger);
+    return new RequestContext(other, caller, memory, linger, traceParent, trace);
   }
 
   /** Returns a copy of this context with a different caller. */
   public RequestContext withCaller(Caller other) {
-    return new RequestContext(deadline, other, memory, linger);
+    return new RequestContext(deadline, other, memory, linger, traceParent, trace);
   }
 
   /** Returns a copy of this context with a different linger time. */
   public RequestContext withLinger(Duration other) {
-    return new RequestContext(deadline, caller, memory, other);
+    return new RequestContext(deadline, caller, memory, other, traceParent, trace);
+  }
+
+  /** Returns a copy of this context with a different parent for the request's spans. */
+  public RequestContext withTraceParent(TraceContext other) {
+    return new RequestContext(deadline, caller, memory, linger, other, trace);
+  }
+
+  /** Returns a copy of this context with a different trace. */
+  public RequestContext withTrace(@Nullable RequestTrace other) {
+    return new RequestContext(deadline, caller, memory, linger, traceParent, other);
+  }
+
+  /** Returns the trace of one write of the batch, or null if that write is not being traced. */
+  public @Nullable RequestTrace traceOf(WriteRequest write) {
+    return trace == null ? null : trace.of(write);
   }
 }

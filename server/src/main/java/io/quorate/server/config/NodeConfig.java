@@ -49,6 +49,7 @@ public record NodeConfig(
     Session session,
     Backup backup,
     Election election,
+    Tracing tracing,
     Tls tls,
     Auth auth,
     Audit audit,
@@ -241,6 +242,14 @@ public record NodeConfig(
   public record Election(
       Duration transferTimeout, boolean fastFailover, int priority, boolean warmUp) {}
 
+  /**
+   * The settings for exporting traces.
+   *
+   * @param endpoint the URL of the OTLP collector; an empty string disables tracing
+   * @param sampleRatio the fraction of the requests without a trace context that are traced
+   */
+  public record Tracing(String endpoint, double sampleRatio) {}
+
   /** The TLS mode and files. The peer files default to the main ones. */
   public record Tls(
       TlsMode mode,
@@ -423,6 +432,7 @@ public record NodeConfig(
             settings.get(SettingCatalog.FAST_FAILOVER),
             settings.get(SettingCatalog.ELECTION_PRIORITY),
             settings.get(SettingCatalog.WARM_UP)),
+        TracingSettings.of(settings),
         new Tls(
             settings.get(SecuritySettings.TLS_MODE),
             settings.get(SecuritySettings.TLS_CERT),

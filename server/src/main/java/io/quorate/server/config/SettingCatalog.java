@@ -673,6 +673,7 @@ final class SettingCatalog {
               + " the JVM so that the first real failover is as fast as later ones.");
 
   static {
+    DECLARED.addAll(TracingSettings.ALL);
     DECLARED.addAll(EmbedderSettings.ALL);
     DECLARED.addAll(SecuritySettings.ALL);
   }

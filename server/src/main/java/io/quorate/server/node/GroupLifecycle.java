@@ -105,7 +105,7 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
     }
     Group group = groups.open(context, spec);
     nodes.enableJoins(group.joinService());
-    KvApi api = group.metered(kvDecorator.apply(group.kv()));
+    KvApi api = context.tracing().decorate(group.metered(kvDecorator.apply(group.kv())));
     var overGrpc = new AuthorizedKv(context.authorizer(), api, true);
     var overHttp = new AuthorizedKv(context.authorizer(), api, false);
     KvService service = new KvService(overGrpc, overGrpc, group.topology(), errors);

@@ -41,6 +41,7 @@ import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.disk.DiskSpace;
 import io.quorate.server.storage.disk.DiskSpaceMonitor;
 import io.quorate.server.storage.state.AuthPolicyStore;
+import io.quorate.server.tracing.Tracing;
 import io.quorate.server.transport.grpc.GrpcServer;
 import io.quorate.server.transport.http.HttpConfig;
 import io.quorate.server.transport.http.HttpServer;
@@ -84,6 +85,7 @@ public final class Node implements ServerNode {
   private final FatalErrorHandler fatalErrors = new FatalErrorHandler(this::halt);
   private final TransportSecurity security;
   private final Authorizer authorizer;
+  private final Tracing tracing;
   private final NodeProfile profile;
   private final DataDirectory directory;
   private final AuthPolicyStore policies;
@@ -127,6 +129,7 @@ public final class Node implements ServerNode {
       this.config = config;
       this.kvDecorator = kvDecorator;
       this.security = NodeComponents.loadCertificates(config);
+      this.tracing = resources.add(Tracing.start(config, Version.TEXT));
       this.directory =
           resources.add(
               DataDirectory.open(config.node().dataDir(), config.cluster(), config.node().name()));
@@ -281,6 +284,7 @@ public final class Node implements ServerNode {
             config,
             security,
             authorizer,
+            tracing,
             profile,
             directory,
             policies,

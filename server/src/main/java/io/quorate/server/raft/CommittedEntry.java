@@ -7,5 +7,8 @@ import java.util.List;
 /**
  * A log entry that has been committed and applied on this node, with the result of each of its
  * commands in order.
+ *
+ * @param applyStartNanos the {@link System#nanoTime} at which the engine started to apply the entry
  */
-public record CommittedEntry(TermIndex position, List<AppliedCommand> results) {}
+public record CommittedEntry(
+    TermIndex position, List<AppliedCommand> results, long applyStartNanos) {}

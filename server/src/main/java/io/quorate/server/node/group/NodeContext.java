@@ -13,6 +13,7 @@ import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.disk.DiskSpaceMonitor;
 import io.quorate.server.storage.state.AuthPolicyStore;
+import io.quorate.server.tracing.Tracing;
 import io.quorate.server.transport.peer.GrpcHelloClient;
 import io.quorate.server.transport.rpc.GroupScopedChannels;
 import java.util.Optional;
@@ -36,6 +37,7 @@ public record NodeContext(
     NodeConfig config,
     TransportSecurity security,
     Authorizer authorizer,
+    Tracing tracing,
     NodeProfile profile,
     DataDirectory directory,
     AuthPolicyStore policies,

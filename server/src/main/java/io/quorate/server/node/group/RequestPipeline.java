@@ -21,6 +21,7 @@ import io.quorate.server.request.read.MemberReadSource;
 import io.quorate.server.request.read.ReadService;
 import io.quorate.server.request.read.WitnessReadRejector;
 import io.quorate.server.request.watch.WatchManager;
+import io.quorate.server.request.write.TracedForwarder;
 import io.quorate.server.request.write.WriteConcernWaiter;
 import io.quorate.server.request.write.WriteForwarder;
 import io.quorate.server.request.write.WriteRejection;
@@ -96,7 +97,8 @@ final class RequestPipeline {
     // A node without data must not serve reads until a full sync or log replication populates it.
     core.onEmptyState(reader::blockReads);
 
-    core.dispatcher.onForwardedWrites(new AuthorizedKv(core.node.authorizer(), api(), false));
+    core.dispatcher.onForwardedWrites(
+        new AuthorizedKv(core.node.authorizer(), core.node.tracing().decorate(api()), false));
     core.dispatcher.onRequest(
         KindCase.READ_INDEX_REQUEST,
         (_, frame) ->
@@ -126,11 +128,12 @@ final class RequestPipeline {
             core.tracker,
             core.memberCache::isIntendedVoter,
             core.memberCache::isWitness),
-        new WriteForwarder(
-            replicator,
-            core.peerConnections,
-            leaderChanges,
-            () -> UnreachablePrimaryAdvice.check(replicator, core.peerConnections::isBroken)),
+        new TracedForwarder(
+            new WriteForwarder(
+                replicator,
+                core.peerConnections,
+                leaderChanges,
+                () -> UnreachablePrimaryAdvice.check(replicator, core.peerConnections::isBroken))),
         new WriteValidator(core.config.limits().valueBytes()),
         new WriteReplyBuilder(
             replicator.groupId(),

@@ -24,6 +24,7 @@ import io.quorate.server.metrics.ActivityHistory;
 import io.quorate.server.metrics.Metrics;
 import io.quorate.server.node.NodeComponents;
 import io.quorate.server.node.ServerNode;
+import io.quorate.server.node.Version;
 import io.quorate.server.replication.rollback.RollbackStore;
 import io.quorate.server.replication.snapshot.CheckpointServer;
 import io.quorate.server.replication.snapshot.TransferConfig;
@@ -43,6 +44,7 @@ import io.quorate.server.shipping.RetentionHolds;
 import io.quorate.server.shipping.Upstream;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.disk.DiskSpaceMonitor;
+import io.quorate.server.tracing.Tracing;
 import io.quorate.server.transport.grpc.AuthService;
 import io.quorate.server.transport.grpc.ClusterService;
 import io.quorate.server.transport.grpc.GrpcLockService;
@@ -88,6 +90,7 @@ public final class MirrorNode implements ServerNode {
   private final DataDirectory directory;
   private final MirrorState state;
   private final Authorizer authorizer;
+  private final Tracing tracing;
   private final MirrorTracker descendants =
       new MirrorTracker(new RetentionHolds(System::nanoTime), System::nanoTime);
   private final MirrorStatusReporter reporter;
@@ -122,6 +125,7 @@ public final class MirrorNode implements ServerNode {
       String name = config.node().name();
       Path dataDir = config.node().dataDir();
       this.security = NodeComponents.loadCertificates(config);
+      this.tracing = resources.add(Tracing.start(config, Version.TEXT));
       this.directory = resources.add(DataDirectory.open(dataDir, config.cluster(), name));
       directory.requireNoMemberData();
       DiskSpaceMonitor disk = resources.add(NodeComponents.diskMonitor(config));
@@ -325,10 +329,11 @@ public final class MirrorNode implements ServerNode {
     KvApi decorated = kvDecorator.apply(new KvApi(rejectWrites, embedding, this::watch));
     ReadApi metered = metrics.metered(decorated.reads());
     var api =
-        new KvApi(
-            metrics.metered(decorated.writes()),
-            source.confirmsReads() ? metered : new EventualByDefault(metered),
-            decorated.watches());
+        tracing.decorate(
+            new KvApi(
+                metrics.metered(decorated.writes()),
+                source.confirmsReads() ? metered : new EventualByDefault(metered),
+                decorated.watches()));
     var overGrpc = new AuthorizedKv(authorizer, api, true);
     var overHttp = new AuthorizedKv(authorizer, api, false);
     var service = new KvService(overGrpc, overGrpc, reporter, errors);

@@ -59,7 +59,9 @@ final class PendingEntries {
       RaftServer.Division division, Entry entry, CompletableFuture<CommittedEntry> result) {
     EntrySubmission submission =
         new EntrySubmission(
-            entry, (position, applied) -> result.complete(new CommittedEntry(position, applied)));
+            entry,
+            (position, applied, startNanos) ->
+                result.complete(new CommittedEntry(position, applied, startNanos)));
     RaftClientRequest request =
         RaftClientRequest.newBuilder()
             .setClientId(client)

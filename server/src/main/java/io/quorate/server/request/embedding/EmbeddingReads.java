@@ -11,10 +11,13 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestTrace;
+import io.quorate.server.api.RequestTrace.Phase;
 import io.quorate.server.transport.rpc.AsyncCalls;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 
 /** Replaces the {@code embed_text} of a search with its vector. Thread-safe; never blocks. */
 public record EmbeddingReads(ReadApi reads, Embedders embedders) implements ReadApi {
@@ -38,10 +41,18 @@ public record EmbeddingReads(ReadApi reads, Embedders embedders) implements Read
         collectionWithEmbedder(reads, search.getCollection(), request.getOptions(), context);
     var embedded = search.toBuilder().clearEmbedText();
     List<String> texts = List.of(search.getEmbedText());
-    for (float number : embedders.embed(collection, texts, context.deadline()).getFirst()) {
+    for (float number : embed(embedders, collection, texts, context).getFirst()) {
       embedded.addVector(number);
     }
     return request.toBuilder().setSearchDocuments(embedded).build();
+  }
+
+  /** Calls the embedder of a collection as a phase of the request. Blocks. */
+  static List<float[]> embed(
+      Embedders embedders, Collection collection, List<String> texts, RequestContext context) {
+    Supplier<List<float[]>> call = () -> embedders.embed(collection, texts, context.deadline());
+    RequestTrace trace = context.trace();
+    return trace == null ? call.get() : trace.run(Phase.EMBED, call);
   }
 
   /** Reads the definition of a collection, which must have an embedder. Blocks. */

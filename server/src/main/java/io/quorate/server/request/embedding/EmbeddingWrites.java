@@ -61,8 +61,8 @@ public record EmbeddingWrites(
   private CompletableFuture<WriteReply> start(
       WriteRequest write, RequestContext context, Executor replyExecutor) {
     Deadline deadline = Deadline.ofRequest(write.getTimeoutMs()).orEarlier(context.deadline());
-    return AsyncCalls.callOn(
-            AsyncCalls.VIRTUAL_THREADS, () -> embedAndWrite(write, context.withDeadline(deadline)))
+    RequestContext own = context.withDeadline(deadline).withTrace(context.traceOf(write));
+    return AsyncCalls.callOn(AsyncCalls.VIRTUAL_THREADS, () -> embedAndWrite(write, own))
         .whenCompleteAsync((_, _) -> {}, task -> AsyncCalls.executeOrRun(replyExecutor, task));
   }
 
@@ -158,7 +158,8 @@ public record EmbeddingWrites(
     }
     String field = collection.getEmbedder().getField();
     List<String> texts = documents.stream().map(document -> text(document, field)).toList();
-    Iterator<float[]> vectors = embedders.embed(collection, texts, context.deadline()).iterator();
+    Iterator<float[]> vectors =
+        EmbeddingReads.embed(embedders, collection, texts, context).iterator();
     for (Document.Builder document : documents) {
       for (float number : vectors.next()) {
         document.addVector(number);

@@ -17,12 +17,15 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestTrace;
+import io.quorate.server.api.RequestTrace.Phase;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.storage.state.StateAccess;
 import io.quorate.server.transport.rpc.AsyncCalls;
 import io.quorate.store.CorruptStateException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -332,13 +335,25 @@ public final class ReadService implements ReadApi, AutoCloseable {
 
   private <B, T> CompletableFuture<T> serve(
       ReadOptions options, RequestContext call, ReadOperation<B, T> operation, boolean strict) {
-    CompletableFuture<ReadCondition> condition = barrier.await(options, call.deadline(), strict);
+    CompletableFuture<ReadCondition> condition = awaitBarrier(options, call, strict);
     boolean runInline = condition.isDone() && !operation.isLongRunning();
     return runInline
         ? condition.thenCompose(reached -> readUnder(reached, options, call, operation, strict))
         : condition.thenComposeAsync(
             reached -> readUnder(reached, options, call, operation, strict),
             operation.isLongRunning() ? longReads : shortReads);
+  }
+
+  private CompletableFuture<ReadCondition> awaitBarrier(
+      ReadOptions options, RequestContext call, boolean strict) {
+    RequestTrace trace = call.trace();
+    if (trace == null) {
+      return barrier.await(options, call.deadline(), strict);
+    }
+    return trace
+        .start(Phase.READ_BARRIER)
+        .set("quorate.consistency", options.getConsistency().name().toLowerCase(Locale.ROOT))
+        .endWhenDone(AsyncCalls.call(() -> barrier.await(options, call.deadline(), strict)));
   }
 
   private <B, T> CompletableFuture<T> readUnder(
@@ -359,7 +374,11 @@ public final class ReadService implements ReadApi, AutoCloseable {
       B result;
       try {
         call.memory().beginAttempt();
-        result = operation.read(handle);
+        RequestTrace trace = call.trace();
+        result =
+            trace == null
+                ? operation.read(handle)
+                : trace.run(Phase.EXECUTE, () -> operation.read(handle));
       } catch (RequestException refused) {
         // Release the memory reserved so far and start the read over. Reads that wait for more
         // memory while they hold some could deadlock.

@@ -183,6 +183,9 @@ public final class Proposer implements AutoCloseable {
      */
     @Nullable Deadline lingerUntil;
 
+    /** The trace of the write, or null if it has none. Must be set before it is proposed. */
+    @Nullable ProposalTrace trace;
+
     /**
      * The maximum number of commands in the log entry that retries this command, or 0 if this is
      * not a retry. The state machine limits the work per log entry and skips the remaining
@@ -248,6 +251,7 @@ public final class Proposer implements AutoCloseable {
   private static final class Batch {
     final List<Item> items = new ArrayList<>();
     final Map<Executor, List<Item>> byExecutor = new LinkedHashMap<>();
+    final List<ProposalTrace> traces = new ArrayList<>();
     final int version;
     long bytes;
 
@@ -273,6 +277,9 @@ public final class Proposer implements AutoCloseable {
       items.add(item);
       byExecutor.computeIfAbsent(item.replyExecutor, executor -> new ArrayList<>()).add(item);
       bytes += item.bytes;
+      if (item.trace != null) {
+        traces.add(item.trace);
+      }
     }
   }
 
@@ -530,6 +537,7 @@ public final class Proposer implements AutoCloseable {
     }
     submitted.add(batch);
     listener.submitted(batch.items.size(), batch.bytes);
+    batch.traces.forEach(trace -> trace.onSubmitted(batch.items.size()));
     CompletableFuture<CommittedEntry> committed;
     try {
       Entry entry = stamp(batch);
@@ -542,6 +550,7 @@ public final class Proposer implements AutoCloseable {
         (result, failure) -> {
           submitted.remove(batch);
           if (result != null) {
+            batch.traces.forEach(trace -> trace.onApplied(result));
             requeueDeferred(batch, result.results());
           }
           wakeup.release();

@@ -19,6 +19,8 @@ import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.Principal;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestTrace;
+import io.quorate.server.api.RequestTrace.Phase;
 import io.quorate.server.api.WriteApi;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.raft.Consensus;
@@ -26,11 +28,13 @@ import io.quorate.server.security.Authorizer;
 import io.quorate.server.transport.rpc.AsyncCalls;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The entry point for writes on every node. Validates and proposes a write if this node is the
@@ -138,6 +142,8 @@ public final class WriteService implements WriteApi {
         item.acceptsTentative =
             write.getAcceptTentative() && WriteConcernWaiter.requiresOnlyLeader(write);
         item.lingerUntil = lingerUntil;
+        RequestTrace trace = call.traceOf(write);
+        var proposalDone = trace == null ? item.future : ProposalTrace.follow(item, trace);
         if (dependsOnVersion(proposed) && !memberVersionsKnown.get().isDone()) {
           NodeThreads.watch(
               memberVersionsKnown.get().thenRun(() -> proposer.propose(List.of(item))));
@@ -145,7 +151,7 @@ public final class WriteService implements WriteApi {
           batch.add(item);
         }
         replies.add(
-            item.future.thenCompose(
+            proposalDone.thenCompose(
                 proposal -> {
                   String denied = proposal.applied().denied();
                   if (!denied.isEmpty()) {
@@ -155,7 +161,8 @@ public final class WriteService implements WriteApi {
                   return awaitReply(
                       write.hasIdempotencyKey() ? this.replies.original(proposal) : proposal,
                       concern,
-                      deadline);
+                      deadline,
+                      trace);
                 }));
       } catch (RuntimeException failure) {
         replies.add(CompletableFuture.failedFuture(failure));
@@ -226,7 +233,10 @@ public final class WriteService implements WriteApi {
    * command, no data changed, so the default write concern is used instead of the requested one.
    */
   private CompletableFuture<WriteReply> awaitReply(
-      Proposer.ProposalResult proposal, Concern requested, Deadline deadline) {
+      Proposer.ProposalResult proposal,
+      Concern requested,
+      Deadline deadline,
+      @Nullable RequestTrace trace) {
     if (proposal.isTentative()) {
       return CompletableFuture.completedFuture(
           replies.of(proposal, WriteConcernWaiter.LOCAL, concerns.leaderOnly()));
@@ -234,6 +244,13 @@ public final class WriteService implements WriteApi {
     AppliedCommand applied = proposal.applied();
     Concern concern = applied.result().isRejection() ? concerns.defaultConcern() : requested;
     CompletableFuture<List<String>> holders = concerns.await(concern, applied.index(), deadline);
+    if (trace != null) {
+      holders =
+          trace
+              .start(Phase.WRITE_CONCERN)
+              .set("quorate.write_concern", concern.getKind().name().toLowerCase(Locale.ROOT))
+              .endWhenDone(holders);
+    }
     return holders.isDone() && !holders.isCompletedExceptionally()
         ? CompletableFuture.completedFuture(replies.of(proposal, concern, holders.join()))
         : holders.handle(

@@ -2,6 +2,7 @@ package io.quorate.server.transport.http;
 
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.TraceContext;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Credentials;
 import io.quorate.server.api.Deadline;
@@ -153,7 +154,9 @@ final class HttpRequestExchange {
       Route<Q, ?> route, RequestDecoder<Q> decoder, byte @Nullable [] body, Caller caller) {
     Q fields = decoder.decode(body);
     CallOptions options = decoder.options();
-    var context = new RequestContext(Deadline.ofRequest(options.timeoutMs()), caller, memory);
+    var context =
+        withTraceParent(
+            new RequestContext(Deadline.ofRequest(options.timeoutMs()), caller, memory));
     var call =
         new ApiCall(
             requests,
@@ -164,6 +167,17 @@ final class HttpRequestExchange {
             route.statuses().getFirst(),
             responseHeaders);
     return handle(route, fields, call).thenApply(content -> encode(route, call.status(), content));
+  }
+
+  /** Adds the W3C trace context from the request's headers, if there is one. */
+  private RequestContext withTraceParent(RequestContext context) {
+    String parent = request.getHeaders().get("traceparent");
+    if (parent == null) {
+      return context;
+    }
+    String state = String.join(",", request.getHeaders().getValuesList("tracestate"));
+    return context.withTraceParent(
+        TraceContext.newBuilder().setTraceparent(parent).setTracestate(state).build());
   }
 
   private <Q, A> CompletableFuture<A> handle(Route<Q, A> route, Q fields, ApiCall call) {

@@ -90,7 +90,8 @@ class ProposerTest {
           return CompletableFuture.completedFuture(
               new CommittedEntry(
                   new TermIndex(group.leadership().term(), entries.size()),
-                  entry.commands().stream().map(element -> APPLIED).toList()));
+                  entry.commands().stream().map(element -> APPLIED).toList(),
+                  0));
         };
   }
 
@@ -187,7 +188,7 @@ class ProposerTest {
   }
 
   private static CommittedEntry committed(int commands) {
-    return new CommittedEntry(new TermIndex(1, 1), Collections.nCopies(commands, APPLIED));
+    return new CommittedEntry(new TermIndex(1, 1), Collections.nCopies(commands, APPLIED), 0);
   }
 
   private static Proposer.Item put(Executor replyExecutor) {
@@ -365,7 +366,7 @@ class ProposerTest {
                       new AppliedCommand(Result.Rejected.DEFERRED, 1, false)));
           results.set(0, APPLIED);
           return CompletableFuture.completedFuture(
-              new CommittedEntry(new TermIndex(2, entries.size()), results));
+              new CommittedEntry(new TermIndex(2, entries.size()), results, 0));
         };
     group.become(new Leadership(Role.LEADER, 2, "a", false));
     var placed =

@@ -107,7 +107,7 @@ class WriteConcernWaiterTest {
         entry ->
             CompletableFuture.completedFuture(
                 new CommittedEntry(
-                    new TermIndex(1, 7), List.of(new AppliedCommand(result, 7, false))));
+                    new TermIndex(1, 7), List.of(new AppliedCommand(result, 7, false)), 0));
     var put = Put.newBuilder().setKey(ByteString.copyFromUtf8("lock"));
     var request =
         WriteRequest.newBuilder()

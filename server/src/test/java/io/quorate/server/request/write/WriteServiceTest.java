@@ -88,7 +88,8 @@ class WriteServiceTest {
                   new TermIndex(2, logged.size()),
                   entry.commands().stream()
                       .map(proposed -> new AppliedCommand(new Result.Done(), logged.size(), false))
-                      .toList()));
+                      .toList(),
+                  0));
         };
   }
 

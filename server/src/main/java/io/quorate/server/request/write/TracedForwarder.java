@@ -1,0 +1,42 @@
+package io.quorate.server.request.write;
+
+import io.quorate.proto.v1.WriteReply;
+import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestTrace;
+import io.quorate.server.api.RequestTrace.Phase;
+import io.quorate.server.api.RequestTrace.PhaseSpan;
+import io.quorate.server.api.WriteApi;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/**
+ * Records the forwarding of sampled writes, and makes it the parent of the leader's spans. Other
+ * writes keep their client's trace context. Thread-safe; never blocks.
+ */
+public record TracedForwarder(WriteApi forwarder) implements WriteApi {
+  @Override
+  public List<CompletableFuture<WriteReply>> writeAll(
+      List<WriteRequest> writes, RequestContext context, Executor replyExecutor) {
+    if (context.trace() == null) {
+      return forwarder.writeAll(writes, context, replyExecutor);
+    }
+    List<WriteRequest> forwarded = new ArrayList<>(writes);
+    Map<Integer, PhaseSpan> sampled = new HashMap<>();
+    for (int i = 0; i < writes.size(); i++) {
+      RequestTrace trace = context.traceOf(writes.get(i));
+      if (trace != null) {
+        PhaseSpan span = trace.start(Phase.FORWARD);
+        forwarded.set(i, writes.get(i).toBuilder().setTrace(span.context()).build());
+        sampled.put(i, span);
+      }
+    }
+    var replies = new ArrayList<>(forwarder.writeAll(forwarded, context, replyExecutor));
+    sampled.forEach((i, span) -> replies.set(i, span.endWhenDone(replies.get(i))));
+    return replies;
+  }
+}
