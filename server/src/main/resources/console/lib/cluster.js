@@ -1,0 +1,115 @@
+// The status of the cluster, which one poll provides to all pages.
+
+import { get } from "./api.js";
+import { poll } from "./hooks.js";
+import { can, identify, session } from "./session.js";
+import { createStore, useStore } from "./store.js";
+
+const POLL_INTERVAL_MS = 1000;
+const POLL_TIMEOUT_MS = 4000;
+const IDENTITY_MAX_AGE_MS = 30_000;
+
+const cluster = createStore({});
+let latestRequest = 0;
+
+/**
+ * Returns the shared state, and renders the component again after each poll.
+ *
+ * - `status`: the last response of GET /v1/cluster; absent until the first one arrives.
+ * - `updatedMs`: when that response arrived.
+ * - `error`: why the last poll failed. `stale` is true if an older status is still shown.
+ * - `localOnly`: the node cannot report on the cluster, so `status` describes only that node.
+ * - `forbidden`: the user lacks the read permission on the cluster, so there is no status.
+ */
+export function useCluster() {
+  return useStore(cluster);
+}
+
+/** Fetches the status now, for example after an action. Never fails. */
+export async function refreshCluster() {
+  if (!can("read")) return cluster.set({ forbidden: true });
+  const request = ++latestRequest;
+  const next = await fetchStatus().then(
+    (result) => ({ ...result, updatedMs: Date.now() }),
+    (error) => {
+      if (error.code === "PERMISSION_DENIED") return { forbidden: true };
+      return { ...cluster.get(), error, stale: cluster.get().status !== undefined };
+    },
+  );
+  if (request === latestRequest) cluster.set(next);
+}
+
+/** Polls the status and the user's identity until the returned function is called. */
+export function startPolling() {
+  let identifiedMs = Date.now();
+  const stop = poll(async () => {
+    if (!session.get().identity || Date.now() - identifiedMs > IDENTITY_MAX_AGE_MS) {
+      await identify();
+      identifiedMs = Date.now();
+    }
+    await refreshCluster();
+  }, POLL_INTERVAL_MS);
+  return () => {
+    stop();
+    latestRequest++;
+    cluster.set({});
+  };
+}
+
+async function fetchStatus() {
+  const options = { timeoutMs: POLL_TIMEOUT_MS };
+  try {
+    return { status: await get("/v1/cluster", {}, options) };
+  } catch (error) {
+    if (error.status !== 503) throw error;
+    return { status: statusOfOneNode(await get("/status", {}, options), error), localOnly: true };
+  }
+}
+
+function statusOfOneNode(node, error) {
+  return {
+    cluster: cluster.get().status?.cluster ?? "",
+    mode: "",
+    term: node.term,
+    leader: "",
+    commit_index: node.commit_index,
+    failure_tolerance: 0,
+    writable: false,
+    healthy: false,
+    reason: node.reason || error.message,
+    reported_by: node.id,
+    nodes: node.mirror ? [] : [{ ...node, reachable: true }],
+    mirrors: node.mirror ? [node.mirror] : [],
+    successors: [],
+    warnings: [],
+    summary: { replica_ids: [] },
+  };
+}
+
+/** Returns "primary" if the leader is appointed, and "leader" if it is elected. */
+export function leaderTitle(status) {
+  return status.mode === "primary-replica" ? "primary" : "leader";
+}
+
+/** Returns the role of a member, in the terms that `quorate status` uses. */
+export function roleOf(status, node) {
+  if (status.mode === "primary-replica") {
+    return node.role === "leader" || node.id === status.replication?.primary
+      ? "primary"
+      : "replica";
+  }
+  if (node.role !== "none") return node.role;
+  return node.voter ? "voter" : "learner";
+}
+
+/** Returns the tone in which to show the state of a member or a mirror. */
+export function stateTone(state) {
+  if (["running", "following", "serving"].includes(state)) return "ok";
+  const transient = ["starting", "joining", "replaying", "recovering", "unconfirmed", "syncing"];
+  return [...transient, "lagging", "draining"].includes(state) ? "warning" : "danger";
+}
+
+/** Returns the URL of the current view in the console of a member or a mirror. */
+export function consoleUrl(node) {
+  return `${location.protocol}//${node.http}/console/${location.hash}`;
+}
