@@ -1,4 +1,4 @@
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 
 /**
  * Loads data when the component mounts and whenever `dependencies` change. A superseded request is
@@ -49,4 +49,16 @@ export function poll(task, intervalMs) {
   document.addEventListener("visibilitychange", run, { signal });
   run();
   return () => controller.abort();
+}
+
+/** Returns `[ref, width]`, where `width` follows the content width of the element given `ref`. */
+export function useWidth() {
+  const ref = useRef();
+  const [width, setWidth] = useState(0);
+  useLayoutEffect(() => {
+    const observer = new ResizeObserver(([entry]) => setWidth(Math.floor(entry.contentRect.width)));
+    observer.observe(ref.current);
+    return () => observer.disconnect();
+  }, []);
+  return [ref, width];
 }

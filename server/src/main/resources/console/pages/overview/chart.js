@@ -1,0 +1,156 @@
+import { useEffect, useRef, useState } from "preact/hooks";
+import uPlot from "uplot";
+import { formatNumber, formatTime } from "../../lib/format.js";
+import { useWidth } from "../../lib/hooks.js";
+import { classes, html } from "../../lib/html.js";
+import { useStore } from "../../lib/store.js";
+import { theme } from "../../lib/theme.js";
+
+const HEIGHT = 176;
+const FONT = "system-ui, sans-serif";
+const COMPACT = new Intl.NumberFormat("en-US", {
+  notation: "compact",
+  maximumSignificantDigits: 3,
+});
+
+/**
+ * A time series chart. Its legend shows the sample under the pointer, or else the latest one.
+ *
+ * Each of the `series` is `{ field, label, color, dashed, fill }`, where `color` names a design
+ * token. Each of the `markers` is `{ time, label }`.
+ */
+export function Chart({ title, unit, series, samples, markers, format }) {
+  const [container, width] = useWidth();
+  const [hovered, setHovered] = useState(null);
+  const dark = useDarkTheme();
+  const plot = useRef();
+  const latestMarkers = useRef();
+  latestMarkers.current = markers;
+  const data = ["time_ms", ...series.map((it) => it.field)].map((field) =>
+    samples.map((sample) => sample[field] ?? null),
+  );
+
+  useEffect(() => {
+    if (width === 0) return;
+    const options = plotOptions(container.current, series, latestMarkers, setHovered);
+    plot.current = new uPlot({ ...options, width, height: HEIGHT }, data, container.current);
+    return () => plot.current.destroy();
+  }, [width, dark]);
+  useEffect(() => {
+    plot.current?.setData(data);
+  }, [samples.length, samples.at(-1), markers.length]);
+
+  const shown = samples[hovered] ?? samples.at(-1);
+  const idle = data.slice(1).every((values) => values.every((value) => !value));
+  const entry = ({ field, label, color, dashed }) => html`
+    <div>
+      <dt class="muted small">
+        <span
+          class=${classes("chart-swatch", dashed && "dashed")}
+          style=${{ color: `var(--${color})` }}
+        />${label}
+      </dt>
+      <dd>${format(shown[field])}</dd>
+    </div>
+  `;
+  return html`
+    <figure class="chart">
+      <figcaption class="row">
+        <h3>${title}</h3>
+        <span class="muted small grow">${unit}</span>
+        ${hovered !== null && html`<span class="muted small">${formatTime(shown.time_ms)}</span>`}
+      </figcaption>
+      <div class="chart-area">
+        <div ref=${container} role="img" aria-label="${title} over time, in ${unit}" />
+        ${idle && html`<p class="chart-idle muted">No requests in this period</p>`}
+      </div>
+      <dl class="chart-legend">${series.map(entry)}</dl>
+    </figure>
+  `;
+}
+
+function useDarkTheme() {
+  const selected = useStore(theme);
+  const [query] = useState(() => matchMedia("(prefers-color-scheme: dark)"));
+  const [systemDark, setSystemDark] = useState(query.matches);
+  useEffect(() => {
+    query.onchange = () => setSystemDark(query.matches);
+    return () => (query.onchange = null);
+  }, []);
+  return selected === "system" ? systemDark : selected === "dark";
+}
+
+function plotOptions(element, series, markers, onHover) {
+  // A canvas cannot use CSS variables, so the browser resolves them on an element.
+  function resolve(token) {
+    element.style.color = `var(--${token})`;
+    return getComputedStyle(element).color;
+  }
+  const [muted, border] = [resolve("muted"), resolve("border")];
+  const axis = { stroke: muted, font: `11px ${FONT}`, ticks: { show: false } };
+  return {
+    ms: 1,
+    padding: [18, 16, 0, 0],
+    legend: { show: false },
+    cursor: { y: false, drag: { x: false }, points: { show: false }, sync: { key: "activity" } },
+    scales: { y: { range: (_, min, max) => (max ? uPlot.rangeNum(0, max, 0.1, true) : [0, 1]) } },
+    axes: [
+      { ...axis, size: 26, space: 70, grid: { show: false }, values: timeLabels },
+      {
+        ...axis,
+        size: 44,
+        grid: { stroke: border, width: 1 },
+        values: (_, ticks) =>
+          ticks.map((it) => (it < 10_000 ? formatNumber(it) : COMPACT.format(it))),
+      },
+    ],
+    series: [
+      {},
+      ...series.map(({ color, dashed, fill }) => ({
+        stroke: resolve(color),
+        width: dashed ? 1.25 : 1.75,
+        dash: dashed ? [4 * devicePixelRatio, 3 * devicePixelRatio] : undefined,
+        fill: fill ? resolve(color).replace("rgb(", "rgba(").replace(")", ", 0.1)") : undefined,
+        points: { show: false, size: 4, fill: resolve(color), filter: isolatedPoints },
+      })),
+    ],
+    hooks: {
+      setCursor: [(plot) => onHover(plot.cursor.idx ?? null)],
+      draw: [(plot) => drawMarkers(plot, markers.current, muted)],
+    },
+  };
+}
+
+function timeLabels(plot, ticks, axis, space, stepMs) {
+  return ticks.map((time) => formatTime(time).slice(0, stepMs < 60_000 ? 8 : 5));
+}
+
+/** Returns the indexes of the values that have no neighbor, and are therefore not on any line. */
+function isolatedPoints(plot, seriesIndex) {
+  const values = plot.data[seriesIndex];
+  return [...values.keys()].filter(
+    (index) => values[index] != null && values[index - 1] == null && values[index + 1] == null,
+  );
+}
+
+/** Draws markers, newest first. A label is omitted if it would overlap a newer one. */
+function drawMarkers(plot, markers, color) {
+  const { ctx, bbox } = plot;
+  const scale = devicePixelRatio;
+  let labeledFrom = Infinity;
+  ctx.save();
+  Object.assign(ctx, { strokeStyle: color, fillStyle: color, lineWidth: scale });
+  Object.assign(ctx, { font: `${11 * scale}px ${FONT}`, textAlign: "right", textBaseline: "top" });
+  ctx.setLineDash([2 * scale, 3 * scale]);
+  for (const { time, label } of markers) {
+    const x = Math.round(plot.valToPos(time, "x", true));
+    if (x < bbox.left || x > bbox.left + bbox.width) continue;
+    ctx.beginPath();
+    ctx.moveTo(x, 2 * scale);
+    ctx.lineTo(x, bbox.top + bbox.height);
+    ctx.stroke();
+    if (x < labeledFrom) ctx.fillText(label, x - 5 * scale, 2 * scale);
+    labeledFrom = x - ctx.measureText(label).width - 10 * scale;
+  }
+  ctx.restore();
+}
