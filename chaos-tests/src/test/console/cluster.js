@@ -23,6 +23,11 @@ const CLI = process.env.QUORATE_TEST_JAVA
     ]
   : [`${ROOT}quorate`];
 
+/** The CLI rejects unknown QUORATE_ variables, and known ones could redirect it. */
+const ENVIRONMENT = Object.fromEntries(
+  Object.entries(process.env).filter(([name]) => !name.startsWith("QUORATE_")),
+);
+
 const SETTINGS = ["preset=ci", "disk.ballast_bytes=1MiB", "election.warm_up=false"];
 
 /** Calls `probe` until it returns a truthy value without throwing, and returns that value. */
@@ -67,7 +72,7 @@ export class Cluster {
   /** Runs a `quorate` command on this cluster and returns its output. Each call starts a JVM. */
   async cli(...args) {
     const command = [...CLI.slice(1), ...args, "--data", this.directory];
-    return (await promisify(execFile)(CLI[0], command)).stdout;
+    return (await promisify(execFile)(CLI[0], command, { env: ENVIRONMENT })).stdout;
   }
 
   #nodes() {
