@@ -736,6 +736,43 @@ public final class Engine implements AutoCloseable {
     }
   }
 
+  /**
+   * Returns the number of sessions, including expired ones that are about to be removed. Reads one
+   * record per session.
+   */
+  public long countSessions() {
+    return count(
+        ColumnFamily.SESSION,
+        Keyspace.sessionExpiry(head.nextSessionExpiryMs(), 0),
+        Keyspace.SESSION_EXPIRIES.prefixEnd());
+  }
+
+  /**
+   * Returns the number of leases, including expired ones that are about to be removed. Reads one
+   * record per lease.
+   */
+  public long countLeases() {
+    return count(
+        ColumnFamily.LEASE,
+        Keyspace.leaseExpiry(head.nextLeaseExpiryMs(), 0),
+        Keyspace.LEASE_EXPIRIES.prefixEnd());
+  }
+
+  private long count(ColumnFamily columnFamily, Bytes start, Bytes end) {
+    long[] count = {0};
+    try (Snapshot snapshot = store.snapshot()) {
+      snapshot.scan(
+          columnFamily,
+          start,
+          end,
+          (_, _) -> {
+            count[0]++;
+            return true;
+          });
+    }
+    return count[0];
+  }
+
   /** Returns storage statistics. May block if the store is busy. */
   public EngineStats stats() {
     StateSummary summary = head;

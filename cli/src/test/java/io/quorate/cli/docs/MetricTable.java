@@ -16,6 +16,7 @@ import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.WriteApi;
 import io.quorate.server.metrics.Metrics;
+import io.quorate.server.metrics.NodeMetrics;
 import io.quorate.server.metrics.TlsMetrics;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Leadership;
@@ -23,6 +24,8 @@ import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.Role;
 import io.quorate.server.security.CertificateExpiry;
 import io.quorate.server.security.TransportSecurity;
+import io.quorate.server.storage.disk.DiskUsage;
+import io.quorate.server.storage.state.LocalState;
 import io.quorate.server.storage.state.StateAccess;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -96,6 +99,10 @@ public final class MetricTable {
               .setLagOperations(0)
               .setLagBytes(0);
       metrics.witness(false);
+      metrics.leadership(stub(Consensus.class), () -> true);
+      metrics.failureTolerance(() -> 1);
+      metrics.contents(new LocalState(Runnable::run));
+      metrics.logSize(() -> 0);
       metrics.raft(stub(Consensus.class), stub(StateAccess.class));
       metrics.peerConnections(stub(Consensus.class), _ -> Optional.of(Duration.ZERO));
       metrics.replication(() -> List.of(replica.build()), () -> 0, () -> 0, () -> 0);
@@ -121,6 +128,7 @@ public final class MetricTable {
               .writeAll(List.of(WriteRequest.getDefaultInstance()), context, Runnable::run);
       var expiry = new CertificateExpiry("server", "CN=n1", Instant.EPOCH, Duration.ZERO);
       return metrics.scrape()
+          + NodeMetrics.scrape("shop", "n1", "1.0.0", true, new DiskUsage(0, 0, 0, false))
           + TlsMetrics.scrape("shop", "n1", List.of(expiry), TransportSecurity.DISABLED);
     }
   }
@@ -139,6 +147,7 @@ public final class MetricTable {
                   case "leadership" -> new Leadership(Role.LEADER, 1, "id-1", true);
                   case "membership" -> new Membership(Set.of(), Set.of(), Set.of(), List.of());
                   case "otherMemberIds" -> List.of("id-2");
+                  case "onLeadershipChange" -> null;
                   case "commitIndex" -> 0L;
                   case "applied", "durable" -> TermIndex.NONE;
                   case "read" -> completedFuture(ReadReply.getDefaultInstance());

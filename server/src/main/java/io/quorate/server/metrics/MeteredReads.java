@@ -31,6 +31,10 @@ final class MeteredReads implements ReadApi {
   MeteredReads(ReadApi reads, MeterRegistry registry) {
     this.reads = reads;
     this.registry = registry;
+    // Export the histograms of the most common reads before the first request.
+    for (var operation : List.of(ReadRequest.KindCase.GET, ReadRequest.KindCase.SCAN)) {
+      var _ = outcomes(operation, ReadOptions.getDefaultInstance());
+    }
   }
 
   @Override

@@ -28,6 +28,12 @@ final class MeteredWrites implements WriteApi {
   MeteredWrites(WriteApi writes, MeterRegistry registry) {
     this.writes = writes;
     this.registry = registry;
+    // Export the histograms of the most common writes before the first request.
+    for (var operation :
+        List.of(
+            Operation.KindCase.PUT, Operation.KindCase.DELETE, Operation.KindCase.TRANSACTION)) {
+      outcomes.put(operation, outcomes(operation));
+    }
   }
 
   @Override

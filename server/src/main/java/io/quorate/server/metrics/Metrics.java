@@ -6,15 +6,9 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
-import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
-import io.micrometer.core.instrument.binder.jvm.JvmInfoMetrics;
-import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
-import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
-import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
-import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
-import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.quorate.engine.Engine;
 import io.quorate.proto.v1.ArchiveStatus;
 import io.quorate.proto.v1.BackupStatus;
 import io.quorate.proto.v1.MirrorStatus;
@@ -23,6 +17,7 @@ import io.quorate.proto.v1.UnreplicatedWrites;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.WriteApi;
 import io.quorate.server.raft.Consensus;
+import io.quorate.server.storage.state.LocalState;
 import io.quorate.server.storage.state.StateAccess;
 import io.quorate.status.MirrorReports;
 import io.quorate.status.ReplicaState;
@@ -41,6 +36,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
+import java.util.function.ToLongFunction;
 
 /**
  * Holds all meters of a node in one registry. Register each component once, then call {@link
@@ -65,7 +61,7 @@ public final class Metrics implements AutoCloseable {
   private final String peerId;
   private final PrometheusMeterRegistry registry =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-  private final JvmGcMetrics gcMetrics = new JvmGcMetrics();
+  private final ProcessMetrics process;
   private final DistributionSummary entryOperations;
   private final DistributionSummary entryBytes;
   private volatile Runnable refresh = () -> {};
@@ -88,17 +84,8 @@ public final class Metrics implements AutoCloseable {
     this.node = node;
     this.peerId = peerId;
     registry.config().commonTags("cluster", cluster, "node", node);
-    for (var binder :
-        List.of(
-            new JvmMemoryMetrics(),
-            new JvmThreadMetrics(),
-            new JvmInfoMetrics(),
-            new ProcessorMetrics(),
-            new FileDescriptorMetrics(),
-            new UptimeMetrics(),
-            gcMetrics)) {
-      binder.bindTo(registry);
-    }
+    process = new ProcessMetrics(registry);
+    RequestCounters.register(registry);
     entryOperations =
         DistributionSummary.builder("quorate.proposal.entry.operations")
             .description("Number of writes batched into one log entry")
@@ -158,6 +145,64 @@ public final class Metrics implements AutoCloseable {
         replicator,
         it -> (double) it.commitIndex());
     state(state);
+  }
+
+  /**
+   * Registers the meters for the presence of a leader and for leader changes.
+   *
+   * @param hasLeader whether this node is a ready leader, or has recently heard from a leader
+   */
+  public void leadership(Consensus replicator, BooleanSupplier hasLeader) {
+    gauge(
+        "quorate.raft.has.leader",
+        "1 if this node is a ready leader, or is in contact with a leader",
+        () -> hasLeader.getAsBoolean() ? 1 : 0);
+    var changes = new LeaderChangeCounter();
+    replicator.onLeadershipChange(() -> changes.observe(replicator.leadership()));
+    counter(
+        "quorate.raft.leader.changes",
+        "Elections and promotions that this node has seen since its first leader",
+        changes);
+  }
+
+  /** Registers the gauge for the number of further failures that the cluster tolerates. */
+  public void failureTolerance(IntSupplier tolerance) {
+    gauge(
+        "quorate.failure.tolerance",
+        "On the leader, how many more voters can fail before writes stop; 0 on other nodes",
+        tolerance::getAsInt);
+  }
+
+  /** Registers the gauge for the size of the Raft log. */
+  public void logSize(LongSupplier bytes) {
+    gauge(
+        "quorate.raft.log.size.bytes",
+        "Size of the Raft log on disk",
+        () -> (double) bytes.getAsLong());
+  }
+
+  /** Registers the gauges for the contents of the database, which are NaN while it is closed. */
+  public void contents(LocalState state) {
+    engineGauge("quorate.keys", "Estimated number of keys", state, it -> it.stats().keys());
+    engineGauge(
+        "quorate.data.size.bytes",
+        "Size of the database files, without the Raft log and the search indexes",
+        state,
+        it -> it.stats().diskBytes());
+    engineGauge("quorate.sessions", "Client sessions in the cluster", state, Engine::countSessions);
+    engineGauge(
+        "quorate.leases",
+        "Leases in the cluster, including those of locks",
+        state,
+        Engine::countLeases);
+  }
+
+  private void engineGauge(
+      String name, String description, LocalState state, ToLongFunction<Engine> value) {
+    gauge(
+        name,
+        description,
+        () -> state.query(engine -> (double) value.applyAsLong(engine)).orElse(Double.NaN));
   }
 
   /** Registers the gauges for the applied and the flushed position of the state machine. */
@@ -448,11 +493,14 @@ public final class Metrics implements AutoCloseable {
         connected::getAsInt);
   }
 
-  /**
-   * Registers the meters for scheduled backups. Does nothing if the node has no backup schedule.
-   */
+  /** Registers the meters for scheduled backups, or only their absence if there is no schedule. */
   public void backups(Supplier<Optional<BackupStatus>> schedule) {
-    if (schedule.get().isEmpty()) {
+    boolean scheduled = schedule.get().isPresent();
+    gauge(
+        "quorate.backup.scheduled",
+        "1 if this node is configured to create scheduled backups",
+        () -> scheduled ? 1 : 0);
+    if (!scheduled) {
       return;
     }
     Supplier<BackupStatus> status = () -> schedule.get().orElseThrow();
@@ -517,7 +565,7 @@ public final class Metrics implements AutoCloseable {
   @Override
   public void close() {
     NODES.remove(peerId, registry);
-    gcMetrics.close();
+    process.close();
     registry.close();
   }
 

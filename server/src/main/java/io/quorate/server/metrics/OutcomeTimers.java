@@ -31,6 +31,7 @@ final class OutcomeTimers {
     this.name = name;
     this.description = description;
     this.tags = tags;
+    timers.put("ok", timer("ok"));
   }
 
   <R> CompletableFuture<R> time(Supplier<CompletableFuture<R>> call) {
@@ -91,7 +92,7 @@ final class OutcomeTimers {
         .register(registry);
   }
 
-  private static String name(ErrorCode code) {
+  static String name(ErrorCode code) {
     return code == ErrorCode.ERROR_CODE_UNSPECIFIED ? "ok" : code.name().toLowerCase(Locale.ROOT);
   }
 

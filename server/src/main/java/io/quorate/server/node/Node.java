@@ -176,7 +176,7 @@ public final class Node implements ServerNode {
               errors,
               serving::notServingMessage,
               serving,
-              serving::metrics,
+              () -> serving.metrics() + NodeComponents.nodeMetrics(config, serving, disk, security),
               serving::status,
               admin.handlers());
       this.backups = new BackupScheduler(config.backup(), checkpoints, serving::backupTurn);

@@ -5,6 +5,7 @@ import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.metrics.NodeMetrics;
 import io.quorate.server.metrics.TlsMetrics;
 import io.quorate.server.security.AuditFile;
 import io.quorate.server.security.AuditLog;
@@ -14,6 +15,7 @@ import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.disk.DiskSpaceConfig;
 import io.quorate.server.storage.disk.DiskSpaceMonitor;
 import io.quorate.server.transport.grpc.GrpcServer;
+import io.quorate.server.transport.http.NodeHealth;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import io.quorate.tls.TlsConfigException;
 import java.io.IOException;
@@ -92,10 +94,18 @@ public final class NodeComponents {
     resources.add(() -> grpc.stop(Duration.ofMillis(100)));
   }
 
-  /** Returns the certificate metrics in the Prometheus text format, or nothing without TLS. */
-  public static String tlsMetrics(String cluster, String node, TransportSecurity security) {
-    return security.mode().acceptsTls()
-        ? TlsMetrics.scrape(cluster, node, security.expiries(), security)
-        : "";
+  /**
+   * Returns the metrics that do not depend on the node's data, in the Prometheus text format. The
+   * certificate metrics are omitted without TLS.
+   */
+  public static String nodeMetrics(
+      NodeConfig config, NodeHealth health, DiskSpaceMonitor disk, TransportSecurity security) {
+    String cluster = config.cluster();
+    String node = config.node().name();
+    boolean ready = health.notReadyReason().isEmpty();
+    return NodeMetrics.scrape(cluster, node, Version.TEXT, ready, disk.usage())
+        + (security.mode().acceptsTls()
+            ? TlsMetrics.scrape(cluster, node, security.expiries(), security)
+            : "");
   }
 }

@@ -173,8 +173,7 @@ final class NodeServingState implements NodeHealth {
   }
 
   String metrics() {
-    return open().map(Group::metrics).orElse("")
-        + NodeComponents.tlsMetrics(profile.cluster(), profile.name(), security);
+    return open().map(Group::metrics).orElse("");
   }
 
   NodeStatus status() {

@@ -14,6 +14,7 @@ import io.quorate.engine.StateView;
 import io.quorate.proto.v1.ArchiveStatus;
 import io.quorate.proto.v1.BackupStatus;
 import io.quorate.proto.v1.Consistency;
+import io.quorate.proto.v1.Delete;
 import io.quorate.proto.v1.Get;
 import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.Operation;
@@ -237,24 +238,41 @@ class MetricsTest {
   }
 
   @Test
-  void alertRulesUseOnlyExistingMetrics() throws IOException {
-    var behind =
-        ReplicaStatus.newBuilder().setId("n2").setReplicaState("lagging").setLagMs(2_000).build();
-    metrics.replication(() -> List.of(behind), () -> 0, () -> 0, () -> 0);
-    metrics.proposals(() -> 0, () -> true);
-    metrics.unreplicatedWrites(Optional::empty);
-    metrics.divergence(() -> false);
-    metrics.backups(() -> Optional.of(BackupStatus.getDefaultInstance()));
-    metrics.archive(ArchiveStatus::getDefaultInstance, Duration.ofSeconds(1));
-    metrics.mirror(MirrorStatus::getDefaultInstance, true);
-    var expiry = new CertificateExpiry("server", "CN=n1", Instant.EPOCH, Duration.ZERO);
-    String text =
-        metrics.scrape()
-            + TlsMetrics.scrape("shop", "n1", List.of(expiry), TransportSecurity.DISABLED);
-    var rules = Files.readString(Path.of("..", "deploy", "prometheus", "quorate.rules.yaml"));
-    var names = Pattern.compile("quorate_\\w+").matcher(rules).results().toList();
-    assertEquals(23, names.size());
-    names.forEach(name -> assertTrue(text.contains("\n" + name.group() + "{"), name::group));
+  void requestsAreCountedFromZero() {
+    String overloaded =
+        "quorate_requests_total{cluster=\"shop\",node=\"n1\",outcome=\"overloaded\",type=\"write\"}";
+    WriteApi writes =
+        metrics.metered(
+            (WriteApi)
+                (_, _, _) ->
+                    List.of(
+                        CompletableFuture.failedFuture(RequestException.overloaded(20, "full"))));
+    assertSample(overloaded, "0.0");
+    assertSample(
+        "quorate_write_seconds_count{cluster=\"shop\",node=\"n1\",operation=\"put\",outcome=\"ok\"}",
+        "0");
+
+    for (var operation :
+        List.of(
+            Operation.newBuilder().setPut(Put.getDefaultInstance()),
+            Operation.newBuilder().setDelete(Delete.getDefaultInstance()))) {
+      var request = WriteRequest.newBuilder().setOperation(operation).build();
+      var _ = writes.writeAll(List.of(request), CONTEXT, Runnable::run);
+    }
+    assertSample(overloaded, "2.0");
+  }
+
+  @Test
+  void leaderChangesExcludeTheFirstLeaderAndFailedElections() {
+    var changes = new LeaderChangeCounter();
+    changes.observe(new Leadership(Role.FOLLOWER, 3, "", false));
+    changes.observe(new Leadership(Role.FOLLOWER, 3, "id-2", false));
+    changes.observe(new Leadership(Role.CANDIDATE, 4, "", false));
+    assertEquals(0, changes.getAsLong());
+
+    changes.observe(new Leadership(Role.LEADER, 5, "id-1", false));
+    changes.observe(new Leadership(Role.LEADER, 5, "id-1", true));
+    assertEquals(1, changes.getAsLong());
   }
 
   @Test

@@ -47,6 +47,24 @@ public final class StatusService {
     return local.get();
   }
 
+  /**
+   * Returns how many more voters can fail before writes stop, judging only by the responses to this
+   * leader's heartbeats. Contacts no other node, and returns 0 unless this node is the leader.
+   */
+  public int localFailureTolerance() {
+    if (!replicator.leadership().isLeader()) {
+      return 0;
+    }
+    var view =
+        new ClusterStatusSnapshot(
+            replicator.self(),
+            replicator.membership(),
+            Map.of(replicator.self(), local.get()),
+            Map.of(),
+            replicator.unresponsiveAfter(CONTACT_TIMEOUT));
+    return Math.max(0, view.tolerance(view.liveVoters()));
+  }
+
   public CompletableFuture<ClusterStatus> cluster(Deadline deadline) {
     return view(deadline)
         .thenApply(

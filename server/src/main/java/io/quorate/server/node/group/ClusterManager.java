@@ -131,14 +131,17 @@ final class ClusterManager implements AutoCloseable {
             reconciler::pendingReasons,
             new NodeStatusPopulator(core, checks.checker)::addTo);
     this.activity = core.metrics.newActivityHistory();
+    StatusService statusService =
+        new StatusService(
+            profile.cluster(),
+            replicator,
+            localStatus,
+            new GrpcPeerStatusClient(core.peerConnections));
+    core.metrics.failureTolerance(statusService::localFailureTolerance);
     this.api =
         new ClusterAdmin(
             replicator,
-            new StatusService(
-                profile.cluster(),
-                replicator,
-                localStatus,
-                new GrpcPeerStatusClient(core.peerConnections)),
+            statusService,
             new ActivityService(replicator, core.peerConnections, activity::recent),
             elections,
             leadership.transfer,

@@ -19,7 +19,9 @@ import io.quorate.server.raft.AutoFailoverCommitPolicy;
 import io.quorate.server.raft.CommitPolicySelector;
 import io.quorate.server.raft.ElectionPriority;
 import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.ReplicationTracker;
+import io.quorate.server.raft.Replicator;
 import io.quorate.server.raft.ratis.PeerAddressRegistry;
 import io.quorate.server.raft.ratis.RaftMemberSupervisor;
 import io.quorate.server.raft.ratis.RatisGroup;
@@ -187,6 +189,7 @@ final class GroupCoreComponents {
     this.proposer = resources.add(newProposer());
 
     metrics.raft(replicator, state);
+    metrics.leadership(replicator, this::hasLeader);
     metrics.witness(witness);
     metrics.peerConnections(replicator, peerConnections::roundTrip);
   }
@@ -256,6 +259,18 @@ final class GroupCoreComponents {
 
   boolean isDiskFull() {
     return node.disk().space() == DiskSpace.FULL;
+  }
+
+  /**
+   * Returns whether this node is a ready leader or has recently heard from one. Knowing the
+   * leader's name is not enough, because a replica remembers its primary after that has failed.
+   */
+  private boolean hasLeader() {
+    Leadership leadership = replicator.leadership();
+    Duration timeout = replicator.unresponsiveAfter(Replicator.CONTACT_TIMEOUT).multipliedBy(2);
+    return leadership.ready()
+        || (leadership.isFollowing()
+            && replicator.sinceLeaderContact().filter(it -> it.compareTo(timeout) < 0).isPresent());
   }
 
   boolean isLeader() {

@@ -67,6 +67,8 @@ final class GroupStorage {
         KindCase.MIN_MATCH_INDEX,
         (leader, frame) -> onLeaderUpdate(leader, frame.getMinMatchIndex()));
     core.statusFields.add(this::addStatus);
+    core.metrics.contents(core.state);
+    core.metrics.logSize(log::bytes);
     core.metrics.openViews(() -> core.state.query(Engine::openViews).orElse(0));
     core.metrics.snapshots(
         core.node.checkpointBytesSent(),

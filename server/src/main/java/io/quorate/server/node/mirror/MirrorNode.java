@@ -192,7 +192,7 @@ public final class MirrorNode implements ServerNode {
               errors,
               reporter::notServingMessage,
               reporter,
-              () -> metrics.scrape() + NodeComponents.tlsMetrics(config.cluster(), name, security),
+              () -> metrics.scrape() + NodeComponents.nodeMetrics(config, reporter, disk, security),
               this::status,
               handlers);
     } catch (IOException | RuntimeException e) {
@@ -308,6 +308,7 @@ public final class MirrorNode implements ServerNode {
 
   private void registerMetrics() {
     metrics.state(state.local());
+    metrics.contents(state.local());
     metrics.mirror(reporter::mirror, source.confirmsReads());
     metrics.cursors(reader::pinnedScans);
     metrics.watches(

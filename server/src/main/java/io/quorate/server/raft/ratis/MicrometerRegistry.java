@@ -1,6 +1,7 @@
 package io.quorate.server.raft.ratis;
 
 import static io.quorate.server.metrics.Metrics.RATIS_MEMBER;
+import static java.util.Map.entry;
 
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
@@ -28,35 +29,31 @@ import org.jspecify.annotations.Nullable;
  * memory on every scrape. The other counters still count but are not exported.
  */
 final class MicrometerRegistry implements RatisMetricRegistry {
-  /** The names of the exported meters, by Ratis component. */
-  private static final Map<String, Set<String>> EXPORTED =
+  /** The descriptions of the exported meters, by Ratis component and meter name. */
+  private static final Map<String, Map<String, String>> EXPORTED =
       Map.of(
-          "log_worker",
-          Set.of(
-              "flushTime",
-              "syncTime",
-              "appendEntryLatency",
-              "enqueuedTime",
-              "queueingDelay",
-              "readEntryLatency",
-              "dataQueueSize",
-              "workerQueueSize",
-              "syncBatchSize",
-              "cacheHitCount",
-              "cacheMissCount",
-              "closedSegmentsNum",
-              "closedSegmentsSizeInBytes",
-              "openSegmentSizeInBytes"),
-          "server",
-          Set.of(
-              "clientWriteRequest",
-              "follower_append_entry_latency",
-              "numPendingRequestInQueue",
-              "numRequestQueueLimitHits",
-              "numFailedClientWriteOnServer",
-              "retryCacheEntryCount"),
-          "leader_election",
-          Set.of("electionCount", "timeoutCount", "electionTime", "lastLeaderElapsedTime"));
+"log_worker", Map.ofEntries(entry("flushTime", "Time to flush a batch of log entries, including the fsync"),
+entry("syncTime", "Time of an fsync of the Raft log"),
+entry("appendEntryLatency", "Time to append an entry to the log and queue it for writing"),
+entry("enqueuedTime", "Time that a log operation waits in the write queue"),
+entry("queueingDelay", "Time that a log operation waits for space in the write queue"),
+entry("readEntryLatency", "Time to read a log entry from disk"),
+entry("dataQueueSize", "Log operations in the write queue"),
+entry("workerQueueSize", "Log entries that have been written and await a flush"),
+entry("syncBatchSize", "Log entries in the latest flush"),
+entry("cacheHitCount", "Log reads served from the cache"),
+entry("cacheMissCount", "Log reads that missed the cache"),
+entry("closedSegmentsNum", "Closed log segments in the cache"),
+entry("closedSegmentsSizeInBytes", "Size of the closed log segments"),
+entry("openSegmentSizeInBytes", "Size of the open log segment")),
+"server", Map.ofEntries(entry("clientWriteRequest", "Time that the leader takes to commit and apply a log entry"),
+entry("follower_append_entry_latency", "Time that a follower takes to append a batch of entries"),
+entry("numPendingRequestInQueue", "Log entries that the leader has accepted and not yet applied"),
+entry("numRequestQueueLimitHits", "Log entries rejected because too many were pending"),
+entry("numFailedClientWriteOnServer", "Log entries whose submission failed")),
+"leader_election", Map.ofEntries(entry("electionCount", "Elections that this node has started"),
+entry("timeoutCount", "Election timeouts on this node"),
+entry("electionTime", "Duration of the elections that this node has started")));
 
   private static final Timekeeper UNTIMED = () -> () -> 0;
 
@@ -94,8 +91,9 @@ final class MicrometerRegistry implements RatisMetricRegistry {
           name,
           key ->
               FunctionCounter.builder(meterName(key), counter, Counter::getCount)
-                  .tag(RATIS_MEMBER, member())
-                  .register(registry));
+                  .description(exported().get(key))
+.tag(RATIS_MEMBER, member())
+.register(registry));
     }
     return counter;
   }
@@ -107,8 +105,9 @@ final class MicrometerRegistry implements RatisMetricRegistry {
           name,
           key ->
               Gauge.builder(meterName(key), () -> number(value.get().get()))
-                  .tag(RATIS_MEMBER, member())
-                  .register(registry));
+                  .description(exported().get(key))
+.tag(RATIS_MEMBER, member())
+.register(registry));
     }
   }
 
@@ -131,11 +130,16 @@ final class MicrometerRegistry implements RatisMetricRegistry {
   }
 
   private boolean isExported(String name) {
-    return EXPORTED.getOrDefault(info.getMetricsComponentName(), Set.of()).contains(name);
+    return exported().containsKey(name);
+  }
+
+  private Map<String, String> exported() {
+    return EXPORTED.getOrDefault(info.getMetricsComponentName(), Map.of());
   }
 
   private Timer newTimer(String name) {
     return Timer.builder(meterName(name))
+.description(exported().get(name))
         .tag(RATIS_MEMBER, member())
         .publishPercentiles(0.5, 0.99)
         .register(registry);

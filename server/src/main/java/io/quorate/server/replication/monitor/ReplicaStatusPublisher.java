@@ -133,10 +133,14 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
 
   /**
    * Returns the replica statuses to export as metrics. The leader exports the status of every
-   * replica, and a replica exports only its own.
+   * replica, and a replica exports only its own. A replica's lag is unknown unless the leader has
+   * measured it, because the replica's own estimate also grows when it is the only node left.
    */
   public List<ReplicaStatus> measured() {
-    return self().map(List::of).orElseGet(this::all);
+    return self()
+        .map(self -> self.hasLagEntries() ? self : self.toBuilder().setLagMs(-1).build())
+        .map(List::of)
+        .orElseGet(this::all);
   }
 
   /**

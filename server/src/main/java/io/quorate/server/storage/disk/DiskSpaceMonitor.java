@@ -42,6 +42,7 @@ public final class DiskSpaceMonitor implements AutoCloseable {
     void onChange(DiskSpace space, long usableBytes);
   }
 
+  private final Path dataDir;
   private final Ballast ballast;
   private final DiskSpaceConfig config;
   private final UsableSpace usableSpace;
@@ -77,6 +78,7 @@ public final class DiskSpaceMonitor implements AutoCloseable {
 
   DiskSpaceMonitor(Path dataDir, DiskSpaceConfig config, UsableSpace usableSpace, Listener listener)
       throws IOException {
+    this.dataDir = dataDir;
     this.ballast = new Ballast(dataDir.resolve("ballast"), config.ballastBytes());
     this.config = config;
     this.usableSpace = usableSpace;
@@ -96,6 +98,12 @@ public final class DiskSpaceMonitor implements AutoCloseable {
 
   public DiskSpace space() {
     return space;
+  }
+
+  /** Returns the size of the file system, and its free space as of the last poll. */
+  public DiskUsage usage() {
+    return new DiskUsage(
+        usableBytes, dataDir.toFile().getTotalSpace(), config.fullBytes(), space == DiskSpace.FULL);
   }
 
   /** Returns the usable bytes left on a {@code FULL} disk, or -1 if the disk is not full. */

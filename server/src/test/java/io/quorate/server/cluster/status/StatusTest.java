@@ -158,6 +158,21 @@ class StatusTest {
   }
 
   @Test
+  void theLocalToleranceDependsOnlyOnTheLeadersHeartbeats() {
+    nodes.remove("b");
+    nodes.remove("c");
+    NodeStatus.Builder leader = get("a").toBuilder();
+    leader.addPeerContactsBuilder().setPeerId("b").setSilentMs(10);
+    leader.addPeerContactsBuilder().setPeerId("c").setSilentMs(10);
+    nodes.put("a", leader.build());
+    assertEquals(1, service().localFailureTolerance());
+
+    leader.getPeerContactsBuilder(1).setSilentMs(60_000);
+    nodes.put("a", leader.build());
+    assertEquals(0, service().localFailureTolerance());
+  }
+
+  @Test
   void aNodeThatCannotAppendIsNotCounted() {
     nodes.put("b", get("b").toBuilder().setState("recovering").setCannotAppend(true).build());
 

@@ -1,0 +1,63 @@
+package io.quorate.server.metrics;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmInfoMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
+import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
+import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
+import io.micrometer.core.instrument.binder.system.UptimeMetrics;
+import io.micrometer.core.instrument.config.MeterFilter;
+import java.util.List;
+
+/**
+ * Exports Micrometer's JVM and process meters, and replaces the two whose names violate the
+ * Prometheus naming conventions.
+ */
+final class ProcessMetrics implements AutoCloseable {
+  private final JvmGcMetrics gcMetrics = new JvmGcMetrics();
+  private final ProcessHandle process = ProcessHandle.current();
+
+  /** Registers the meters. The registry must still be empty, because this adds filters to it. */
+  ProcessMetrics(MeterRegistry registry) {
+    registry
+        .config()
+        .meterFilter(MeterFilter.denyNameStartsWith("process.cpu.time"))
+        .meterFilter(
+            new MeterFilter() {
+              @Override
+              public Meter.Id map(Meter.Id id) {
+                // The suffix _count is reserved for histograms and summaries.
+                return id.getName().equals("system.cpu.count")
+                    ? id.withName("system.cpu.cores")
+                    : id;
+              }
+            });
+    for (var binder :
+        List.of(
+            new JvmMemoryMetrics(),
+            new JvmThreadMetrics(),
+            new JvmInfoMetrics(),
+            new ProcessorMetrics(),
+            new FileDescriptorMetrics(),
+            new UptimeMetrics(),
+            gcMetrics)) {
+      binder.bindTo(registry);
+    }
+    FunctionCounter.builder("process.cpu.seconds", process, ProcessMetrics::cpuSeconds)
+        .description("User and system CPU time used by the process")
+        .register(registry);
+  }
+
+  private static double cpuSeconds(ProcessHandle process) {
+    return process.info().totalCpuDuration().map(time -> time.toMillis() / 1e3).orElse(0.0);
+  }
+
+  @Override
+  public void close() {
+    gcMetrics.close();
+  }
+}
