@@ -104,22 +104,22 @@ public final class MetricTable {
       metrics.contents(new LocalState(Runnable::run));
       metrics.logSize(() -> 0);
       metrics.raft(stub(Consensus.class), stub(StateAccess.class));
-      metrics.peerConnections(stub(Consensus.class), _ -> Optional.of(Duration.ZERO));
-      metrics.replication(() -> List.of(replica.build()), () -> 0, () -> 0, () -> 0);
-      metrics.unreplicatedWrites(Optional::empty);
-      metrics.divergence(() -> false);
-      metrics.heartbeats(() -> 0);
+      metrics.replication().peerConnections(stub(Consensus.class), _ -> Optional.of(Duration.ZERO));
+      metrics.replication().replicas(() -> List.of(replica.build()), () -> 0, () -> 0, () -> 0);
+      metrics.replication().unreplicatedWrites(Optional::empty);
+      metrics.replication().divergence(() -> false);
+      metrics.replication().heartbeats(() -> 0);
       metrics.proposals(() -> 0, () -> true);
       metrics.cursors(() -> 0);
       metrics.watches(() -> 0, () -> 0, () -> 0, Map.of("overloaded", () -> 0));
       metrics.accessControl(Map.of("unauthenticated", () -> 0), () -> 0);
       metrics.openViews(() -> 0);
-      metrics.mirror(MirrorStatus::getDefaultInstance, true);
-      metrics.logShipping(
+      metrics.mirrors().mirror(MirrorStatus::getDefaultInstance, true);
+      metrics.mirrors().logShipping(
           () -> 0, () -> 0, () -> List.of(MirrorStatus.newBuilder().setLagMs(0).build()));
-      metrics.snapshots(() -> 0, () -> 0, () -> 0);
-      metrics.archive(ArchiveStatus::getDefaultInstance, Duration.ofSeconds(1));
-      metrics.backups(() -> Optional.of(BackupStatus.getDefaultInstance()));
+      metrics.replication().snapshots(() -> 0, () -> 0, () -> 0);
+      metrics.backups().archive(ArchiveStatus::getDefaultInstance, Duration.ofSeconds(1));
+      metrics.backups().schedule(() -> Optional.of(BackupStatus.getDefaultInstance()));
       var context = RequestContext.internal(Duration.ofMinutes(1));
       var _ = metrics.metered(stub(ReadApi.class)).read(ReadRequest.getDefaultInstance(), context);
       var _ =

@@ -103,7 +103,7 @@ class MetricsTest {
             .setCatchUpMs(-1);
     AtomicReference<List<ReplicaStatus>> replicas =
         new AtomicReference<>(List.of(n2.build(), n3.build()));
-    metrics.replication(replicas::get, () -> 99, () -> 4096, () -> 0);
+    metrics.replication().replicas(replicas::get, () -> 99, () -> 4096, () -> 0);
     Map.of(
             "lag_ms",
             "500.0",
@@ -205,11 +205,11 @@ class MetricsTest {
     FakeRaft raft = new FakeRaft();
     AtomicInteger value = new AtomicInteger(50);
     metrics.raft(raft, raft);
-    metrics.replication(List::of, () -> value.get(), () -> 0, () -> 0);
+    metrics.replication().replicas(List::of, () -> value.get(), () -> 0, () -> 0);
     metrics.proposals(() -> value.get(), () -> true);
     metrics.cursors(() -> value.get());
     metrics.openViews(() -> value.get());
-    metrics.snapshots(() -> value.get(), () -> value.get(), () -> value.get());
+    metrics.replication().snapshots(() -> value.get(), () -> value.get(), () -> value.get());
     Map<String, Double> before = values();
     WeakReference<Object> garbage = new WeakReference<>(new Object());
     await()
@@ -278,7 +278,7 @@ class MetricsTest {
   @Test
   void theBackupAgeIsInfiniteUntilABackupIsKnown() {
     var status = BackupStatus.newBuilder().setIntervalMs(60_000).setFailures(2);
-    metrics.backups(() -> Optional.of(status.build()));
+    metrics.backups().schedule(() -> Optional.of(status.build()));
     assertSample("quorate_backup_age_seconds" + TAGS, "+Inf");
     status.setAgeMs(1_500);
     assertSample("quorate_backup_age_seconds" + TAGS, "1.5");
@@ -292,7 +292,7 @@ class MetricsTest {
     metrics.entryProposed(100, 5000);
     metrics.cursors(() -> 3);
     metrics.openViews(() -> 4);
-    metrics.snapshots(() -> 1024, () -> 2048, () -> 1);
+    metrics.replication().snapshots(() -> 1024, () -> 2048, () -> 1);
     assertSample("quorate_proposal_queue_operations" + TAGS, "17.0");
     assertSample("quorate_proposal_entry_operations_sum" + TAGS, "100.0");
     assertSample("quorate_proposal_entry_size_bytes_sum" + TAGS, "5000.0");

@@ -96,7 +96,7 @@ public final class Group implements AutoCloseable {
               node.security().status().setAuthEnforced(node.authorizer().isEnforced()));
           node.backups().get().ifPresent(status::setBackup);
         });
-    core.metrics.backups(node.backups());
+    core.metrics.backups().schedule(node.backups());
     core.metrics.accessControl(node.authorizer().denials(), node.authorizer().audit()::dropped);
     // Add the peer request dispatcher last, so that it is closed before the components that handle
     // its requests.

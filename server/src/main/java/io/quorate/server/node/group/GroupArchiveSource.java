@@ -45,7 +45,7 @@ final class GroupArchiveSource implements ArchiveSource {
     this.archiver = core.node.archiver();
     if (core.config.backup().archive()) {
       core.statusFields.add(status -> status.setArchive(archiver.status()));
-      core.metrics.archive(archiver::status, core.config.backup().archiveInterval());
+      core.metrics.backups().archive(archiver::status, core.config.backup().archiveInterval());
     }
   }
 

@@ -191,7 +191,7 @@ final class GroupCoreComponents {
     metrics.raft(replicator, state);
     metrics.leadership(replicator, this::hasLeader);
     metrics.witness(witness);
-    metrics.peerConnections(replicator, peerConnections::roundTrip);
+    metrics.replication().peerConnections(replicator, peerConnections::roundTrip);
   }
 
   private ExecutorService newSingleThreadExecutor(String name) {

@@ -309,12 +309,12 @@ public final class MirrorNode implements ServerNode {
   private void registerMetrics() {
     metrics.state(state.local());
     metrics.contents(state.local());
-    metrics.mirror(reporter::mirror, source.confirmsReads());
+    metrics.mirrors().mirror(reporter::mirror, source.confirmsReads());
     metrics.cursors(reader::pinnedScans);
     metrics.watches(
         watches::openWatches, watches::catchingUp, watches::eventsSent, watches.errors());
     metrics.openViews(() -> state.local().query(Engine::openViews).orElse(0));
-    metrics.logShipping(
+    metrics.mirrors().logShipping(
         this::bytesSent,
         () -> Optional.ofNullable(shipper).map(LogShipper::connectedMirrors).orElse(0),
         descendants::mirrors);
