@@ -88,7 +88,8 @@ class PrometheusIT {
         var request = HttpRequest.newBuilder(cluster.security().uri(node, "/metrics")).build();
         String metrics = http.send(request, HttpResponse.BodyHandlers.ofString()).body();
         TestLog.line(
-            "%s exports %d series", node, metrics.lines().filter(it -> !it.startsWith("#")).count());
+            "%s exports %d series",
+            node, metrics.lines().filter(it -> !it.startsWith("#")).count());
         // Scripts that were written for other stores depend on the unit of this one name.
         Shell.runWithInput(
             metrics.replace("quorate_replication_lag_ms", "quorate_replication_lag_exempt"),
@@ -111,10 +112,7 @@ class PrometheusIT {
             "count(quorate_raft_has_leader == 1) == 3",
             "max(quorate_failure_tolerance) == 1")) {
       Await.until(
-          condition,
-          TIMEOUT,
-          () -> !prometheus.query(condition).isEmpty(),
-          prometheus::describe);
+          condition, TIMEOUT, () -> !prometheus.query(condition).isEmpty(), prometheus::describe);
     }
   }
 
@@ -151,15 +149,14 @@ class PrometheusIT {
     kv.put("key", "value");
     var _ = kv.get("key");
     assertThrows(
-        StatusRuntimeException.class,
-        () -> cluster.node(1).direct().put("", "no key", TIMEOUT));
+        StatusRuntimeException.class, () -> cluster.node(1).direct().put("", "no key", TIMEOUT));
   }
 
   private static void checkAlerts(Cluster cluster, PrometheusServer prometheus) throws Exception {
     // The free disk space depends on the machine.
     awaitAlerts(prometheus, "alertname!=\"QuorateDiskSpaceLow\"", "alertname");
 
-    // Kill the leader first, so that the survivor is a follower for at least part of the outage.
+    // Kill two leaders in turn, so that the survivor is a follower, whose data then grows stale.
     ClusterNode first = cluster.leader();
     first.kill();
     cluster.awaitOtherLeader(first);
@@ -170,7 +167,8 @@ class PrometheusIT {
 
     ClusterNode second = cluster.leader();
     second.kill();
-    ClusterNode survivor = cluster.nodes().stream().filter(ClusterNode::isUp).findAny().orElseThrow();
+    ClusterNode survivor =
+        cluster.nodes().stream().filter(ClusterNode::isUp).findAny().orElseThrow();
     awaitAlert(prometheus, "QuorateNodeDown", "instance", first.http(), second.http());
     awaitAlert(prometheus, "QuorateNoLeader", "cluster", "quorate");
     awaitAlert(prometheus, "QuorateNotWritable", "cluster", "quorate");

@@ -115,8 +115,10 @@ public final class MetricTable {
       metrics.accessControl(Map.of("unauthenticated", () -> 0), () -> 0);
       metrics.openViews(() -> 0);
       metrics.mirrors().mirror(MirrorStatus::getDefaultInstance, true);
-      metrics.mirrors().logShipping(
-          () -> 0, () -> 0, () -> List.of(MirrorStatus.newBuilder().setLagMs(0).build()));
+      metrics
+          .mirrors()
+          .logShipping(
+              () -> 0, () -> 0, () -> List.of(MirrorStatus.newBuilder().setLagMs(0).build()));
       metrics.replication().snapshots(() -> 0, () -> 0, () -> 0);
       metrics.backups().archive(ArchiveStatus::getDefaultInstance, Duration.ofSeconds(1));
       metrics.backups().schedule(() -> Optional.of(BackupStatus.getDefaultInstance()));

@@ -63,11 +63,11 @@ public final class BackupMetrics {
         "quorate.archive.failures",
         "Failed attempts to archive log entries",
         () -> status.get().getFailures());
-    meters.counter("quorate.archive.gaps", "Gaps found in the archive", () -> status.get().getGaps());
+    meters.counter(
+        "quorate.archive.gaps", "Gaps found in the archive", () -> status.get().getGaps());
     meters.counter(
         "quorate.archive.written.bytes",
         "Bytes written to the archive",
         () -> status.get().getBytes());
   }
-
 }

@@ -97,9 +97,12 @@ public final class Metrics implements AutoCloseable {
 
   /** Registers the gauges for the Raft term, role, voters and indexes. */
   public void raft(Consensus replicator, StateAccess state) {
-    meters.gauge("quorate.raft.term", "Current Raft term", replicator, it -> it.leadership().term());
+    meters.gauge(
+        "quorate.raft.term", "Current Raft term", replicator, it -> it.leadership().term());
     Gauge.builder(
-            "quorate.raft.leader", meters.retain(replicator), it -> it.leadership().isLeader() ? 1 : 0)
+            "quorate.raft.leader",
+            meters.retain(replicator),
+            it -> it.leadership().isLeader() ? 1 : 0)
         .tag("node_id", node)
         .description("1 if this node is the leader; `node_id` repeats the node's name")
         .register(registry);
@@ -325,5 +328,4 @@ public final class Metrics implements AutoCloseable {
   MeterRegistry registry() {
     return registry;
   }
-
 }

@@ -62,7 +62,8 @@ public final class MirrorMetrics {
         MultiGauge.builder("quorate.shipping.lag.seconds")
             .description("Time by which a mirror below this node trails its own upstream")
             .register(meters.registry);
-    meters.beforeScrape(() ->
+    meters.beforeScrape(
+        () ->
             lag.register(
                 below.get().stream()
                     .filter(MirrorStatus::hasLagMs)
@@ -77,5 +78,4 @@ public final class MirrorMetrics {
         "Mirrors that follow this node directly",
         connected::getAsInt);
   }
-
 }

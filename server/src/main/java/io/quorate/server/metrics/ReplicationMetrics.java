@@ -35,7 +35,8 @@ public final class ReplicationMetrics {
         MultiGauge.builder("quorate.peer.round.trip.seconds")
             .description("Minimum round-trip time to the peer during the last minute")
             .register(meters.registry);
-    meters.beforeScrape(() ->
+    meters.beforeScrape(
+        () ->
             seconds.register(
                 replicator.otherMemberIds().stream()
                     .filter(peer -> roundTrip.apply(peer).isPresent())
@@ -77,7 +78,8 @@ public final class ReplicationMetrics {
             "catch.up.seconds", "Estimated time until the replica catches up at its current rate");
     MultiGauge connected =
         replicaGauge("connected", "1 if the replica is connected, syncing or lagging");
-    meters.beforeScrape(() -> {
+    meters.beforeScrape(
+        () -> {
           List<ReplicaStatus> now = replicas.get();
           fill(seconds, now, it -> it.getLagMs() >= 0, it -> it.getLagMs() / 1e3);
           fill(millis, now, it -> it.getLagMs() >= 0, ReplicaStatus::getLagMs);
@@ -149,7 +151,8 @@ public final class ReplicationMetrics {
    */
   public void snapshots(
       LongSupplier bytesSent, LongSupplier bytesReceived, LongSupplier completed) {
-    meters.counter("quorate.snapshot.sent.bytes", "Checkpoint bytes sent to other nodes", bytesSent);
+    meters.counter(
+        "quorate.snapshot.sent.bytes", "Checkpoint bytes sent to other nodes", bytesSent);
     meters.counter("quorate.snapshot.received.bytes", "Checkpoint bytes received", bytesReceived);
     meters.counter("quorate.snapshot.installed", "Checkpoints received and installed", completed);
   }
@@ -180,5 +183,4 @@ public final class ReplicationMetrics {
             .toList(),
         true);
   }
-
 }

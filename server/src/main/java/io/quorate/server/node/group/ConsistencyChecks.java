@@ -57,7 +57,9 @@ final class ConsistencyChecks {
             scrubSnapshot
                 .handle(frame.getCompare())
                 .thenApply(PeerFrame.newBuilder()::setCompareReply));
-    core.metrics.replication().divergence(() -> checker.dispute().isPresent() || core.state.haltReason() != null);
+    core.metrics
+        .replication()
+        .divergence(() -> checker.dispute().isPresent() || core.state.haltReason() != null);
   }
 
   void start() {

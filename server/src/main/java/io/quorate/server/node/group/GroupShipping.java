@@ -58,7 +58,9 @@ final class GroupShipping implements Upstream {
     this.shipper = core.resources.add(new LogShipper(this, mirrors));
     core.statusFields.add(
         status -> status.addAllMirrors(mirrors.mirrors()).setMirrorBytesSent(shipper.bytesSent()));
-    core.metrics.mirrors().logShipping(shipper::bytesSent, shipper::connectedMirrors, mirrors::mirrors);
+    core.metrics
+        .mirrors()
+        .logShipping(shipper::bytesSent, shipper::connectedMirrors, mirrors::mirrors);
   }
 
   void start() {

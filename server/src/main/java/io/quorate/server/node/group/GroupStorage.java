@@ -70,10 +70,12 @@ final class GroupStorage {
     core.metrics.contents(core.state);
     core.metrics.logSize(log::bytes);
     core.metrics.openViews(() -> core.state.query(Engine::openViews).orElse(0));
-    core.metrics.replication().snapshots(
-        core.node.checkpointBytesSent(),
-        core.fetcher::downloadedBytes,
-        () -> core.fetcher.stats().fullSyncs());
+    core.metrics
+        .replication()
+        .snapshots(
+            core.node.checkpointBytesSent(),
+            core.fetcher::downloadedBytes,
+            () -> core.fetcher.stats().fullSyncs());
   }
 
   private void onLeaderUpdate(String leader, MinMatchIndex update) {

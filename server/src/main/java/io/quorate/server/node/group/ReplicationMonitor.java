@@ -75,11 +75,13 @@ final class ReplicationMonitor {
           progress.onProgressRequested();
         });
     core.statusFields.add(this::addStatus);
-    core.metrics.replication().replicas(
-        replicas::measured,
-        core::operations,
-        core.node.ratis()::bytesSent,
-        core.replicator.log()::bytesReceived);
+    core.metrics
+        .replication()
+        .replicas(
+            replicas::measured,
+            core::operations,
+            core.node.ratis()::bytesSent,
+            core.replicator.log()::bytesReceived);
     core.metrics.replication().heartbeats(progress::heartbeats);
     core.metrics.replication().unreplicatedWrites(replicas::atRisk);
   }

@@ -314,10 +314,12 @@ public final class MirrorNode implements ServerNode {
     metrics.watches(
         watches::openWatches, watches::catchingUp, watches::eventsSent, watches.errors());
     metrics.openViews(() -> state.local().query(Engine::openViews).orElse(0));
-    metrics.mirrors().logShipping(
-        this::bytesSent,
-        () -> Optional.ofNullable(shipper).map(LogShipper::connectedMirrors).orElse(0),
-        descendants::mirrors);
+    metrics
+        .mirrors()
+        .logShipping(
+            this::bytesSent,
+            () -> Optional.ofNullable(shipper).map(LogShipper::connectedMirrors).orElse(0),
+            descendants::mirrors);
     metrics.accessControl(authorizer.denials(), authorizer.audit()::dropped);
   }
 

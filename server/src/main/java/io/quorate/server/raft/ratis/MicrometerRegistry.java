@@ -32,28 +32,46 @@ final class MicrometerRegistry implements RatisMetricRegistry {
   /** The descriptions of the exported meters, by Ratis component and meter name. */
   private static final Map<String, Map<String, String>> EXPORTED =
       Map.of(
-"log_worker", Map.ofEntries(entry("flushTime", "Time to flush a batch of log entries, including the fsync"),
-entry("syncTime", "Time of an fsync of the Raft log"),
-entry("appendEntryLatency", "Time to append an entry to the log and queue it for writing"),
-entry("enqueuedTime", "Time that a log operation waits in the write queue"),
-entry("queueingDelay", "Time that a log operation waits for space in the write queue"),
-entry("readEntryLatency", "Time to read a log entry from disk"),
-entry("dataQueueSize", "Log operations in the write queue"),
-entry("workerQueueSize", "Log entries that have been written and await a flush"),
-entry("syncBatchSize", "Log entries in the latest flush"),
-entry("cacheHitCount", "Log reads served from the cache"),
-entry("cacheMissCount", "Log reads that missed the cache"),
-entry("closedSegmentsNum", "Closed log segments in the cache"),
-entry("closedSegmentsSizeInBytes", "Size of the closed log segments"),
-entry("openSegmentSizeInBytes", "Size of the open log segment")),
-"server", Map.ofEntries(entry("clientWriteRequest", "Time that the leader takes to commit and apply a log entry"),
-entry("follower_append_entry_latency", "Time that a follower takes to append a batch of entries"),
-entry("numPendingRequestInQueue", "Log entries that the leader has accepted and not yet applied"),
-entry("numRequestQueueLimitHits", "Log entries rejected because too many were pending"),
-entry("numFailedClientWriteOnServer", "Log entries whose submission failed")),
-"leader_election", Map.ofEntries(entry("electionCount", "Elections that this node has started"),
-entry("timeoutCount", "Election timeouts on this node"),
-entry("electionTime", "Duration of the elections that this node has started")));
+          "log_worker",
+              Map.ofEntries(
+                  entry("flushTime", "Time to flush a batch of log entries, including the fsync"),
+                  entry("syncTime", "Time of an fsync of the Raft log"),
+                  entry(
+                      "appendEntryLatency",
+                      "Time to append an entry to the log and queue it for writing"),
+                  entry("enqueuedTime", "Time that a log operation waits in the write queue"),
+                  entry(
+                      "queueingDelay",
+                      "Time that a log operation waits for space in the write queue"),
+                  entry("readEntryLatency", "Time to read a log entry from disk"),
+                  entry("dataQueueSize", "Log operations in the write queue"),
+                  entry("workerQueueSize", "Log entries that have been written and await a flush"),
+                  entry("syncBatchSize", "Log entries in the latest flush"),
+                  entry("cacheHitCount", "Log reads served from the cache"),
+                  entry("cacheMissCount", "Log reads that missed the cache"),
+                  entry("closedSegmentsNum", "Closed log segments in the cache"),
+                  entry("closedSegmentsSizeInBytes", "Size of the closed log segments"),
+                  entry("openSegmentSizeInBytes", "Size of the open log segment")),
+          "server",
+              Map.ofEntries(
+                  entry(
+                      "clientWriteRequest",
+                      "Time that the leader takes to commit and apply a log entry"),
+                  entry(
+                      "follower_append_entry_latency",
+                      "Time that a follower takes to append a batch of entries"),
+                  entry(
+                      "numPendingRequestInQueue",
+                      "Log entries that the leader has accepted and not yet applied"),
+                  entry(
+                      "numRequestQueueLimitHits",
+                      "Log entries rejected because too many were pending"),
+                  entry("numFailedClientWriteOnServer", "Log entries whose submission failed")),
+          "leader_election",
+              Map.ofEntries(
+                  entry("electionCount", "Elections that this node has started"),
+                  entry("timeoutCount", "Election timeouts on this node"),
+                  entry("electionTime", "Duration of the elections that this node has started")));
 
   private static final Timekeeper UNTIMED = () -> () -> 0;
 
@@ -92,8 +110,8 @@ entry("electionTime", "Duration of the elections that this node has started")));
           key ->
               FunctionCounter.builder(meterName(key), counter, Counter::getCount)
                   .description(exported().get(key))
-.tag(RATIS_MEMBER, member())
-.register(registry));
+                  .tag(RATIS_MEMBER, member())
+                  .register(registry));
     }
     return counter;
   }
@@ -106,8 +124,8 @@ entry("electionTime", "Duration of the elections that this node has started")));
           key ->
               Gauge.builder(meterName(key), () -> number(value.get().get()))
                   .description(exported().get(key))
-.tag(RATIS_MEMBER, member())
-.register(registry));
+                  .tag(RATIS_MEMBER, member())
+                  .register(registry));
     }
   }
 
@@ -139,7 +157,7 @@ entry("electionTime", "Duration of the elections that this node has started")));
 
   private Timer newTimer(String name) {
     return Timer.builder(meterName(name))
-.description(exported().get(name))
+        .description(exported().get(name))
         .tag(RATIS_MEMBER, member())
         .publishPercentiles(0.5, 0.99)
         .register(registry);
