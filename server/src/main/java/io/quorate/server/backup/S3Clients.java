@@ -172,7 +172,7 @@ final class S3Clients {
   private static URI uri(Setting endpoint) {
     String invalid =
         "%s must be a URL that begins with http:// or https://, but is \"%s\""
-            .formatted(endpoint.source(), endpoint.value());
+            .formatted(endpoint.source(), endpoint.value().replaceFirst(".*@", "(hidden)@"));
     try {
       var uri = new URI(endpoint.value());
       if (!endpoint.value().matches("https?://.+") || uri.getHost() == null) {
@@ -180,7 +180,8 @@ final class S3Clients {
       }
       return uri;
     } catch (URISyntaxException e) {
-      throw new IllegalArgumentException(invalid, e);
+      // The cause is omitted, because its message repeats the URL with any credentials.
+      throw new IllegalArgumentException(invalid);
     }
   }
 

@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.toSet;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -253,6 +254,15 @@ class S3RepositoryTest {
     var failure =
         assertThrows(IllegalArgumentException.class, () -> clients.create(KEYS, Duration.ZERO));
     assertTrue(String.valueOf(failure.getMessage()).startsWith("AWS_ENDPOINT_URL must be a URL"));
+  }
+
+  @Test
+  void anInvalidEndpointIsReportedWithoutItsCredentials() {
+    var clients = new S3Clients(Map.of("AWS_ENDPOINT_URL", "http://id:se/cret@a b"), Map.of());
+    var failure =
+        assertThrows(IllegalArgumentException.class, () -> clients.create(KEYS, Duration.ZERO));
+    assertTrue(String.valueOf(failure.getMessage()).endsWith("\"(hidden)@a b\""));
+    assertNull(failure.getCause());
   }
 
   @Test
