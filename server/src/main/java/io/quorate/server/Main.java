@@ -3,7 +3,10 @@ package io.quorate.server;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.config.ConfigException;
+import io.quorate.server.config.LogFormat;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.logging.OutputCapture;
+import io.quorate.server.logging.ServerLogging;
 import io.quorate.server.node.ServerNode;
 import io.quorate.server.node.SystemPropertyDefaults;
 import java.io.IOException;
@@ -83,9 +86,15 @@ public final class Main {
     try {
       config = NodeConfig.load(file, System.getenv(), overrides);
     } catch (ConfigException e) {
-      System.err.println(e.getMessage());
+      if (NodeConfig.logFormatOf(file, System.getenv(), overrides) == LogFormat.JSON) {
+        ServerLogging.install(LogFormat.JSON, null);
+        LOG.error("cannot start: the configuration is invalid: {}", e.getMessage());
+      } else {
+        System.err.println(e.getMessage());
+      }
       return 2;
     }
+    ServerLogging.install(config.logFormat(), config.node().name());
     if (config.advertisesUnreachableAddress()) {
       LOG.warn(
           "other machines cannot reach this node at {}: set advertise_host, or start it once the"
@@ -93,9 +102,6 @@ public final class Main {
           config.advertiseHost());
     }
 
-    // gRPC uses java.util.logging and prints a stack trace for every unreachable peer. Quorate
-    // reports the same event in a single line.
-    java.util.logging.Logger.getLogger("").setLevel(java.util.logging.Level.SEVERE);
     // OpenTelemetry prints a stack trace for failed exports, which Quorate also reports in one
     // line.
     OPEN_TELEMETRY_LOG.setLevel(java.util.logging.Level.OFF);
@@ -105,6 +111,13 @@ public final class Main {
       node = ServerNodes.create(config, kvDecorator);
     } catch (StartupException | IOException e) {
       return reportStartupFailure(e);
+    } catch (RuntimeException e) {
+      // The caller would print the exception as plain text.
+      if (config.logFormat() == LogFormat.JSON) {
+        LOG.error("cannot start: {}", e.getMessage(), e);
+        return e instanceof ConfigException ? 2 : 1;
+      }
+      throw e;
     }
     node.ownProcess(Main::exitAfterFatalError);
     Runtime.getRuntime()
@@ -176,7 +189,9 @@ public final class Main {
 
   private static int reportStartupFailure(Exception reason) {
     LOG.error("cannot start: {}", reason.getMessage());
-    System.err.println("cannot start: " + reason.getMessage());
+    if (!OutputCapture.isEnabled()) {
+      System.err.println("cannot start: " + reason.getMessage());
+    }
     return reason instanceof StartupException startup && startup.isMisconfigured() ? 2 : 1;
   }
 }

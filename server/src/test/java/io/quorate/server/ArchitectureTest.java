@@ -33,7 +33,7 @@ class ArchitectureTest {
   private static final String SERVER = "io.quorate.server";
 
   /** The server packages that all other server packages may depend on. */
-  private static final List<String> FOUNDATION = List.of("api", "concurrent", "config", "security");
+  private static final List<String> FOUNDATION = List.of("api", "concurrent", "config", "logging", "security");
 
   /**
    * A group of server packages, and the other groups that it may depend on in addition to {@link
@@ -60,6 +60,7 @@ class ArchitectureTest {
           new Area("api", "api", ""),
           new Area("concurrent", "concurrent", ""),
           new Area("config", "config", ""),
+          new Area("logging", "logging", ""),
           new Area("security", "security", ""),
           new Area("raft", "raft", ""),
           new Area("storage", "storage..", "raft"),

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +16,7 @@ public final class ConfigSources {
   private final @Nullable Path file;
   private final Map<String, String> environment;
   private final Map<String, String> overrides;
+  private final @Nullable ResolvedSettings resolved;
 
   /**
    * Creates the sources from copies of the given maps.
@@ -26,6 +28,15 @@ public final class ConfigSources {
    */
   ConfigSources(
       @Nullable Path file, Map<String, String> environment, Map<String, String> overrides) {
+    this(file, environment, overrides, null);
+  }
+
+  private ConfigSources(
+      @Nullable Path file,
+      Map<String, String> environment,
+      Map<String, String> overrides,
+      @Nullable ResolvedSettings resolved) {
+    this.resolved = resolved;
     this.file = file;
     this.environment = Map.copyOf(environment);
     this.overrides = Map.copyOf(overrides);
@@ -44,6 +55,20 @@ public final class ConfigSources {
     var all = new HashMap<>(overrides);
     all.putAll(added);
     return new ConfigSources(file, environment, all);
+  }
+
+  /** Returns a copy that remembers the settings that these sources have yielded. */
+  ConfigSources resolvedTo(ResolvedSettings settings) {
+    return new ConfigSources(file, environment, overrides, settings);
+  }
+
+  List<EffectiveSetting> effectiveSettings() {
+    ResolvedSettings settings = Objects.requireNonNull(resolved);
+    return SettingCatalog.ALL.stream()
+        .map(
+            key ->
+                new EffectiveSetting(key.name(), settings.print(key), settings.source(key).text()))
+        .toList();
   }
 
   List<RawSettingValue> flags() {

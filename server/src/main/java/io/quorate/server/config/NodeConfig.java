@@ -53,6 +53,7 @@ public record NodeConfig(
     Tls tls,
     Auth auth,
     Audit audit,
+    LogFormat logFormat,
     Embedder embedder,
     List<String> warnings,
     Set<String> explicitKeys,
@@ -304,6 +305,22 @@ public record NodeConfig(
   }
 
   /**
+   * Returns the log format in which to report that {@link #load} has failed. This is the configured
+   * format if that setting is valid, whatever is wrong with the others.
+   */
+  public static LogFormat logFormatOf(
+      @Nullable Path file, Map<String, String> environment, Map<String, String> overrides) {
+    return SettingResolver.resolveAlone(
+            new ConfigSources(file, environment, overrides), SettingCatalog.LOG_FORMAT)
+        .orElse(LogFormat.TEXT);
+  }
+
+  /** Returns all settings as they were loaded, even if the file has changed since then. */
+  public List<EffectiveSetting> effectiveSettings() {
+    return sources.effectiveSettings();
+  }
+
+  /**
    * Returns the configuration with which this mirror runs after its promotion, as the first voter
    * of a new cluster. The result warns that the mirror settings should be replaced.
    *
@@ -448,10 +465,11 @@ public record NodeConfig(
             settings.get(SecuritySettings.AUTH_MAX_STREAMS)),
         new Audit(
             settings.get(SettingCatalog.AUDIT_PATH), settings.get(SettingCatalog.AUDIT_MAX_BYTES)),
+        settings.get(SettingCatalog.LOG_FORMAT),
         EmbedderSettings.of(settings),
         settings.warnings(),
         settings.explicit(),
-        sources);
+        sources.resolvedTo(settings));
   }
 
   private static Replication replication(ResolvedSettings settings) {

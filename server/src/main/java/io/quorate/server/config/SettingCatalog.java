@@ -678,7 +678,15 @@ final class SettingCatalog {
     DECLARED.addAll(SecuritySettings.ALL);
   }
 
-  // Auditing.
+  // Logging and auditing.
+  static final Setting<LogFormat> LOG_FORMAT =
+      constant(
+          "log.format",
+          SettingTypes.oneOf(LogFormat.class),
+          LogFormat.TEXT,
+          "The format of the server's log on standard output: text, or json for one JSON object"
+              + " per line. An embedded node logs through its application and ignores this"
+              + " setting.");
 
   static final Setting<Path> AUDIT_PATH =
       declare(

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -86,6 +87,16 @@ final class SettingResolver {
    */
   static ResolvedSettings resolve(ConfigSources sources, List<RawSettingValue> configured) {
     return new SettingResolver(sources).settings(dataDirectory -> configured);
+  }
+
+  /**
+   * Resolves a setting that depends on no other, and ignores all problems. Returns empty if its
+   * value is invalid.
+   */
+  static <T> Optional<T> resolveAlone(ConfigSources sources, Setting<T> key) {
+    ResolvedSettings settings = new ResolvedSettings(List.of());
+    new SettingResolver(sources).resolve(key, settings);
+    return settings.has(key) ? Optional.of(settings.get(key)) : Optional.empty();
   }
 
   private ResolvedSettings settings(Function<StoredNodeConfig, List<RawSettingValue>> configured) {

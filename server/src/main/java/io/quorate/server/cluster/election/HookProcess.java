@@ -1,6 +1,7 @@
 package io.quorate.server.cluster.election;
 
 import io.quorate.server.api.Deadline;
+import io.quorate.server.logging.OutputCapture;
 import java.io.File;
 import java.io.IOException;
 import java.time.Duration;
@@ -12,7 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One execution of an operator-configured shell command, which inherits the node's standard output
- * and error. Not thread-safe.
+ * and error. If the log is in JSON format, the command's output is logged instead. Not thread-safe.
  */
 final class HookProcess {
   private static final Logger LOG = LoggerFactory.getLogger(HookProcess.class);
@@ -43,8 +44,16 @@ final class HookProcess {
             .inheritIO()
             .redirectInput(new File("/dev/null"));
     shell.environment().putAll(environment);
+    boolean captured = OutputCapture.isEnabled();
+    if (captured) {
+      shell.redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.PIPE);
+    }
     try {
-      return Optional.of(new HookProcess(setting, shell.start()));
+      Process process = shell.start();
+      if (captured) {
+        OutputCapture.follow("hook", process.getInputStream());
+      }
+      return Optional.of(new HookProcess(setting, process));
     } catch (IOException e) {
       LOG.warn("{} could not be started", setting, e);
       return Optional.empty();
