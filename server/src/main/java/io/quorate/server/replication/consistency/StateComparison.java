@@ -3,6 +3,7 @@ package io.quorate.server.replication.consistency;
 import com.google.protobuf.ByteString;
 import io.quorate.command.Bytes;
 import io.quorate.engine.StoredRecordIdentity;
+import io.quorate.server.logging.Redactor;
 import io.quorate.proto.internal.v1.CompareReply;
 import io.quorate.proto.internal.v1.CompareRequest;
 import io.quorate.proto.internal.v1.PinSnapshot;
@@ -111,9 +112,11 @@ final class StateComparison {
 
     private static String text(Difference difference) {
       String name = difference.getKey().toStringUtf8();
-      return difference.getCollection().isEmpty()
-          ? difference.getKind() + " " + name
-          : difference.getKind() + " " + difference.getCollection() + "/" + name;
+      String collection = difference.getCollection();
+      // The quotes keep the key out of debug bundles, which include logs and status.
+      return difference.getKind()
+          + " "
+          + Redactor.quote(collection.isEmpty() ? name : collection + "/" + name);
     }
 
     @Override

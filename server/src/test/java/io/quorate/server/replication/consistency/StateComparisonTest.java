@@ -19,6 +19,7 @@ import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Difference;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.ScrubReport;
+import io.quorate.server.logging.Redactor;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.FakeReplicator;
 import io.quorate.server.raft.Membership;
@@ -206,7 +207,9 @@ class StateComparisonTest {
     assertFalse(report.toString().contains("bob"), report::toString);
     assertEquals(List.of("b"), report.getDifferences(2).getAbsentList());
     assertEquals("", member("a").wrong);
-    assertTrue(member("b").wrong.contains("key key-00005 and 2 more"));
+    assertTrue(member("b").wrong.contains("key \"key-00005\" and 2 more"));
+    assertFalse(Redactor.redact(member("b").wrong).contains("key-00005"));
+    assertFalse(Redactor.redact(report.getNodes(1).getReason()).contains("key-00005"));
     assertFalse(member("c").wrong.isEmpty());
     assertEquals("", dispute);
   }
@@ -230,7 +233,8 @@ class StateComparisonTest {
     assertEquals("a | b", report.getDifferences(0).getGroups());
     assertEquals(0, report.getDifferences(0).getDivergentCount());
     assertTrue(members.values().stream().allMatch(member -> member.wrong.isEmpty()));
-    assertTrue(dispute.contains("a | b (key key-00005)"), dispute);
+    assertTrue(dispute.contains("a | b (key \"key-00005\")"), dispute);
+    assertFalse(Redactor.redact(dispute).contains("key-00005"));
   }
 
   /**
