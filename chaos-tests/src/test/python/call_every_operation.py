@@ -156,6 +156,9 @@ def maintenance():
     call("promoteMirror", "m1", body={"dry_run": True})
     call("configureReplication", "n1", body={"role": "primary"})
     call("okToStop", "n2")
+    assert "log.format" in [setting.key for setting in call("getDebugConfig").settings]
+    assert call("getDebugLogs").events[0].node == "n1"
+    assert "quorate-proposer" in call("getDebugThreads").threads
     assert call("getNode", "n2").id == "n2"
     until(lambda: any(sample.write_p99_ms for sample in call("getActivity").samples))
     assert call("listBackups").backups == []

@@ -245,13 +245,24 @@ public final class QuorateCommand extends CommandGroup {
     var builder = QuorateClient.builder().endpoints(addresses).timeout(timeout());
     builder.region(
         region != null ? region : terminal.environment().getOrDefault(REGION_VARIABLE, ""));
+    var selected = security(addresses);
+    selected.tls().ifPresent(builder::tls);
+    selected.tokenFile().ifPresent(builder::tokenFile);
+    return builder;
+  }
+
+  /** Returns the TLS options and credentials for the endpoints of this command. */
+  public ConnectionSecurity security() {
+    return security(endpoints());
+  }
+
+  private ConnectionSecurity security(List<String> addresses) {
     var https =
         explicitEndpoints().equals(Optional.of(addresses))
             && endpointsText().orElse("").contains("https://");
     var local =
         securedLocalCluster().filter(file -> file.owns(addresses)).flatMap(ClusterFile::adminTls);
-    security.applyTo(builder, terminal.environment(), https, local);
-    return builder;
+    return security.resolve(terminal.environment(), https, local);
   }
 
   /** Returns the options that were specified to select a cluster and authenticate, with values. */

@@ -1,6 +1,5 @@
 package io.quorate.cli;
 
-import io.quorate.client.QuorateClientBuilder;
 import io.quorate.client.TlsOptions;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -77,17 +76,15 @@ final class SecurityOptions {
   }
 
   /**
-   * Configures a client. The local administrator's certificate is used only if the user has chosen
-   * neither credentials nor a CA, so it is presented only to nodes that the local CA has certified.
+   * Selects the options and credentials. The local administrator's certificate is used only if the
+   * user has chosen neither credentials nor a CA, so it is presented only to nodes that the local
+   * CA has certified.
    *
    * @param https whether the endpoints ask for TLS
    * @param local the administrator's options, if the endpoints are those of a secured local cluster
    */
-  void applyTo(
-      QuorateClientBuilder builder,
-      Map<String, String> environment,
-      boolean https,
-      Optional<TlsOptions> local) {
+  ConnectionSecurity resolve(
+      Map<String, String> environment, boolean https, Optional<TlsOptions> local) {
     var ca = file(caFile, CACERT, environment);
     var certificate = file(certificateFile, CLIENT_CERT, environment);
     var key = file(keyFile, CLIENT_KEY, environment);
@@ -98,19 +95,17 @@ final class SecurityOptions {
               .formatted(CLIENT_CERT, CLIENT_KEY));
     }
     if (ca.isEmpty() && certificate.isEmpty() && token.isEmpty()) {
-      if (local.isPresent()) builder.tls(local.get());
-      else if (tls || https) builder.tls(TlsOptions.systemRoots());
-      return;
+      var implied = Optional.of(TlsOptions.systemRoots()).filter(_ -> tls || https);
+      return new ConnectionSecurity(local.or(() -> implied), Optional.empty());
     }
     var options =
         ca.or(() -> local.flatMap(TlsOptions::caFile))
             .map(TlsOptions::trusting)
             .orElseGet(TlsOptions::systemRoots);
-    builder.tls(
-        certificate.isPresent()
-            ? options.withClientCertificate(certificate.get(), key.orElseThrow())
-            : options);
-    token.ifPresent(builder::tokenFile);
+    if (certificate.isPresent()) {
+      options = options.withClientCertificate(certificate.get(), key.orElseThrow());
+    }
+    return new ConnectionSecurity(Optional.of(options), token);
   }
 
   private static Optional<Path> file(

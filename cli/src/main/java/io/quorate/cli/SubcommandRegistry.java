@@ -18,6 +18,7 @@ import io.quorate.cli.data.RollbackCommand;
 import io.quorate.cli.data.ScrubCommand;
 import io.quorate.cli.data.TxnCommand;
 import io.quorate.cli.data.WatchCommand;
+import io.quorate.cli.debug.DebugCommand;
 import io.quorate.cli.drill.DrillCommand;
 import io.quorate.cli.history.HistoryCommand;
 import io.quorate.cli.local.DownCommand;
@@ -89,6 +90,7 @@ final class SubcommandRegistry {
     ALL.put("history", HistoryCommand::new);
     ALL.put("drill", DrillCommand::new);
     ALL.put("bench", BenchCommand::new);
+    ALL.put("debug", DebugCommand::new);
     ALL.put("shell", ShellCommand::new);
     ALL.put("version", VersionCommand::new);
   }

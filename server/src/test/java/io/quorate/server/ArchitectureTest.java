@@ -33,7 +33,8 @@ class ArchitectureTest {
   private static final String SERVER = "io.quorate.server";
 
   /** The server packages that all other server packages may depend on. */
-  private static final List<String> FOUNDATION = List.of("api", "concurrent", "config", "logging", "security");
+  private static final List<String> FOUNDATION =
+      List.of("api", "concurrent", "config", "logging", "security");
 
   /**
    * A group of server packages, and the other groups that it may depend on in addition to {@link

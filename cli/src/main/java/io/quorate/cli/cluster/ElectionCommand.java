@@ -12,8 +12,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -26,6 +28,12 @@ import picocli.CommandLine.Option;
     description = "Shows past leader changes with their cause and downtime.",
     subcommands = ElectionCommand.ElectionListCommand.class)
 public final class ElectionCommand extends CommandGroup {
+  /** Describes each leader change in detail, as {@code election list --explain} does. */
+  public static String explain(List<Election> elections) {
+    return elections.stream()
+        .map(election -> ElectionListCommand.describe(election) + "\n")
+        .collect(Collectors.joining());
+  }
 
   @Command(
       name = "list",
@@ -54,7 +62,7 @@ public final class ElectionCommand extends CommandGroup {
       if (output().json()) {
         output().document(elections.stream().map(ElectionListCommand::json).toList());
       } else if (explain) {
-        elections.forEach(election -> output().line(describe(election)));
+        output().text(ElectionCommand.explain(elections));
       } else {
         var table = new Table("TIME", "TERM", "FROM", "TO", "TRIGGER", "CAUSE", "UNAVAILABLE");
         for (var election : elections) {

@@ -11,10 +11,10 @@ import java.time.Instant;
  * Converts the cluster status to JSON. Scripts depend on the field names, so fields may be added
  * but never renamed.
  */
-final class StatusJson {
+public final class StatusJson {
   private StatusJson() {}
 
-  static Json.Fields of(ClusterStatus status) {
+  public static Json.Fields of(ClusterStatus status) {
     var health = status.health();
     return Json.fields()
         .add("cluster", status.cluster())

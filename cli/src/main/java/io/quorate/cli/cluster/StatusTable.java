@@ -28,14 +28,14 @@ import java.util.stream.IntStream;
  * └─ n4  learner   syncing  127.0.0.1:7430  3     900      142, 38ms  1.2 MiB  0.1.0
  * </pre>
  */
-final class StatusTable {
+public final class StatusTable {
   private static final List<String> COLUMNS =
       List.of(
           "NODE ROLE STATE ADDRESS REGION TERM APPLIED LAG STALENESS DATA VERSION".split(" ", -1));
 
   private StatusTable() {}
 
-  static String of(ClusterStatus status) {
+  public static String of(ClusterStatus status) {
     return "cluster %s   %s%n%s%n%n%s%s"
         .formatted(
             status.cluster(), leadership(status), health(status), nodes(status), reasons(status));

@@ -24,7 +24,8 @@ class ServerLoggingTest {
   private static LoggingEvent event(
       String logger, String message, String argument, @Nullable Throwable failure) {
     var source = new LoggerContext().getLogger(logger);
-    var event = new LoggingEvent("", source, Level.ERROR, message, failure, new Object[] {argument});
+    var event =
+        new LoggingEvent("", source, Level.ERROR, message, failure, new Object[] {argument});
     event.setInstant(Instant.EPOCH);
     return event;
   }

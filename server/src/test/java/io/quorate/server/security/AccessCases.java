@@ -305,6 +305,8 @@ final class AccessCases {
     for (String request :
         List.of(
             "GET /v1/cluster/scrub",
+            "GET /v1/debug/config",
+            "GET /v1/debug/threads",
             "DELETE /v1/nodes/n1/drain",
             "GET /v1/nodes/_local/resync",
             "DELETE /v1/nodes/_local/staged-backup",
@@ -349,6 +351,7 @@ final class AccessCases {
             "DELETE /v1/auth/tokens/0000000000000000")) {
       admin(null, request, REJECTED);
     }
+    admin(null, "GET /v1/debug/logs", REJECTED); // The node is not a standalone server.
     admin(null, "POST /v1/cluster/step-down", OK);
   }
 

@@ -20,7 +20,8 @@ public final class RouteTable {
   public static List<List<String>> rows() {
     var access = new AccessControl(Authorizer.DISABLED, true, false, List.of());
     var config =
-        new HttpConfig("", 0, TransportSecurity.DISABLED, access, Duration.ZERO, 0, "", 0, true);
+        new HttpConfig(
+            "", 0, TransportSecurity.DISABLED, access, Duration.ZERO, 0, "", 0, true, List.of());
     var health =
         (NodeHealth)
             Proxy.newProxyInstance(

@@ -1,5 +1,6 @@
 package io.quorate.server.transport.http;
 
+import io.quorate.server.config.EffectiveSetting;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
@@ -17,6 +18,7 @@ import java.util.stream.Stream;
  * @param replicationAddress the address (host:port) on which this node listens for other nodes
  * @param replicationLogSize the number of operations retained for disconnected or lagging members
  * @param console whether to serve the web console
+ * @param settings all settings of the node, for debug bundles
  */
 public record HttpConfig(
     String host,
@@ -27,7 +29,8 @@ public record HttpConfig(
     int maxBodyBytes,
     String replicationAddress,
     long replicationLogSize,
-    boolean console) {
+    boolean console,
+    List<EffectiveSetting> settings) {
   public static final Duration DEFAULT_CLIENT_TIMEOUT = Duration.ofSeconds(30);
 
   public static HttpConfig of(
@@ -45,6 +48,7 @@ public record HttpConfig(
         config.limits().messageBytes(),
         config.bindAddress(),
         config.replication().logSize(),
-        config.consoleEnabled());
+        config.consoleEnabled(),
+        config.effectiveSettings());
   }
 }

@@ -118,6 +118,7 @@ public final class HttpServer implements AutoCloseable {
     routes.addAll(new NodeRoutes(admin).all());
     routes.addAll(new BackupRoutes(() -> backups).all());
     routes.addAll(new AuthRoutes(group::auth, config.access().authorizer()).all());
+    routes.addAll(new DebugRoutes(config.settings()).all());
     routes.addAll(new ReplicationRoutes(config, admin).all());
     routes.add(
         new Route<>(

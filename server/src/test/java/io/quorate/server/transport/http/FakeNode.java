@@ -72,7 +72,8 @@ final class FakeNode implements NodeHealth {
         1 << 20,
         "0.0.0.0:7400",
         1_000_000,
-        true);
+        true,
+        List.of());
   }
 
   /** Starts an HTTP server for a healthy node. */

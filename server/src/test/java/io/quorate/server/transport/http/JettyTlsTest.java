@@ -180,7 +180,8 @@ class JettyTlsTest {
                     "tls.ca_path", directory.resolve("ca.pem").toString())));
     HttpConfig plain = FakeNode.config(0, FakeNode.LOCAL_ACCESS);
     var config =
-        new HttpConfig(plain.host(), 0, security, plain.access(), clientTimeout, 1024, "", 0, true);
+        new HttpConfig(
+            plain.host(), 0, security, plain.access(), clientTimeout, 1024, "", 0, true, List.of());
     port = resources.add(FakeNode.startServer(config, NodeStatus.getDefaultInstance())).port();
   }
 
