@@ -1,0 +1,60 @@
+import { Badge, Card, Facts } from "../../components/index.js";
+import { formatDuration, formatNumber, plural } from "../../lib/format.js";
+import { html } from "../../lib/html.js";
+
+const NONE = html`<span class="muted">None</span>`;
+
+/** Describes the vectors of a collection, such as "384 dimensions, cosine". */
+export function describeVectors({ dimension, metric }) {
+  return dimension > 0 ? `${plural(dimension, "dimension")}, ${metric}` : NONE;
+}
+
+/** Lists metadata fields, and marks those whose index is still `building`. */
+export function FieldNames({ names, building = [] }) {
+  if (names.length === 0) return NONE;
+  const field = (name) => html`
+    <code class="data-field">${name}</code>
+    ${building.includes(name) && html`<${Badge} tone="warning" icon="clock">Building<//>`}
+  `;
+  return html`<span class="row">${names.map(field)}</span>`;
+}
+
+/** Shows the definition of a collection and the state of its indexes. */
+export function Definition({ collection }) {
+  const { embedder, header } = collection;
+  const progress = ({ content, documents, remaining_ms: remainingMs }) => [
+    content === "vectors" ? "Vector index" : "Full-text index",
+    `${plural(documents, "document")} indexed on ${header.node}` +
+      (remainingMs > 0 ? `, about ${formatDuration(remainingMs)} left` : ""),
+  ];
+  const indexes = html`
+    <${FieldNames} names=${collection.indexes} building=${collection.building_indexes} />
+  `;
+  return html`
+    <div class="grid">
+      <${Card} title="Documents and vectors">
+        <${Facts}
+          items=${[
+            ["Documents", formatNumber(collection.documents)],
+            ["Vectors", describeVectors(collection)],
+            ["Embedder", embedder ? html`<code>${embedder.url}</code>` : NONE],
+            embedder?.model && ["Model", html`<code>${embedder.model}</code>`],
+            embedder && [
+              "Embedded field",
+              html`<${FieldNames} names=${[embedder.field || "text"]} />`,
+            ],
+          ]}
+        />
+      <//>
+      <${Card} title="Indexes">
+        <${Facts}
+          items=${[
+            ["Filter indexes", indexes],
+            ["Text fields", html`<${FieldNames} names=${collection.text_fields} />`],
+            ...collection.indexing.map(progress),
+          ]}
+        />
+      <//>
+    </div>
+  `;
+}
