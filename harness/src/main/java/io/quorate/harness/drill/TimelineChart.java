@@ -2,6 +2,8 @@ package io.quorate.harness.drill;
 
 import io.quorate.client.Election;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 
@@ -14,12 +16,20 @@ import java.util.Locale;
 final class TimelineChart {
   private static final int WIDTH = 960;
   private static final int LEFT = 50;
-  private static final int RIGHT = 20;
-  private static final int TOP = 84;
-  private static final int BOTTOM = 260;
-  private static final int HEIGHT = 300;
-  private static final int ROWS = 4;
-  private static final int ROW_HEIGHT = 18;
+
+  /** The right margin, which leaves room for the label of an event at the end of the drill. */
+  private static final int RIGHT = 100;
+
+  private static final int TOP = 0;
+  private static final int BOTTOM = 176;
+  private static final int AXIS_HEIGHT = 46;
+  private static final int ROW_HEIGHT = 16;
+
+  /** A generous estimate of the average width of a character in a label. */
+  private static final int CHARACTER_WIDTH = 7;
+
+  /** The distance between an event's line and its label. */
+  private static final int LABEL_MARGIN = 4;
 
   /** The number of powers of ten that the latency axis covers, from 1 ms to about 30 s. */
   private static final double MAX_DECADES = 4.5;
@@ -29,11 +39,12 @@ final class TimelineChart {
   private static final int SHADED_FROM_MS = 30;
   private static final List<Double> STEPS = List.of(0.1, 0.2, 0.5, 1.0, 2.0, 5.0, 10.0, 20.0, 60.0);
 
+  private record Mark(double x, String label) {}
+
   private final DrillReport report;
   private final long from;
   private final long to;
   private final long zero;
-  private int marks;
 
   TimelineChart(DrillReport report) {
     this.report = report;
@@ -51,14 +62,14 @@ final class TimelineChart {
     axis(parts);
     gaps(parts);
     probes(parts);
-    marks(parts);
+    var labelsHeight = ROW_HEIGHT * (drawMarks(parts) + 1);
     return """
-    <svg viewBox="0 0 %d %d" role="img" aria-label="Write latency over time for one client, with gaps in availability shaded">
+    <svg viewBox="0 %d %d %d" role="img" aria-label="Write latency over time for one client, with gaps in availability shaded">
     %s
     </svg>
-    <p class="faint">Each bar is one write from a client that writes sequentially, and its height is the latency on a logarithmic scale. Red bars are writes that were not acknowledged. Shaded areas are unusually long gaps between acknowledged writes. The horizontal axis shows seconds since the first fault was injected.</p>
+    <p class="faint">Each bar is one write from a client that writes sequentially, and its height is the latency on a logarithmic scale. Red bars are writes that were not acknowledged. Shaded areas are unusually long gaps between acknowledged writes.</p>
     """
-        .formatted(WIDTH, HEIGHT, String.join("\n", parts));
+        .formatted(-labelsHeight, WIDTH, labelsHeight + BOTTOM + AXIS_HEIGHT, String.join("\n", parts));
   }
 
   private void axis(List<String> parts) {
@@ -67,7 +78,7 @@ final class TimelineChart {
       parts.add(line("axis", LEFT, y, WIDTH - RIGHT, y));
       var label =
           decade < 3 ? (long) Math.pow(10, decade) + " ms" : (long) Math.pow(10, decade - 3) + " s";
-      parts.add(text("faint", 4, y + 4, label));
+      parts.add(text("faint", LEFT - 6, y + 4, "end", label));
     }
     var seconds = (to - from) / 1e9;
     var step =
@@ -75,13 +86,12 @@ final class TimelineChart {
     for (var at = Math.ceil((from - zero) / 1e9 / step) * step; zero + at * 1e9 <= to; at += step) {
       var x = x(zero + Math.round(at * 1e9));
       parts.add(line("axis", x, BOTTOM, x, BOTTOM + 5));
-      parts.add(
-          text(
-              "faint",
-              x - 8,
-              BOTTOM + 20,
-              String.format(Locale.ROOT, step < 1 ? "%.1f" : "%.0f", at + 0.0)));
+      // Rounding keeps accumulated errors from printing zero as "-0.0".
+      var label = String.format(Locale.ROOT, step < 1 ? "%.1f s" : "%.0f s", Math.round(at * 10) / 10.0);
+      parts.add(text("faint", x, BOTTOM + 20, "middle", label));
     }
+    var center = (LEFT + WIDTH - RIGHT) / 2.0;
+    parts.add(text("faint", center, BOTTOM + 40, "middle", "Time since the first fault"));
   }
 
   private void gaps(List<String> parts) {
@@ -107,41 +117,56 @@ final class TimelineChart {
     }
   }
 
-  private void marks(List<String> parts) {
-    for (var fault : report.faults()) mark(parts, fault.atNanos(), "fault on " + fault.node());
-    for (var election : report.elections().reversed()) elections(parts, election);
-    report
-        .measurements()
-        .firstWrites()
-        .all()
-        .forEach(at -> at.ifPresent(nanos -> mark(parts, nanos, "first write")));
-    for (var undone : report.undoneAtNanos()) mark(parts, undone, "fault reverted");
+  /** Returns the events in chronological order. */
+  private List<Mark> marks() {
+    var marks = new ArrayList<Mark>();
+    for (var fault : report.faults()) {
+      marks.add(new Mark(x(fault.atNanos()), "fault on " + fault.node()));
+    }
+    for (var election : report.elections().reversed()) addElection(marks, election);
+    for (var write : report.measurements().firstWrites().all()) {
+      write.ifPresent(nanos -> marks.add(new Mark(x(nanos), "first write")));
+    }
+    for (var undone : report.undoneAtNanos()) marks.add(new Mark(x(undone), "fault reverted"));
+    marks.sort(Comparator.comparingDouble(Mark::x));
+    return marks;
   }
 
   /**
-   * Marks an election on the chart. The election's timestamp is the time at which the new leader
+   * Adds the events of an election. The election's timestamp is the time at which the new leader
    * became ready, according to the new leader's wall clock.
    */
-  private void elections(List<String> parts, Election election) {
+  private void addElection(List<Mark> marks, Election election) {
     var ready = report.startTime().nanos(election.time());
     if (ready < from || ready > to) return;
     var timing = election.timing();
     if (timing.unavailable().isPresent() && timing.detected().isPresent()) {
       var lastContact = ready - timing.unavailable().get().toNanos();
-      mark(parts, lastContact + timing.detected().get().toNanos(), "detected");
+      marks.add(new Mark(x(lastContact + timing.detected().get().toNanos()), "detected"));
     }
-    mark(parts, ready, election.to() + " is leader");
+    marks.add(new Mark(x(ready), election.to() + " is leader"));
   }
 
-  private void mark(List<String> parts, long nanos, String label) {
-    var x = x(nanos);
-    var y = 14 + ROW_HEIGHT * (marks++ % ROWS);
-    parts.add(line("mark", x, y + 3, x, BOTTOM));
-    var anchor = x > WIDTH * 0.85 ? "end" : "start";
-    parts.add(
-        "<text class=\"mark\" x=\"%s\" y=\"%d\" text-anchor=\"%s\">%s</text>"
-            .formatted(
-                number(x + (anchor.equals("end") ? -3 : 3)), y, anchor, ReportHtml.escape(label)));
+  /**
+   * Draws the events above the plot, and returns the number of rows that their labels need. A label
+   * extends to the right of its line, and is placed above all later events within its width, so
+   * that it touches neither their labels nor their lines.
+   */
+  private int drawMarks(List<String> parts) {
+    var marks = marks();
+    var rows = new int[marks.size()];
+    for (var i = marks.size() - 1; i >= 0; i--) {
+      var mark = marks.get(i);
+      var end = mark.x() + LABEL_MARGIN + CHARACTER_WIDTH * mark.label().length();
+      rows[i] = 1;
+      for (var later = i + 1; later < marks.size() && marks.get(later).x() <= end; later++) {
+        rows[i] = Math.max(rows[i], rows[later] + 1);
+      }
+      var y = TOP - ROW_HEIGHT * rows[i];
+      parts.add(line("mark", mark.x(), y - 9, mark.x(), BOTTOM));
+      parts.add(text("mark", mark.x() + LABEL_MARGIN, y, "start", mark.label()));
+    }
+    return Arrays.stream(rows).max().orElse(0);
   }
 
   private double x(long nanos) {
@@ -154,9 +179,9 @@ final class TimelineChart {
         .formatted(kind, number(x1), number(y1), number(x2), number(y2));
   }
 
-  private static String text(String kind, double x, double y, String label) {
-    return "<text class=\"%s\" x=\"%s\" y=\"%s\">%s</text>"
-        .formatted(kind, number(x), number(y), ReportHtml.escape(label));
+  private static String text(String kind, double x, double y, String anchor, String label) {
+    return "<text class=\"%s\" x=\"%s\" y=\"%s\" text-anchor=\"%s\">%s</text>"
+        .formatted(kind, number(x), number(y), anchor, ReportHtml.escape(label));
   }
 
   private static String number(double value) {

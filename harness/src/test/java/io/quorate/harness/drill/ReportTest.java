@@ -14,12 +14,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -162,6 +165,43 @@ class ReportTest {
       assertTrue(chart.contains(">" + mark + "<"), mark);
     }
     assertTrue(chart.contains("310 ms without an acknowledged write"), chart);
+  }
+
+  @Test
+  void chartLabelsTheTimeAxisWithAUnit() {
+    var chart = new TimelineChart(report(5_000, List.of())).svg();
+    for (var label : List.of("-0.4 s", "0.0 s", "0.2 s", "Time since the first fault")) {
+      assertTrue(chart.contains(">" + label + "<"), label);
+    }
+  }
+
+  @Test
+  void chartStacksTheLabelsOfSimultaneousEvents() {
+    var base = report(5_000, List.of());
+    var report =
+        new DrillReport(
+            base.drill(),
+            base.seed(),
+            Duration.ofSeconds(5),
+            base.startTime(),
+            base.faults(),
+            Collections.nCopies(6, 1_305_000_000L),
+            base.elections(),
+            base.measurements(),
+            base.probeKey(),
+            base.history(),
+            List.of(),
+            List.of());
+    var chart = new TimelineChart(report).svg();
+    var rows =
+        Pattern.compile("y=\"([-.0-9]+)\"[^>]*>(fault reverted|first write|n2 is leader)<")
+            .matcher(chart)
+            .results()
+            .map(label -> Double.parseDouble(label.group(1)))
+            .collect(Collectors.toSet());
+    assertEquals(8, rows.size(), chart);
+    var top = Integer.parseInt(chart.split(" ", 4)[2]);
+    assertTrue(top + 11 <= Collections.min(rows), "the top label should be inside the view box");
   }
 
   @Test
