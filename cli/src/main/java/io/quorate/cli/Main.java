@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.client.QuorateException;
 import io.quorate.harness.HarnessException;
+import io.quorate.server.api.ExceptionMessages;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.concurrent.CompletionException;
@@ -101,9 +102,7 @@ public final class Main {
               CommandFailure.of(ExitCode.USAGE, "USAGE", String.valueOf(e.getMessage()));
           case java.nio.file.AccessDeniedException e ->
               CommandFailure.failed("permission denied: " + e.getFile());
-          case java.nio.file.FileSystemException e ->
-              CommandFailure.failed(e.getFile() + ": " + e.getReason());
-          case java.io.IOException e -> CommandFailure.failed(String.valueOf(e.getMessage()));
+          case java.io.IOException e -> CommandFailure.failed(ExceptionMessages.of(e));
           case Throwable bug -> {
             bug.printStackTrace(terminal.err());
             yield CommandFailure.failed("internal error, please report this as a bug: " + bug);

@@ -6,6 +6,7 @@ import io.quorate.proto.internal.v1.TailEnd;
 import io.quorate.proto.v1.ArchiveStatus;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.ExceptionMessages;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.NodeConfig;
@@ -13,12 +14,10 @@ import io.quorate.server.shipping.ShippingException;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Semaphore;
@@ -163,7 +162,7 @@ public final class Archiver implements AutoCloseable {
       write(writer != null ? writer : resume(source.orElseThrow(), term.getAsLong()), closing);
       return true;
     } catch (IOException | ShippingException | RuntimeException e) {
-      progress.onWriteFailed(describe(e));
+      progress.onWriteFailed(ExceptionMessages.of(e));
       return false;
     }
   }
@@ -298,7 +297,7 @@ public final class Archiver implements AutoCloseable {
       }
       return result.restorable();
     } catch (IOException | RuntimeException e) {
-      progress.onVerifyFailed(writer, describe(e));
+      progress.onVerifyFailed(writer, ExceptionMessages.of(e));
       if (e instanceof RequestException refused && refused.error().getCode() == ErrorCode.REFUSED) {
         // The repository has a new key, so stop writing segments with the old one.
         progress.discard(writer);
@@ -311,15 +310,6 @@ public final class Archiver implements AutoCloseable {
     if (wake.tryAcquire(duration.toNanos(), TimeUnit.NANOSECONDS)) {
       wake.drainPermits();
     }
-  }
-
-  private static String describe(Exception failure) {
-    return switch (failure) {
-      case RequestException refused -> refused.error().getMessage();
-      // The message of these exceptions is often only a path.
-      case FileSystemException file -> file.toString();
-      default -> Objects.requireNonNullElse(failure.getMessage(), failure.toString());
-    };
   }
 
   /** Archives the last entries, unless that takes too long, and stops the threads. */

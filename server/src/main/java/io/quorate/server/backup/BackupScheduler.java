@@ -3,6 +3,7 @@ package io.quorate.server.backup;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.BackupStatus;
+import io.quorate.server.api.ExceptionMessages;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.raft.EpochHistory;
@@ -19,7 +20,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -319,7 +319,7 @@ public final class BackupScheduler implements AutoCloseable {
     } catch (RepositoryLockedException e) {
       LOG.debug("another process is using the repository", e);
     } catch (IOException | RuntimeException e) {
-      error = Objects.requireNonNullElse(e.getMessage(), e.toString());
+      error = ExceptionMessages.of(e);
       failures.incrementAndGet();
       // Open the repository again for the next attempt, because the key file may have changed.
       store = null;
@@ -440,7 +440,9 @@ public final class BackupScheduler implements AutoCloseable {
       throw e;
     } catch (IOException | RuntimeException e) {
       throw new IOException(
-          "backup %s succeeded, but pruning failed: %s".formatted(created.id(), e.getMessage()), e);
+          "backup %s succeeded, but pruning failed: %s"
+              .formatted(created.id(), ExceptionMessages.of(e)),
+          e);
     }
     if (!unreadable.isEmpty()) {
       LOG.warn(

@@ -1,5 +1,6 @@
 package io.quorate.server.backup;
 
+import io.quorate.server.api.ExceptionMessages;
 import io.quorate.store.DurableFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -128,7 +129,8 @@ final class FileRepository implements Repository {
     try {
       DurableFiles.createDirectories(root);
     } catch (IOException e) {
-      throw new IOException("cannot create backup directory " + root + ": " + e, e);
+      throw new IOException(
+          "cannot create backup directory " + root + ": " + ExceptionMessages.of(e), e);
     }
     FileChannel channel =
         FileChannel.open(root.resolve("LOCK"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);

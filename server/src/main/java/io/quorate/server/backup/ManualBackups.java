@@ -5,13 +5,13 @@ import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.api.BackupApi;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
+import io.quorate.server.api.ExceptionMessages;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -193,10 +193,8 @@ public final class ManualBackups implements BackupApi {
   }
 
   private static String describe(Throwable failure) {
-    return switch (ExceptionCauses.of(failure)) {
-      case RequestException rejection -> rejection.error().getMessage();
-      case TimeoutException _ -> "the repository did not respond in time";
-      case Throwable other -> Objects.requireNonNullElse(other.getMessage(), other.toString());
-    };
+    return ExceptionCauses.of(failure) instanceof TimeoutException
+        ? "the repository did not respond in time"
+        : ExceptionMessages.of(failure);
   }
 }

@@ -260,9 +260,10 @@ class BackupStoreTest {
   void reportsAnUnwritableRepository() throws Exception {
     Files.createFile(repositoryDir);
     var failure = assertThrows(IOException.class, this::backup);
-    assertTrue(
-        failure.toString().contains("cannot create backup directory " + repositoryDir),
-        failure::toString);
+    assertEquals(
+        "cannot create backup directory %s: %s: file exists"
+            .formatted(repositoryDir, repositoryDir),
+        failure.getMessage());
   }
 
   @Test
