@@ -2,6 +2,7 @@ package io.quorate.chaos.cluster;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.quorate.harness.local.NodeJvmOptions;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -104,13 +105,18 @@ public record CliRunner(Path directory, Map<String, String> environment) {
           "#!/bin/sh\nexec '%s' \"$@\"\n"
               .formatted(
                   String.join(
-                      "' '", ServerJar.command("256m", List.of(), ServerProgram.RELEASED))));
+                      "' '",
+                      ServerJar.command(
+                          NodeJvmOptions.LOCAL, "256m", List.of(), ServerProgram.RELEASED))));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
     var ignored = server.toFile().setExecutable(true);
     return ServerProcess.start(
-        List.of("bash", "-c", "cd '%s' && exec env %s".formatted(directory, line)), Map.of(), log);
+        List.of("bash", "-c", "cd '%s' && exec env %s".formatted(directory, line)),
+        NodeJvmOptions.LOCAL,
+        Map.of(),
+        log);
   }
 
   private static String text(Path file) throws IOException {

@@ -2,6 +2,7 @@ package io.quorate.chaos.cluster;
 
 import io.quorate.chaos.TestLog;
 import io.quorate.harness.local.CertificateDirectory;
+import io.quorate.harness.local.NodeJvmOptions;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -29,6 +30,7 @@ public final class ClusterBuilder {
   private boolean certificates;
   private boolean tls;
   private String preset = "ci";
+  private NodeJvmOptions jvmOptions = NodeJvmOptions.LOCAL;
   private String heap = "256m";
   private List<String> jvm = List.of();
   private NodePlacement site = NodePlacement.LOOPBACK;
@@ -138,6 +140,12 @@ public final class ClusterBuilder {
 
   public ClusterBuilder heap(String size) {
     heap = size;
+    return this;
+  }
+
+  /** Starts the nodes with the JVM options of production instead of those of {@code quorate up}. */
+  public ClusterBuilder productionJvm() {
+    jvmOptions = NodeJvmOptions.PRODUCTION;
     return this;
   }
 
@@ -300,7 +308,7 @@ public final class ClusterBuilder {
         node,
         location,
         files,
-        new ClusterNode.Launch(program, heap, jvm, Map.copyOf(nodeSettings), variables),
+        new ClusterNode.Launch(program, jvmOptions, heap, jvm, Map.copyOf(nodeSettings), variables),
         security);
   }
 

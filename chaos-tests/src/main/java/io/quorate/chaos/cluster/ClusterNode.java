@@ -2,6 +2,7 @@ package io.quorate.chaos.cluster;
 
 import io.quorate.chaos.Await;
 import io.quorate.chaos.TestLog;
+import io.quorate.harness.local.NodeJvmOptions;
 import io.quorate.harness.os.Directories;
 import io.quorate.harness.os.LogFile;
 import io.quorate.harness.os.PortAllocator;
@@ -40,6 +41,7 @@ public final class ClusterNode {
   /** The parameters for starting the node's process. */
   record Launch(
       ServerProgram program,
+      NodeJvmOptions options,
       String heap,
       List<String> jvm,
       Map<String, String> settings,
@@ -114,7 +116,7 @@ public final class ClusterNode {
       throw new IllegalStateException(name + " is already running");
     }
     var command = new ArrayList<>(location.prefix());
-    command.addAll(ServerJar.command(launch.heap(), launch.jvm(), program));
+    command.addAll(ServerJar.command(launch.options(), launch.heap(), launch.jvm(), program));
     command.addAll(List.of("--config", files.config().toString()));
     command.addAll(List.of("--set", "listen.base_port=" + location.basePort()));
     for (var setting : launch.settings().entrySet()) {
@@ -129,7 +131,8 @@ public final class ClusterNode {
     for (var setting : settings) {
       command.addAll(List.of("--set", setting));
     }
-    process = ServerProcess.start(command, launch.environment(), files.log().path());
+    process =
+        ServerProcess.start(command, launch.options(), launch.environment(), files.log().path());
     paused = false;
   }
 

@@ -14,18 +14,16 @@ import java.util.List;
 final class ServerJar {
   private ServerJar() {}
 
-  /**
-   * Returns the command that starts a node, without the node's own arguments. It uses the same JVM
-   * options as {@code quorate up}.
-   */
-  static List<String> command(String heap, List<String> jvm, ServerProgram program) {
+  /** Returns the command that starts a node, without the node's own arguments. */
+  static List<String> command(
+      NodeJvmOptions options, String heap, List<String> jvm, ServerProgram program) {
     var command = new ArrayList<String>();
     command.add(ProcessHandle.current().info().command().orElseThrow());
-    command.addAll(NodeJvmOptions.options());
+    command.addAll(options.options());
     command.add("-Xmx" + heap);
     command.addAll(jvm);
     var jar = program.jar().orElseGet(ServerJar::locate);
-    command.addAll(NodeJvmOptions.aotCache(jar));
+    command.addAll(options.aotCache(jar));
     var path =
         program.classes().map(more -> jar + File.pathSeparator + more).orElse(jar.toString());
     command.addAll(List.of("-cp", path, program.main()));

@@ -1,5 +1,6 @@
 package io.quorate.chaos.cluster;
 
+import io.quorate.harness.local.NodeJvmOptions;
 import io.quorate.harness.local.NodeProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -18,9 +19,10 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /** Starts {@code command} and appends all of its output to {@code log}. */
-  static ServerProcess start(List<String> command, Map<String, String> environment, Path log) {
+  static ServerProcess start(
+      List<String> command, NodeJvmOptions jvm, Map<String, String> environment, Path log) {
     try {
-      return new ServerProcess(NodeProcess.builder(command, environment, log).start());
+      return new ServerProcess(NodeProcess.builder(command, jvm, environment, log).start());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

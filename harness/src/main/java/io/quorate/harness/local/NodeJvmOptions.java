@@ -1,7 +1,12 @@
 package io.quorate.harness.local;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.server.Main;
 import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -10,24 +15,24 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Builds the JVM command line and environment of a local node, tuned for a small footprint because
- * several nodes share one machine.
+ * The JVM options and environment with which a node is started. Both variants are based on the
+ * resource {@code server.options}, which the launcher scripts read as {@code cli/server.options}.
  */
-public final class NodeJvmOptions {
-  /** The environment variable that, if set, replaces the {@link #TUNING} options. */
-  static final String OVERRIDE_VARIABLE = "QUORATE_JVM_OPTS";
+public enum NodeJvmOptions {
+  /** The options of {@code quorate server} and {@code deploy/}, which the benchmarks also use. */
+  PRODUCTION,
 
   /**
-   * Default environment variables for a node, applied unless the user has set them.
-   *
-   * <p>Without these variables, glibc keeps a malloc arena of up to 64 MiB for every thread, and
-   * RocksDB has many threads. glibc also returns the memory of each write batch (one or two
-   * megabytes) to the kernel, which must zero the pages again for the next batch. In addition, the
-   * variables make glibc request huge pages in large increments, because page faults on small pages
-   * slow down startup. If the musl C library is not installed, another variable tells RocksDB so,
-   * which saves RocksDB from spawning three processes to find out.
+   * The production options, adjusted for short-lived nodes that share a machine: those of {@code
+   * quorate up} and of the tests. See {@code docs/design/009}.
    */
-  public static final Map<String, String> ENVIRONMENT = environment();
+  LOCAL;
+
+  /**
+   * The environment variable with additional JVM options. If it is set, {@code quorate up} starts
+   * nodes as {@code quorate server} would: with the {@link #PRODUCTION} options and its value.
+   */
+  static final String OVERRIDE_VARIABLE = "QUORATE_JVM_OPTS";
 
   /**
    * The server's main class. Using the CLI's main class would needlessly load the command-line
@@ -35,8 +40,8 @@ public final class NodeJvmOptions {
    */
   private static final String MAIN = Main.class.getName();
 
-  private static final List<String> REQUIRED_OPTIONS =
-      List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow");
+  /** Local nodes omit this option, because it only helps C2 and rules out their AOT cache. */
+  private static final String VECTOR_API = "--add-modules=jdk.incubator.vector";
 
   // C1 only: C2 pays off only after minutes, and until then it takes CPU time from elections and
   // writes when several nodes share two cores.
@@ -44,14 +49,10 @@ public final class NodeJvmOptions {
   // cached for a few seconds. Old-generation pauses can be as long as an election timeout.
   // Code cache: trigger a full GC only when the cache is nearly full, not whenever compiled code
   // grows by a few percent, as it does soon after load begins.
-  // Huge pages: a JVM with 4 KiB pages takes much longer to exit, and its peers detect the failure
-  // only after it has exited.
-  // Stack traces: keep them in hot code, because the log is all there is to diagnose a failure.
   // Fast startup: generate no code for reflective calls, which each run only once; do not look for
   // profiles in the AOT cache, which has none; map the cache at its recorded address to avoid
-  // relocating its pointers; compile the hottest methods first while the compile queue is long;
-  // and do not enumerate locales, which a node does not need.
-  private static final List<String> TUNING =
+  // relocating its pointers; and compile the hottest methods first while the compile queue is long.
+  private static final List<String> LOCAL_ADDITIONS =
       List.of(
           "-Xms64m",
           "-Xmx256m",
@@ -64,32 +65,52 @@ public final class NodeJvmOptions {
           "-XX:ReservedCodeCacheSize=64m",
           "-XX:SweeperThreshold=100",
           "-Xss512k",
-          "-XX:+UseTransparentHugePages",
-          // Use compact object headers, as production nodes do. The AOT cache must have been
-          // recorded with the same setting.
-          "-XX:+UseCompactObjectHeaders",
-          "-XX:-OmitStackTraceInFastThrow",
           "-Djdk.reflect.useNativeAccessorOnly=true",
-          "-Djava.locale.providers=SPI",
           // Ignore unknown options, because a future JDK may remove some of these tuning
           // options.
           "-XX:+IgnoreUnrecognizedVMOptions",
           "-XX:+UnlockDiagnosticVMOptions",
           "-XX:-AOTReplayTraining",
           "-XX:ArchiveRelocationMode=0",
-          "-XX:Tier3LoadFeedback=1",
-          "-XX:+ExitOnOutOfMemoryError");
+          "-XX:Tier3LoadFeedback=1");
 
-  private NodeJvmOptions() {}
+  /** Returns the JVM options of a node. The production options do not include a heap size. */
+  public List<String> options() {
+    var production = readServerOptions();
+    if (this == PRODUCTION) return production;
+    var shared = production.stream().filter(option -> !option.equals(VECTOR_API));
+    return Stream.concat(shared, LOCAL_ADDITIONS.stream()).toList();
+  }
 
-  private static Map<String, String> environment() {
+  private static List<String> readServerOptions() {
+    try (var file = requireNonNull(NodeJvmOptions.class.getResourceAsStream("server.options"))) {
+      return new String(file.readAllBytes(), UTF_8)
+          .lines()
+          .filter(line -> !line.isBlank() && !line.startsWith("#"))
+          .toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * Returns the default environment variables of a node, which apply unless the user has set them.
+   */
+  public Map<String, String> environment() {
+    // The launcher scripts set the same three variables. Without them, glibc keeps a malloc arena
+    // of up to 64 MiB for each of RocksDB's threads, and returns the memory of each write batch to
+    // the kernel, which must zero the pages again for the next batch.
     var environment = new HashMap<String, String>();
     environment.put("MALLOC_ARENA_MAX", "2");
     environment.put("MALLOC_MMAP_THRESHOLD_", Integer.toString(32 << 20));
     environment.put("MALLOC_TRIM_THRESHOLD_", Integer.toString(64 << 20));
-    environment.put("MALLOC_TOP_PAD_", Integer.toString(32 << 20));
-    environment.put("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1");
-    if (!hasMusl()) environment.put("ROCKSDB_MUSL_LIBC", "false");
+    if (this == LOCAL) {
+      // Request huge pages in large increments, because page faults slow down startup.
+      environment.put("MALLOC_TOP_PAD_", Integer.toString(32 << 20));
+      environment.put("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1");
+      // This saves RocksDB from spawning three processes to detect the C library.
+      if (!hasMusl()) environment.put("ROCKSDB_MUSL_LIBC", "false");
+    }
     return Map.copyOf(environment);
   }
 
@@ -102,25 +123,26 @@ public final class NodeJvmOptions {
     return linkers != null && linkers.length > 0;
   }
 
-  /**
-   * Returns the JVM options of a node: the required options, plus tuning for three nodes on one
-   * machine.
-   */
-  public static List<String> options() {
-    return Stream.concat(REQUIRED_OPTIONS.stream(), TUNING.stream()).toList();
+  /** Returns the variant that {@code quorate up} uses with the caller's environment variables. */
+  static NodeJvmOptions selectedBy(Map<String, String> environment) {
+    return userOptions(environment).isEmpty() ? LOCAL : PRODUCTION;
+  }
+
+  private static List<String> userOptions(Map<String, String> environment) {
+    var value = environment.getOrDefault(OVERRIDE_VARIABLE, "");
+    return value.isBlank() ? List.of() : List.of(value.strip().split("\\s+"));
   }
 
   /**
    * Returns the command that starts a node, up to and including the main class. The caller appends
    * the arguments.
    */
-  static List<String> command(Map<String, String> environment) {
+  List<String> command(Map<String, String> environment) {
     var classPath = classPath();
     var command = new ArrayList<String>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(REQUIRED_OPTIONS);
-    var override = environment.getOrDefault(OVERRIDE_VARIABLE, "");
-    command.addAll(override.isBlank() ? TUNING : List.of(override.strip().split("\\s+")));
+    command.addAll(options());
+    command.addAll(userOptions(environment));
     if (isJar(classPath)) command.addAll(aotCache(Path.of(classPath)));
     else command.add("-Dlogback.configurationFile=" + loggingConfig());
     command.addAll(List.of("-cp", classPath, MAIN));
@@ -149,13 +171,13 @@ public final class NodeJvmOptions {
 
   /**
    * Returns the JVM options that enable the ahead-of-time (AOT) cache stored next to the jar.
-   * Returns an empty list if the cache is missing or was built from other jars. If the cache was
-   * recorded with a different JVM version or options, the JVM ignores the cache and starts a few
-   * seconds more slowly.
+   * Returns an empty list for production nodes, and if the cache is missing or was built from other
+   * jars. If the cache was recorded with a different JVM version or options, the JVM ignores the
+   * cache and starts a few seconds more slowly.
    */
-  public static List<String> aotCache(Path jar) {
+  public List<String> aotCache(Path jar) {
     var cache = jar.resolveSibling("quorate.aot");
-    return AotCache.isUsable(cache)
+    return this == LOCAL && AotCache.isUsable(cache)
         ? List.of("-XX:AOTCache=" + cache, "-Xlog:disable", "-Xlog:all=error:stderr")
         : List.of();
   }

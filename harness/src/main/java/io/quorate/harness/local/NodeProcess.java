@@ -34,15 +34,16 @@ public final class NodeProcess {
    * terminal.
    */
   static LocalNode start(LocalNode node, Map<String, String> environment) throws IOException {
+    var jvm = NodeJvmOptions.selectedBy(environment);
     var command = new ArrayList<>(detached());
-    command.addAll(NodeJvmOptions.command(environment));
+    command.addAll(jvm.command(environment));
     command.addAll(List.of("--config", node.config().toString()));
     var settings = new HashMap<>(environment);
     settings
         .keySet()
         .removeIf(name -> !name.startsWith("QUORATE_") || CLI_VARIABLES.contains(name));
     var process =
-        builder(command, settings, node.log()).directory(node.directory().toFile()).start();
+        builder(command, jvm, settings, node.log()).directory(node.directory().toFile()).start();
     var startedMs = startMs(process.toHandle());
     return node.running(process.pid(), startedMs);
   }
@@ -51,17 +52,18 @@ public final class NodeProcess {
    * Returns a builder for a node's process that appends all output to {@code log}. Inherited {@code
    * QUORATE_*} variables are removed, because the node would read them as settings.
    *
+   * @param jvm the options that supply the default environment variables
    * @param variables environment variables to add
    */
   public static ProcessBuilder builder(
-      List<String> command, Map<String, String> variables, Path log) {
+      List<String> command, NodeJvmOptions jvm, Map<String, String> variables, Path log) {
     var builder =
         new ProcessBuilder(command)
             .redirectInput(new File("/dev/null"))
             .redirectErrorStream(true)
             .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
     builder.environment().keySet().removeIf(name -> name.startsWith("QUORATE_"));
-    NodeJvmOptions.ENVIRONMENT.forEach(builder.environment()::putIfAbsent);
+    jvm.environment().forEach(builder.environment()::putIfAbsent);
     builder.environment().putAll(variables);
     return builder;
   }

@@ -31,6 +31,6 @@ class AotCacheTest {
     AotCache.writeChecksums(jar, "quorate.aot");
     if (!replaced.equals("nothing"))
       Files.writeString(directory.resolve(replaced), "another build");
-    assertEquals(used, !NodeJvmOptions.aotCache(jar).isEmpty());
+    assertEquals(used, !NodeJvmOptions.LOCAL.aotCache(jar).isEmpty());
   }
 }
