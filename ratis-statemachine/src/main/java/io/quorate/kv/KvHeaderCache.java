@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * two sets of {@value #WAYS} slots and is inserted into the emptier one, so nearly every key finds
  * a free slot even when the table is three-quarters full (Azar et al., Balanced Allocations, 1994).
  * The hash tags of a set are contiguous, so a lookup rarely touches a slot other than the matching
- * one. The table grows to at most 32,768 sets (16.5 MiB). Long keys are not cached.
+ * one. The table grows to at most 32,768 sets (16.5 MiB) or a twelfth of the heap. Long keys are
+ * not cached.
  *
  * <p>The cache only mirrors stored data, so it can be discarded between entries without affecting
  * results. If a batch fails to be written, replace the cache with a new one. Not thread-safe; used
@@ -27,7 +28,6 @@ import org.jspecify.annotations.Nullable;
 public final class KvHeaderCache {
   private static final int WAYS = 4;
   private static final int MIN_SETS = 1 << 8;
-  private static final int MAX_SETS = 1 << 15;
 
   /**
    * The length of the longest key that fits in a slot. The slot layout is {@code keyLength:1 key:59
@@ -39,6 +39,10 @@ public final class KvHeaderCache {
   private static final int SIZE_OFFSET = KEY_OFFSET + MAX_KEY_BYTES;
   private static final int HEADER_OFFSET = SIZE_OFFSET + Integer.BYTES;
   private static final int SLOT_BYTES = HEADER_OFFSET + KvRecord.HEADER;
+  private static final int MAX_SETS =
+      Integer.highestOneBit(
+          Math.clamp(
+              Runtime.getRuntime().maxMemory() / 12 / (WAYS * SLOT_BYTES), MIN_SETS, 1 << 15));
 
   /**
    * The tag of each slot: a nonzero value derived from the key's hash, or 0 if the slot is free.

@@ -1,10 +1,13 @@
 package io.quorate.server;
 
 import io.quorate.server.api.KvApi;
+import io.quorate.server.api.MemoryMonitor;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.LogFormat;
+import io.quorate.server.config.MemoryBudget;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.ProcessMemory;
 import io.quorate.server.logging.OutputCapture;
 import io.quorate.server.logging.ServerLogging;
 import io.quorate.server.node.ServerNode;
@@ -84,7 +87,7 @@ public final class Main {
       @Nullable Path file, Map<String, String> overrides, UnaryOperator<KvApi> kvDecorator) {
     NodeConfig config;
     try {
-      config = NodeConfig.load(file, System.getenv(), overrides);
+      config = NodeConfig.load(file, System.getenv(), overrides, ProcessMemory.ofThisProcess());
     } catch (ConfigException e) {
       if (NodeConfig.logFormatOf(file, System.getenv(), overrides) == LogFormat.JSON) {
         ServerLogging.install(LogFormat.JSON, null);
@@ -95,6 +98,7 @@ public final class Main {
       return 2;
     }
     ServerLogging.install(config.logFormat(), config.node().name());
+    config.memory().ifPresent(Main::monitorMemory);
     if (config.advertisesUnreachableAddress()) {
       LOG.warn(
           "other machines cannot reach this node at {}: set advertise_host, or start it once the"
@@ -149,6 +153,15 @@ public final class Main {
       node.close();
       return 1;
     }
+  }
+
+  private static void monitorMemory(MemoryBudget budget) {
+    LOG.info(
+        "the memory budget is {} MiB, with a heap of {} MiB",
+        budget.totalBytes() >> 20,
+        budget.heapBytes() >> 20);
+    MemoryMonitor.ofThisProcess()
+        .enable(budget.totalBytes(), budget.usableBytes(), budget.maxDirectBytes());
   }
 
   /**

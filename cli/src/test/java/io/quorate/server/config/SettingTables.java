@@ -33,7 +33,9 @@ public final class SettingTables {
   private static <T> List<String> row(Setting<T> key) {
     return List.of(
         "`" + key.name() + "`",
-        formatDefault(key, key.defaultValue()),
+        key.equals(SettingCatalog.MEMORY_BUDGET)
+            ? "detected"
+            : formatDefault(key, key.defaultValue()),
         key.type().expected().replaceFirst(" such as \\w+ \\(units .*", ""),
         key.description());
   }
@@ -46,6 +48,8 @@ public final class SettingTables {
           print(key, lan)
               + (wan.equals(lan) ? "" : "; wan: " + print(key, wan))
               + (ci.equals(lan) ? "" : "; ci: " + print(key, ci));
+      case SettingDefault.ByBudget<T> share ->
+          "from memory.budget; without a budget: " + formatDefault(key, share.withoutBudget());
       case SettingDefault.ByRole<T>(SettingDefault<T> without, SettingDefault<T> with) ->
           formatDefault(key, without) + "; with a role: " + formatDefault(key, with);
       case SettingDefault.Derived<T> derived -> "from " + derived.description();

@@ -30,7 +30,7 @@ public enum NodeJvmOptions {
 
   /**
    * The environment variable with additional JVM options. If it is set, {@code quorate up} starts
-   * nodes as {@code quorate server} would: with the {@link #PRODUCTION} options and its value.
+   * nodes with the {@link #PRODUCTION} options and its value.
    */
   static final String OVERRIDE_VARIABLE = "QUORATE_JVM_OPTS";
 

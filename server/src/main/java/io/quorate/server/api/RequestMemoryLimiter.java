@@ -1,6 +1,7 @@
 package io.quorate.server.api;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.util.function.BooleanSupplier;
 
 /**
  * Limits the total memory held by requests and replies, across gRPC, HTTP and writes forwarded by
@@ -11,17 +12,28 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
  * hold at most a quarter of it, so every valid request succeeds on an idle node. Second, small
  * requests have a separate allowance, so large ones cannot lock them out.
  *
+ * <p>While the process is under memory pressure, a large request is admitted only if other large
+ * requests hold at most 1/32 of the limit. See design record 051.
+ *
  * <p>Thread-safe.
  */
 public final class RequestMemoryLimiter {
   private static final RequestMemoryLimiter PROCESS =
-      new RequestMemoryLimiter(Runtime.getRuntime().maxMemory() / 4);
+      new RequestMemoryLimiter(
+          Runtime.getRuntime().maxMemory() / 4, MemoryMonitor.ofThisProcess()::isUnderPressure);
 
   private static final int SMALL_BYTES = 16 << 10;
   private static final int RETRY_AFTER_MS = 50;
   private static final int ADVANCE_FACTOR = 4;
 
+  private static final int PRESSURE_DIVISOR = 32;
+  private static final int PRESSURE_RETRY_AFTER_MS = 200;
+
   private final long limit;
+  private final BooleanSupplier underPressure;
+
+  @GuardedBy("this")
+  private long rejections;
 
   @GuardedBy("this")
   private long reserved;
@@ -35,7 +47,12 @@ public final class RequestMemoryLimiter {
 
   /** Creates a memory pool for requests, with the given limit in bytes. */
   public RequestMemoryLimiter(long limit) {
+    this(limit, () -> false);
+  }
+
+  RequestMemoryLimiter(long limit, BooleanSupplier underPressure) {
     this.limit = limit;
+    this.underPressure = underPressure;
   }
 
   /**
@@ -67,6 +84,11 @@ public final class RequestMemoryLimiter {
     return reserved;
   }
 
+  /** Returns how many times a request has been denied memory. */
+  public synchronized long rejections() {
+    return rejections;
+  }
+
   private synchronized void resize(Reservation reservation, long bytes) {
     reserved += bytes - reservation.bytes;
     reservedBySmall += small(bytes) - small(reservation.bytes);
@@ -84,10 +106,21 @@ public final class RequestMemoryLimiter {
             || reserved - reservation.bytes <= limit / 4
             || (wanted <= SMALL_BYTES && reservedBySmall + more <= limit / 4);
     if (!admitted) {
+      rejections++;
       throw RequestException.overloaded(
           RETRY_AFTER_MS,
           "requests in progress hold %d bytes of memory and the limit is %d (a quarter of the heap); retry later, or send fewer large requests concurrently"
               .formatted(reserved, limit));
+    }
+    long otherLarge = reserved - reservedBySmall - (reservation.bytes - small(reservation.bytes));
+    if (wanted > SMALL_BYTES
+        && otherLarge > limit / PRESSURE_DIVISOR
+        && underPressure.getAsBoolean()) {
+      rejections++;
+      throw RequestException.overloaded(
+          PRESSURE_RETRY_AFTER_MS,
+          "this node is close to its memory budget and is limiting large requests; retry later, or"
+              + " raise memory.budget");
     }
     resize(reservation, wanted);
   }

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /**
  * Derives the failure behavior and memory use that a configuration implies, for {@code quorate
@@ -63,7 +64,7 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
     return config.state().memtable()
         + config.state().blockCache()
         + config.state().recordCache()
-        + TuningConstants.of(config.preset()).logCacheBytes()
+        + config.logCacheBytes()
         + config.proposals().maxQueueBytes()
         + TuningConstants.TRANSFER_MEMORY_BYTES;
   }
@@ -104,7 +105,8 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
     Security   %s
                The cluster's users and roles apply to this node too.
     """
-        .formatted(source, encryption());
+        .formatted(
+            source + memoryReport().map(report -> "\n" + report.text()).orElse(""), encryption());
   }
 
   private String memberText() {
@@ -115,8 +117,7 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
     Outage     The log retains up to %s and %s operations for up to %s.
                At %s, a node can be offline for %s and still
                catch up from the log. After a longer outage, it downloads a checkpoint.
-    Memory     These settings use up to %s (memtables, block and record caches, log cache, write queue, transfers),
-               in addition to the heap that the rest of the JVM needs.
+    %s
     Security   %s
                %s
     """
@@ -129,11 +130,23 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
             UnitParser.print(config.raft().logRetentionTime()),
             writeRate(),
             rounded(maxOutageCoveredByLog()),
-            UnitParser.print(memoryBytes()),
+            memoryReport().map(MemoryReport::text).orElseGet(this::memoryWithoutBudget),
             encryption(),
             config.auth().required()
                 ? "Access control is always enforced."
                 : "Access control is enforced only after `quorate auth enable`.");
+  }
+
+  private Optional<MemoryReport> memoryReport() {
+    return config.memory().map(budget -> new MemoryReport(budget, config.logCacheBytes()));
+  }
+
+  private String memoryWithoutBudget() {
+    return """
+    Memory     These settings use up to %s (memtables, block and record caches, log cache, write queue, transfers),
+               in addition to the heap that the rest of the JVM needs. Set memory.budget to limit the total.\
+    """
+        .formatted(UnitParser.print(memoryBytes()));
   }
 
   private String writeRate() {
@@ -258,6 +271,7 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
 
   ObjectNode json() {
     ObjectNode json = JsonNodeFactory.instance.objectNode();
+    memoryReport().ifPresent(report -> json.set("memory", report.json()));
     if (config.mirror().isEnabled()) {
       return json.put("mirror", true)
           .put("write_bytes_per_second", rate.bytesPerSecond())

@@ -23,7 +23,8 @@ public final class ConfigExplainer {
       Map<String, String> environment,
       Map<String, String> overrides,
       WriteRate rate) {
-    ConfigSources sources = new ConfigSources(file, environment, overrides);
+    ConfigSources sources =
+        new ConfigSources(file, environment, overrides, ProcessMemory.ofLauncher(environment));
     ResolvedSettings settings = SettingResolver.resolve(sources);
     int keyWidth = SettingCatalog.ALL.stream().mapToInt(key -> key.name().length()).max().orElse(0);
     int valueWidth =
@@ -52,7 +53,8 @@ public final class ConfigExplainer {
       Map<String, String> environment,
       Map<String, String> overrides,
       WriteRate rate) {
-    ConfigSources sources = new ConfigSources(file, environment, overrides);
+    ConfigSources sources =
+        new ConfigSources(file, environment, overrides, ProcessMemory.ofLauncher(environment));
     ResolvedSettings settings = SettingResolver.resolve(sources);
     ObjectNode document = JsonNodeFactory.instance.objectNode();
     ArrayNode rows = document.putArray("settings");

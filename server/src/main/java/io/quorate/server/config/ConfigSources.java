@@ -16,6 +16,7 @@ public final class ConfigSources {
   private final @Nullable Path file;
   private final Map<String, String> environment;
   private final Map<String, String> overrides;
+  private final ProcessMemory process;
   private final @Nullable ResolvedSettings resolved;
 
   /**
@@ -28,14 +29,24 @@ public final class ConfigSources {
    */
   ConfigSources(
       @Nullable Path file, Map<String, String> environment, Map<String, String> overrides) {
-    this(file, environment, overrides, null);
+    this(file, environment, overrides, ProcessMemory.UNKNOWN);
+  }
+
+  ConfigSources(
+      @Nullable Path file,
+      Map<String, String> environment,
+      Map<String, String> overrides,
+      ProcessMemory process) {
+    this(file, environment, overrides, process, null);
   }
 
   private ConfigSources(
       @Nullable Path file,
       Map<String, String> environment,
       Map<String, String> overrides,
+      ProcessMemory process,
       @Nullable ResolvedSettings resolved) {
+    this.process = process;
     this.resolved = resolved;
     this.file = file;
     this.environment = Map.copyOf(environment);
@@ -50,16 +61,20 @@ public final class ConfigSources {
     return environment;
   }
 
+  ProcessMemory process() {
+    return process;
+  }
+
   /** Returns a copy with further settings, which take precedence over all others. */
   ConfigSources with(Map<String, String> added) {
     var all = new HashMap<>(overrides);
     all.putAll(added);
-    return new ConfigSources(file, environment, all);
+    return new ConfigSources(file, environment, all, process);
   }
 
   /** Returns a copy that remembers the settings that these sources have yielded. */
   ConfigSources resolvedTo(ResolvedSettings settings) {
-    return new ConfigSources(file, environment, overrides, settings);
+    return new ConfigSources(file, environment, overrides, process, settings);
   }
 
   List<EffectiveSetting> effectiveSettings() {

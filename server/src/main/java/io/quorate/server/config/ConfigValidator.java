@@ -29,7 +29,7 @@ final class ConfigValidator {
   }
 
   /** Adds a message to {@code problems} for each violated constraint. */
-  static void check(ResolvedSettings settings, List<String> problems) {
+  static void check(ResolvedSettings settings, ProcessMemory process, List<String> problems) {
     ConfigValidator validator = new ConfigValidator(settings, problems);
     validator.checkAddresses();
     validator.checkTls();
@@ -39,6 +39,7 @@ final class ConfigValidator {
     validator.checkReplicas();
     validator.checkRaft();
     validator.checkSizes();
+    validator.checkMemory(process);
     validator.checkArchive();
     validator.checkEmbedder();
   }
@@ -311,6 +312,36 @@ final class ConfigValidator {
         LOG_RETENTION_BYTES,
         1,
         "the log must retain all entries that have not been flushed");
+  }
+
+  private void checkMemory(ProcessMemory process) {
+    if (areResolved(MEMORY_BUDGET, MEMTABLE, BLOCK_CACHE, RECORD_CACHE, LOG_SEGMENT_SIZE)) {
+      MemoryBudget.of(settings, process).ifPresent(this::checkFits);
+    }
+  }
+
+  private void checkFits(MemoryBudget budget) {
+    if (budget.assignedBytes() > budget.usableBytes()) {
+      addProblem(
+          MEMORY_BUDGET,
+          ("too small for a heap of %s, state.memtable %s, state.block_cache %s and"
+                  + " state.record_cache %s. With buffers and the JVM's overhead they need %dMiB,"
+                  + " but may use only 90%% of the budget. Raise the budget or lower these sizes"
+                  + " (the heap for this budget is -Xmx%dm)")
+              .formatted(
+                  UnitParser.print(budget.heapBytes()),
+                  print(MEMTABLE),
+                  print(BLOCK_CACHE),
+                  print(RECORD_CACHE),
+                  budget.assignedBytes() >> 20,
+                  MemoryBudget.defaultHeap(budget.totalBytes()) >> 20));
+    }
+    if (get(LOG_SEGMENT_SIZE) > budget.heapBytes() / 8) {
+      addProblem(
+          LOG_SEGMENT_SIZE,
+          "must be at most an eighth of the heap of %s, which caches whole segments; lower it or raise memory.budget"
+              .formatted(UnitParser.print(budget.heapBytes())));
+    }
   }
 
   private void checkAtMost(Setting<Long> small, Setting<Long> large, int times, String reason) {

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param advertiseHost the host at which clients and other nodes reach this node
  * @param members the initial voters; if empty, the node waits to be added to an existing cluster
  * @param insecure whether plaintext is allowed on addresses that other machines can reach
+ * @param memory the split of the memory budget, or empty if the node has no budget
  * @param explicitKeys the keys that the operator has set, as opposed to defaults and presets
  * @param warnings warnings about settings that were given but have no effect in this version
  * @param sources the sources from which this configuration was loaded
@@ -38,6 +39,7 @@ public record NodeConfig(
     Raft raft,
     Membership membership,
     State state,
+    Optional<MemoryBudget> memory,
     Limits limits,
     Proposals proposals,
     Reads reads,
@@ -300,7 +302,21 @@ public record NodeConfig(
    */
   public static NodeConfig load(
       @Nullable Path file, Map<String, String> environment, Map<String, String> overrides) {
-    ConfigSources sources = new ConfigSources(file, environment, overrides);
+    return load(file, environment, overrides, ProcessMemory.UNKNOWN);
+  }
+
+  /**
+   * Loads the configuration of a node that owns its process, which provides the default memory
+   * budget and the heap size.
+   *
+   * @throws ConfigException if the configuration is invalid; it lists all problems
+   */
+  public static NodeConfig load(
+      @Nullable Path file,
+      Map<String, String> environment,
+      Map<String, String> overrides,
+      ProcessMemory process) {
+    ConfigSources sources = new ConfigSources(file, environment, overrides, process);
     return of(SettingResolver.resolve(sources), sources);
   }
 
@@ -350,6 +366,12 @@ public record NodeConfig(
     ResolvedSettings settings = SettingResolver.resolve(promoted);
     settings.warnings().add(advice);
     return of(settings, promoted);
+  }
+
+  /** Returns the heap for caching closed Raft log segments, in bytes. */
+  public long logCacheBytes() {
+    long bytes = TuningConstants.of(preset).logCacheBytes();
+    return memory.map(budget -> budget.logCacheBytes(bytes)).orElse(bytes);
   }
 
   /** Returns whether the node listens only on loopback, so that other machines cannot reach it. */
@@ -415,6 +437,7 @@ public record NodeConfig(
             settings.get(SettingCatalog.RECORD_CACHE),
             settings.get(SettingCatalog.FLUSH_BYTES),
             settings.get(SettingCatalog.FLUSH_INTERVAL)),
+        MemoryBudget.of(settings, sources.process()),
         new Limits(
             settings.get(SettingCatalog.VALUE_BYTES), settings.get(SettingCatalog.MESSAGE_BYTES)),
         new Proposals(

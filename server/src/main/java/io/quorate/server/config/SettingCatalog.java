@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiFunction;
 
 /**
  * Defines all settings, in the order in which they are resolved and displayed. A setting whose
@@ -289,6 +290,18 @@ final class SettingCatalog {
           Preset.LAN,
           "The set of default timeouts and sizes: lan for one data center, wan for multiple"
               + " regions, or ci for slow test machines.");
+  static final Setting<Long> MEMORY_BUDGET =
+      constant(
+          "memory.budget",
+          bytes(0, 1024 * GIB)
+              .where(
+                  "at least 512MiB, which is the minimum for a node, or 0",
+                  size -> size == 0 || size >= MemoryBudget.MIN_BYTES),
+          0L,
+          "The total memory of the node, from which its heap, caches and buffers are derived. With"
+              + " `quorate server`, the default is the container's memory limit, or else a quarter"
+              + " of the machine's memory, from 512MiB to 4GiB. Other nodes, and those with an"
+              + " explicit -Xmx, default to 0, which means no budget.");
   static final Setting<Duration> ELECTION_TIMEOUT_MIN =
       presetDuration(
           "raft.election_timeout_min",
@@ -363,8 +376,9 @@ final class SettingCatalog {
               + " cluster. If members of an existing cluster contact it during this time, it"
               + " rejoins them instead.");
   static final Setting<Long> LOG_SEGMENT_SIZE =
-      preset(
+      share(
           "raft.log_segment_size",
+          MemoryBudget::defaultLogSegment,
           // The size is capped because LogVerifier reads each segment into memory at startup.
           bytes(4 * MIB, 128 * MIB),
           // Keep segments small enough for a young-generation GC to free them. A full GC pauses
@@ -395,8 +409,9 @@ final class SettingCatalog {
   // RocksDB storage settings.
 
   static final Setting<Long> MEMTABLE =
-      preset(
+      share(
           "state.memtable",
+          MemoryBudget::defaultMemtable,
           bytes(MIB, GIB),
           64 * MIB,
           64 * MIB,
@@ -404,16 +419,18 @@ final class SettingCatalog {
           "The total size of the RocksDB memtables, which buffer recent writes in native memory."
               + " Set it to at least twice state.flush_bytes to avoid additional flushes.");
   static final Setting<Long> BLOCK_CACHE =
-      preset(
+      share(
           "state.block_cache",
+          (budget, _) -> MemoryBudget.defaultBlockCache(budget),
           bytes(MIB, 256 * GIB),
           64 * MIB,
           64 * MIB,
           16 * MIB,
           "The size of the RocksDB block cache, in native memory.");
   static final Setting<Long> RECORD_CACHE =
-      preset(
+      share(
           "state.record_cache",
+          (budget, _) -> MemoryBudget.defaultRecordCache(budget),
           bytes(0, 64 * GIB),
           40 * MIB,
           40 * MIB,
@@ -421,8 +438,9 @@ final class SettingCatalog {
           "The maximum size of the cache of recently read keys, which avoids block lookups. It uses"
               + " native memory, allocated on demand. 0 disables the cache.");
   static final Setting<Long> FLUSH_BYTES =
-      preset(
+      share(
           "state.flush_bytes",
+          MemoryBudget::defaultFlushBytes,
           bytes(256 * KIB, 4 * GIB),
           32 * MIB,
           32 * MIB,
@@ -741,6 +759,19 @@ final class SettingCatalog {
   private static <T> Setting<T> preset(
       String name, SettingType<T> type, T lan, T wan, T ci, String description) {
     return declare(name, type, new SettingDefault.ByPreset<>(lan, wan, ci), description);
+  }
+
+  /** Declares a size that follows the memory budget, or the preset if there is no budget. */
+  private static Setting<Long> share(
+      String name,
+      BiFunction<Long, Long, Long> share,
+      SettingType<Long> type,
+      long lan,
+      long wan,
+      long ci,
+      String description) {
+    var byPreset = new SettingDefault.ByPreset<>(lan, wan, ci);
+    return declare(name, type, new SettingDefault.ByBudget<>(byPreset, share), description);
   }
 
   private static Setting<Duration> presetDuration(

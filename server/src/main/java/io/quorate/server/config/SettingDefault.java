@@ -1,6 +1,7 @@
 package io.quorate.server.config;
 
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /** Determines the value of a setting that is not set explicitly. */
@@ -27,6 +28,14 @@ sealed interface SettingDefault<T> {
       return role == ReplicationRole.NONE ? withoutRole : withRole;
     }
   }
+
+  /**
+   * A default that is a share of {@code memory.budget}.
+   *
+   * @param share computes the value from the budget in bytes and the value of {@code withoutBudget}
+   */
+  record ByBudget<T>(ByPreset<T> withoutBudget, BiFunction<Long, T, T> share)
+      implements SettingDefault<T> {}
 
   /**
    * A default computed from other settings, which must come earlier in {@link SettingCatalog#ALL}.

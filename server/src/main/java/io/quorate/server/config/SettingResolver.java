@@ -23,12 +23,16 @@ final class SettingResolver {
   private final Map<String, RawSettingValue> environment;
   private final Map<String, RawSettingValue> file;
   private final Map<String, RawSettingValue> withoutPrefix;
+  private final Map<String, RawSettingValue> detected;
+  private final ProcessMemory process;
   private final List<String> problems = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
   private Map<String, RawSettingValue> configured = Map.of();
 
   private SettingResolver(ConfigSources sources) {
     Path path = sources.file();
+    this.process = sources.process();
+    this.detected = byKey(process.defaultBudget().stream().toList());
     this.flags = byKey(sources.flags());
     this.environment = environment(sources, true);
     this.file = path == null ? Map.of() : byKey(YamlFile.read(path, problems).values());
@@ -108,7 +112,7 @@ final class SettingResolver {
     checkNames();
     ResolvedSettings settings = new ResolvedSettings(warnings);
     SettingCatalog.ALL.forEach(key -> resolve(key, settings));
-    ConfigValidator.check(settings, problems);
+    ConfigValidator.check(settings, process, problems);
     if (!problems.isEmpty()) {
       throw new ConfigException(problems);
     }
@@ -168,7 +172,7 @@ final class SettingResolver {
   }
 
   private List<Map<String, RawSettingValue>> layers() {
-    return List.of(flags, environment, withoutPrefix, configured, file);
+    return List.of(flags, environment, withoutPrefix, configured, file, detected);
   }
 
   private <T> void resolve(Setting<T> key, ResolvedSettings settings) {
@@ -209,6 +213,16 @@ final class SettingResolver {
         Preset preset = settings.get(SettingCatalog.PRESET);
         settings.put(key, byPreset.of(preset), SettingSource.preset(preset));
       }
+      case SettingDefault.ByBudget<T> byBudget
+          when settings.has(SettingCatalog.PRESET)
+              && settings.has(SettingCatalog.MEMORY_BUDGET) -> {
+        applyDefault(key, byBudget.withoutBudget(), settings);
+        long budget = settings.get(SettingCatalog.MEMORY_BUDGET);
+        if (budget > 0) {
+          T share = byBudget.share().apply(budget, settings.get(key));
+          settings.put(key, share, new SettingSource(SettingCatalog.MEMORY_BUDGET.name()));
+        }
+      }
       case SettingDefault.ByRole<T> byRole
           when SettingCatalog.IDENTITY.contains(key) && MirrorSettings.isMirror(settings) ->
           applyDefault(key, byRole.withRole(), settings);
@@ -223,6 +237,7 @@ final class SettingResolver {
               "%s: required but not set; set it in the file, as %s or with --set %s=…"
                   .formatted(key.name(), key.environmentName(), key.name()));
       case SettingDefault.ByPreset<T> _,
+          SettingDefault.ByBudget<T> _,
           SettingDefault.ByRole<T> _,
           // This default depends on another setting that is missing or invalid, and that problem
           // has already been reported.

@@ -11,6 +11,8 @@ import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.core.instrument.config.MeterFilter;
+import io.quorate.server.api.MemoryMonitor;
+import io.quorate.server.api.RequestMemoryLimiter;
 import java.util.List;
 
 /**
@@ -19,6 +21,7 @@ import java.util.List;
  */
 final class ProcessMetrics implements AutoCloseable {
   private final JvmGcMetrics gcMetrics = new JvmGcMetrics();
+  private final Meters meters;
   private final ProcessHandle process = ProcessHandle.current();
 
   /** Registers the meters. The registry must still be empty, because this adds filters to it. */
@@ -50,6 +53,33 @@ final class ProcessMetrics implements AutoCloseable {
     FunctionCounter.builder("process.cpu.seconds", process, ProcessMetrics::cpuSeconds)
         .description("User and system CPU time used by the process")
         .register(registry);
+    meters = new Meters(registry);
+    registerMemory();
+  }
+
+  private void registerMemory() {
+    MemoryMonitor monitor = MemoryMonitor.ofThisProcess();
+    RequestMemoryLimiter requests = RequestMemoryLimiter.ofThisProcess();
+    meters.gauge(
+        "quorate.memory.budget.bytes",
+        "The memory budget of the process; 0 if it has none",
+        monitor::budgetBytes);
+    meters.gauge(
+        "quorate.memory.resident.bytes",
+        "Resident memory of the process, excluding mapped files; 0 except on Linux",
+        MemoryMonitor::residentBytes);
+    meters.gauge(
+        "quorate.memory.pressure",
+        "1 while the node limits large requests because it is low on memory",
+        () -> monitor.isUnderPressure() ? 1 : 0);
+    meters.gauge(
+        "quorate.memory.requests.bytes",
+        "Memory reserved by requests and replies in progress",
+        requests::reserved);
+    meters.counter(
+        "quorate.memory.rejections",
+        "Times that a request was denied memory",
+        requests::rejections);
   }
 
   private static double cpuSeconds(ProcessHandle process) {

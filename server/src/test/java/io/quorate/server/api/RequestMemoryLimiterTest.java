@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Outcome;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 class RequestMemoryLimiterTest {
@@ -32,6 +34,22 @@ class RequestMemoryLimiterTest {
       memory.open().grow(1024);
     }
     assertThrows(RequestException.class, () -> memory.open().grow(1024));
+  }
+
+  @Test
+  void memoryPressureRejectsConcurrentLargeRequestsOnly() {
+    var pressure = new AtomicBoolean(true);
+    var limiter = new RequestMemoryLimiter(4 * MIB, pressure::get);
+    limiter.open().grow(MIB);
+    var second = limiter.open();
+    var error = assertThrows(RequestException.class, () -> second.grow(MIB)).error();
+    assertEquals(ErrorCode.OVERLOADED, error.getCode());
+    assertEquals(Outcome.NOT_APPLIED, error.getOutcome());
+    assertEquals(200, error.getRetryAfterMs());
+    assertEquals(1, limiter.rejections());
+    limiter.open().grow(1024);
+    pressure.set(false);
+    second.grow(MIB);
   }
 
   @Test

@@ -52,7 +52,7 @@ class ConfigExplainerTest {
 
   @Test
   void explainsTheEffectOfTheSettings() {
-    String text = explain(Map.of(), WriteRate.ASSUMED);
+    String text = explain(Map.of("memory.budget", "0"), WriteRate.ASSUMED);
     assertContains(text, "is detected after 100ms to 600ms");
     assertContains(text, "steps down after 300ms");
     assertContains(text, "3 initial voters, a majority is 2: 1 may fail.");
@@ -60,6 +60,19 @@ class ConfigExplainerTest {
     assertContains(text, "At an assumed 1MiB of writes per second");
     assertContains(text, "can be offline for 8 min");
     assertContains(text, "These settings use up to 252MiB");
+  }
+
+  @Test
+  void showsTheSplitOfTheMemoryBudget() {
+    Map<String, String> budget = Map.of("memory.budget", "512MiB");
+    String text = explain(budget, WriteRate.ASSUMED);
+    assertRow(text, "state.block_cache", "16MiB", "memory.budget");
+    assertContains(text, "The budget of 512MiB is split as follows: heap 160MiB");
+    assertContains(text, "requests 40MiB");
+    JsonNode shares =
+        ConfigExplainer.explainJson(file, ENVIRONMENT, budget, WriteRate.ASSUMED)
+            .at("/meaning/memory/share_bytes");
+    assertEquals(512L << 20, shares.valueStream().mapToLong(JsonNode::asLong).sum());
   }
 
   @ParameterizedTest

@@ -30,7 +30,7 @@ public final class RaftSettingsFactory {
         raft.logSegmentSize(),
         Math.min(tuning.logPreallocatedBytes(), raft.logSegmentSize()),
         tuning.logCacheSegments(),
-        tuning.logCacheBytes(),
+        config.logCacheBytes(),
         Math.min(tuning.appenderBytes(), raft.logSegmentSize()),
         config.replication().compression());
   }

@@ -7,6 +7,7 @@ import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.LogBatch;
 import io.quorate.proto.internal.v1.ShippedEntry;
 import io.quorate.server.api.StartupException;
+import io.quorate.server.config.HeapShare;
 import io.quorate.server.raft.RetainedLog;
 import io.quorate.server.shipping.LogReplayer;
 import io.quorate.server.shipping.ShippingException;
@@ -52,7 +53,7 @@ final class MirrorLog implements RetainedLog, AutoCloseable {
   private static final int HEADER_BYTES = 8;
   private static final int BLOCK_BYTES = 256 << 10;
   private static final long MAX_SEGMENT_BYTES = 32 << 20;
-  private static final long CACHE_BYTES = 16 << 20;
+  private static final long CACHE_BYTES = HeapShare.MIRROR_LOG.bytes();
 
   /** Consecutive records of one segment, which are indexed, read and cached together. */
   private static final class Block {

@@ -3,6 +3,7 @@ package io.quorate.server.request.watch;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.config.HeapShare;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PageLoader implements AutoCloseable {
   private static final int THREADS = 4;
-  private static final long CACHE_BYTES = 32 << 20;
+  private static final long CACHE_BYTES = HeapShare.WATCH_PAGES.bytes();
   private static final Duration CACHE_TIME = Duration.ofSeconds(5);
 
   /**

@@ -14,6 +14,7 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WatchApi;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.config.HeapShare;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.request.read.ReadService;
 import io.quorate.server.storage.state.StateAccess;
@@ -39,7 +40,7 @@ public final class WatchManager implements WatchApi, AutoCloseable {
    */
   public record Tuning(long bufferBytes, Duration snapshotPinTime, Duration leaderTimeout) {
     public static final Tuning DEFAULT =
-        new Tuning(16 << 20, Duration.ofSeconds(30), Duration.ofSeconds(3));
+        new Tuning(HeapShare.WATCH_EVENTS.bytes(), Duration.ofSeconds(30), Duration.ofSeconds(3));
   }
 
   private static final Duration LEADER_CHECK_INTERVAL = Duration.ofSeconds(1);

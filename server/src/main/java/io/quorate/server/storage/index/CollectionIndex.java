@@ -6,6 +6,7 @@ import io.quorate.document.IndexedContent;
 import io.quorate.document.SearchIndex.DocumentUpdate;
 import io.quorate.engine.DocumentUpdateExtractor;
 import io.quorate.engine.StateView;
+import io.quorate.server.config.HeapShare;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -152,6 +153,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     config
         .setIndexDeletionPolicy(commits)
         .setCommitOnClose(false)
+        .setRAMBufferSizeMB((double) HeapShare.INDEX_BUFFER.bytes() / (1 << 20))
         .setMaxFullFlushMergeWaitMillis(0)
         .setMergeScheduler(new SharedMergeScheduler());
     this.writer = new IndexWriter(FSDirectory.open(directory), config);

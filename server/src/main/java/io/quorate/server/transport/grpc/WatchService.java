@@ -19,6 +19,7 @@ import io.quorate.proto.v1.WatchResponse;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WatchApi;
+import io.quorate.server.config.HeapShare;
 import io.quorate.server.transport.rpc.AsyncCalls;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.io.ByteArrayInputStream;
@@ -34,8 +35,8 @@ public final class WatchService implements NonBlockingService {
   /** The amount of unsent data at which a stream stops taking responses. */
   private static final int READY_THRESHOLD_BYTES = 8 << 10;
 
-  private static final long CONNECTION_BUFFER_BYTES = 32 << 20;
-  private static final long ENCODED_CACHE_BYTES = 8 << 20;
+  private static final long CONNECTION_BUFFER_BYTES = HeapShare.WATCH_CONNECTION.bytes();
+  private static final long ENCODED_CACHE_BYTES = HeapShare.WATCH_RESPONSES.bytes();
 
   private final WatchApi watches;
   private final GrpcErrorMapper errors;

@@ -1,0 +1,59 @@
+package io.quorate.server;
+
+import io.quorate.server.config.ConfigException;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.ProcessMemory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Prints the JVM options that follow from a node's memory budget. A JVM cannot change its maximum
+ * heap size, so the launcher scripts run this class in a short-lived JVM before they start the
+ * server.
+ */
+public final class LauncherOptions {
+  private LauncherOptions() {}
+
+  /** Takes the arguments of {@code quorate server}, and prints the options on one line. */
+  public static void main(String[] arguments) {
+    System.out.println(String.join(" ", of(List.of(arguments), System.getenv())));
+  }
+
+  /**
+   * Returns no options if the configuration is invalid, because the server reports the problems.
+   */
+  static List<String> of(List<String> arguments, Map<String, String> environment) {
+    Path file = null;
+    Map<String, String> overrides = new HashMap<>();
+    var remaining = new ArrayDeque<>(arguments);
+    while (!remaining.isEmpty()) {
+      String[] option = remaining.remove().split("=", 2);
+      if (option[0].equals("--config") || option[0].equals("--set")) {
+        String value =
+            option.length == 2 ? option[1] : remaining.isEmpty() ? "" : remaining.remove();
+        String[] setting = value.split("=", 2);
+        if (option[0].equals("--config")) {
+          file = Path.of(value);
+        } else if (setting.length == 2) {
+          overrides.put(setting[0], setting[1]);
+        }
+      }
+    }
+    // Reading a pipe here would leave nothing for the server to read.
+    if (file != null && !Files.isRegularFile(file)) {
+      return List.of();
+    }
+    try {
+      return NodeConfig.load(file, environment, overrides, ProcessMemory.ofLauncher(environment))
+          .memory()
+          .map(budget -> budget.jvmOptions(!ProcessMemory.setsHeapSize(environment)))
+          .orElse(List.of());
+    } catch (ConfigException e) {
+      return ProcessMemory.setsHeapSize(environment) ? List.of() : ProcessMemory.UNSIZED_OPTIONS;
+    }
+  }
+}

@@ -1,0 +1,110 @@
+package io.quorate.server.config;
+
+import com.sun.management.HotSpotDiagnosticMXBean;
+import com.sun.management.OperatingSystemMXBean;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.LongSupplier;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The inputs of the {@link MemoryBudget} that come from the machine and the JVM rather than from
+ * the configuration.
+ */
+public final class ProcessMemory {
+  /** Provides no default budget, as for a node that does not own its process. */
+  public static final ProcessMemory UNKNOWN = new ProcessMemory(Optional.empty(), Optional.empty());
+
+  /** The system property that is true if the launcher derived the heap size from the budget. */
+  static final String SIZED_PROPERTY = "quorate.heapFromBudget";
+
+  /**
+   * The JVM options of a server whose configuration is invalid. With them, the server derives the
+   * same default budget as the launcher, and reports the same problems.
+   */
+  public static final List<String> UNSIZED_OPTIONS =
+      List.of("-Xmx160m", "-D" + SIZED_PROPERTY + "=true");
+
+  private static final long MIB = 1L << 20;
+  private static final long MAX_MACHINE_SHARE = 4096 * MIB;
+  private static final Pattern HEAP_OPTION = Pattern.compile("-Xmx|-XX:MaxHeapSize=|-XX:MaxRAM");
+
+  private final Optional<RawSettingValue> defaultBudget;
+  // Lazy, because a node that has no budget would load JMX only for this value.
+  private final Optional<LongSupplier> heapBytes;
+
+  ProcessMemory(Optional<RawSettingValue> defaultBudget, Optional<LongSupplier> heapBytes) {
+    this.defaultBudget = defaultBudget;
+    this.heapBytes = heapBytes;
+  }
+
+  /** Describes the running server. It has a default budget only if the launcher sized its heap. */
+  public static ProcessMemory ofThisProcess() {
+    return Boolean.getBoolean(SIZED_PROPERTY)
+        ? new ProcessMemory(Optional.of(detectBudget()), Optional.empty())
+        : new ProcessMemory(Optional.empty(), Optional.of(ProcessMemory::maxHeapBytes));
+  }
+
+  /** Describes a server that the launcher would start here with the given environment variables. */
+  public static ProcessMemory ofLauncher(Map<String, String> environment) {
+    return setsHeapSize(environment)
+        ? UNKNOWN
+        : new ProcessMemory(Optional.of(detectBudget()), Optional.empty());
+  }
+
+  /** Returns whether the environment variables contain a JVM option that sets the heap size. */
+  public static boolean setsHeapSize(Map<String, String> environment) {
+    return Stream.of("QUORATE_JVM_OPTS", "JDK_JAVA_OPTIONS", "JAVA_TOOL_OPTIONS")
+        .anyMatch(name -> HEAP_OPTION.matcher(environment.getOrDefault(name, "")).find());
+  }
+
+  Optional<RawSettingValue> defaultBudget() {
+    return defaultBudget;
+  }
+
+  /** Returns the maximum heap size, or empty if the budget is free to choose it. */
+  Optional<Long> heapBytes() {
+    return heapBytes.map(LongSupplier::getAsLong);
+  }
+
+  private static RawSettingValue detectBudget() {
+    // The JDK reports the cgroup's limit if there is one, and otherwise the machine's memory.
+    long available =
+        ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
+    return defaultBudget(available, machineBytes().orElse(available));
+  }
+
+  static RawSettingValue defaultBudget(long availableBytes, long machineBytes) {
+    boolean isLimited = availableBytes < machineBytes;
+    long share = Math.clamp(machineBytes / 4, MemoryBudget.MIN_BYTES, MAX_MACHINE_SHARE);
+    long bytes = isLimited ? availableBytes : Math.min(share, machineBytes);
+    return new RawSettingValue(
+        SettingCatalog.MEMORY_BUDGET.name(),
+        UnitParser.print(bytes / MIB * MIB),
+        new SettingSource(isLimited ? "container limit" : "share of the machine"));
+  }
+
+  private static OptionalLong machineBytes() {
+    try (var lines = Files.lines(Path.of("/proc/meminfo"))) {
+      return lines
+          .filter(line -> line.startsWith("MemTotal:"))
+          .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) << 10)
+          .findFirst();
+    } catch (IOException e) {
+      // Only Linux has this file, and only Linux has container limits.
+      return OptionalLong.empty();
+    }
+  }
+
+  private static long maxHeapBytes() {
+    var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+    return Long.parseLong(jvm.getVMOption("MaxHeapSize").getValue());
+  }
+}
