@@ -143,8 +143,12 @@ public final class ClusterBuilder {
     return this;
   }
 
-  /** Starts the nodes with the JVM options of production instead of those of {@code quorate up}. */
+  /**
+   * Starts the nodes with {@code quorate server}, which uses the production JVM options and derives
+   * the heap size from the memory budget. {@link #heap} then has no effect.
+   */
   public ClusterBuilder productionJvm() {
+    program(ServerProgram.LAUNCHER);
     jvmOptions = NodeJvmOptions.PRODUCTION;
     return this;
   }

@@ -18,6 +18,13 @@ final class ServerJar {
   static List<String> command(
       NodeJvmOptions options, String heap, List<String> jvm, ServerProgram program) {
     var command = new ArrayList<String>();
+    if (program.equals(ServerProgram.LAUNCHER)) {
+      command.addAll(List.of("env", "JAVA_HOME=" + System.getProperty("java.home")));
+      command.add("QUORATE_JVM_OPTS=" + String.join(" ", jvm));
+      command.add(locate().resolveSibling("../../" + program.main()).normalize().toString());
+      command.addAll(program.arguments());
+      return command;
+    }
     command.add(ProcessHandle.current().info().command().orElseThrow());
     command.addAll(options.options());
     command.add("-Xmx" + heap);

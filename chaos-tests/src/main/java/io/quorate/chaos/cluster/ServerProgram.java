@@ -18,6 +18,12 @@ public record ServerProgram(
   public static final ServerProgram RELEASED =
       new ServerProgram(Optional.empty(), Optional.empty(), "io.quorate.server.Main", List.of());
 
+  /**
+   * The {@code ./quorate server} script, which chooses the JVM options and the heap size itself.
+   */
+  static final ServerProgram LAUNCHER =
+      new ServerProgram(Optional.empty(), Optional.empty(), "quorate", List.of("server"));
+
   public ServerProgram {
     arguments = List.copyOf(arguments);
   }
