@@ -51,10 +51,13 @@ final class FakeNode {
   private final ExecutorService executor = Executors.newSingleThreadExecutor();
   private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
   private final List<StreamObserver<ServerFrame>> streams = new CopyOnWriteArrayList<>();
+  private final List<StreamObserver<ServerFrame>> heldStreams = new CopyOnWriteArrayList<>();
   private final List<Request> received = Collections.synchronizedList(new ArrayList<>());
   private final int port;
   private volatile @Nullable Server server;
   private volatile boolean frozen;
+  private volatile boolean holdsNewStreams;
+  private volatile long latencyMs;
   private volatile String region = "";
   private volatile int readWeight = 1;
   private volatile @Nullable Error rejection;
@@ -110,6 +113,28 @@ final class FakeNode {
 
   int streams() {
     return streams.size();
+  }
+
+  /** Withholds the first frame of new streams, as a node does that is slow to accept them. */
+  void holdNewStreams() {
+    holdsNewStreams = true;
+  }
+
+  /** Returns the number of streams that await their first frame and that the client keeps open. */
+  int heldStreams() {
+    return heldStreams.size();
+  }
+
+  /** Sends the first frame on a held stream. The oldest has index 0. */
+  void releaseStream(int index) {
+    var stream = heldStreams.remove(index);
+    streams.add(stream);
+    send(stream, topology());
+  }
+
+  /** Delays all responses, including those to pings. */
+  void setLatency(long millis) {
+    latencyMs = millis;
   }
 
   private int start(int requestedPort) {
@@ -282,10 +307,11 @@ final class FakeNode {
 
   private void reply(StreamObserver<ServerFrame> stream, Reply reply, long delayMs) {
     var frame = ServerFrame.newBuilder().addReplies(reply).build();
-    if (delayMs == 0) {
+    if (delayMs + latencyMs == 0) {
       send(stream, frame);
     } else {
-      var unused = scheduler.schedule(() -> send(stream, frame), delayMs, TimeUnit.MILLISECONDS);
+      var unused =
+          scheduler.schedule(() -> send(stream, frame), delayMs + latencyMs, TimeUnit.MILLISECONDS);
     }
   }
 
@@ -323,6 +349,8 @@ final class FakeNode {
       var error = rejection;
       if (error != null) {
         out.onError(FakeCluster.failure(error));
+      } else if (holdsNewStreams) {
+        heldStreams.add(out);
       } else if (!frozen) {
         streams.add(out);
         if (cluster.firstFrameDelayMs == 0) {
@@ -344,6 +372,7 @@ final class FakeNode {
         @Override
         public void onError(Throwable failure) {
           streams.remove(out);
+          heldStreams.remove(out);
         }
 
         @Override

@@ -59,8 +59,8 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
     void onReply(CallAttempt attempt, Reply reply);
 
     /**
-     * Called when the connection has closed. {@code pending} holds every attempt without a
-     * response, whether or not it was sent.
+     * Called when the node's current connection has closed or has exceeded its connect timeout.
+     * {@code pending} holds every attempt without a response, whether or not it was sent.
      */
     void onDown(Connection connection, String reason, List<CallAttempt> pending);
   }
@@ -97,7 +97,10 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
   private long lastReceivedNanos;
   private long handedOutNanos = System.nanoTime() - HAND_OUT_NANOS;
 
-  /** Creates a connection that has {@code connectTimeoutMs} milliseconds to become usable. */
+  /**
+   * Creates a connection. Each IP address of the node has half of {@code connectTimeoutMs} to
+   * accept the TCP connection.
+   */
   Connection(
       Endpoint node,
       ClientEventLoop loop,
@@ -308,7 +311,10 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
     lastReceivedNanos = System.nanoTime();
     stream.request(1);
     var first = !established;
-    established = true;
+    if (first) {
+      established = true;
+      node.select(this);
+    }
     if (frame.hasTopology()) {
       epoch = Math.max(epoch, frame.getTopology().getEpoch());
       supportsRevisions = frame.getTopology().getSupportsRevisions();
@@ -348,7 +354,10 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
           if (error == null && !established) {
             error = security.handshakeError(status);
           }
-          node.onClosed(error, openedNanos);
+          // The failure of a slow attempt must not erase what a newer attempt has found out.
+          if (error != null || node.connection == this) {
+            node.onClosed(error, openedNanos);
+          }
           close(
               error == null
                   ? ErrorMapper.text(node.address(), status, trailers)
@@ -364,6 +373,13 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
     closed = true;
     stream.cancel(reason, null);
     var unused = channel.shutdownNow();
+    if (node.slowAttempts.remove(this)) {
+      // The node has already been reported as down, and this connection never had a request.
+      if (node.rejection != null) {
+        node.downReason = ErrorMapper.text(node.rejection);
+      }
+      return;
+    }
     var pending = new ArrayList<>(sent.values());
     queue.stream().filter(attempt -> !attempt.abandoned).forEach(pending::add);
     sent.clear();

@@ -3,6 +3,8 @@ package io.quorate.client.internal;
 import io.quorate.client.Topology;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +56,12 @@ final class Endpoint {
   /** The current connection, or null while waiting for the next connection attempt. */
   @Nullable Connection connection;
 
+  /**
+   * The connection attempts that have exceeded the connect timeout. They stay open while newer
+   * attempts are made, because they may be about to complete. Empty while the node is connected.
+   */
+  final List<Connection> slowAttempts = new ArrayList<>();
+
   /** Whether a DNS lookup is in progress, after which a connection will be opened. */
   boolean resolving;
 
@@ -65,6 +73,9 @@ final class Endpoint {
 
   /** The number of consecutive connection attempts that timed out. */
   int timeouts;
+
+  /** The number of connections closed for an unanswered ping since the node last responded. */
+  int unansweredPings;
 
   /**
    * The {@link System#nanoTime} at which the pending connection attempt started, or 0 if none is
@@ -118,6 +129,20 @@ final class Endpoint {
     rejection = error;
     refusals = isRefused() ? refusals + 1 : 0;
     refusedNanos = openedNanos;
+  }
+
+  /** Makes an attempt that has just completed the current connection, and closes the others. */
+  void select(Connection established) {
+    if (connection != null) {
+      slowAttempts.add(connection);
+    }
+    slowAttempts.remove(established);
+    connection = established;
+    closeSlowAttempts();
+  }
+
+  void closeSlowAttempts() {
+    List.copyOf(slowAttempts).forEach(attempt -> attempt.close("the connection is not needed"));
   }
 
   String address() {

@@ -34,6 +34,11 @@ import org.slf4j.LoggerFactory;
  * pending requests move to other nodes. The client reconnects after 1 to 5 s, or sooner if no
  * other node is healthy. A paused process cannot complete the HTTP/2 handshake, so a successful
  * connection shows that the node is alive.
+ *
+ * A slow node looks like a dead one at first, so neither timeout may discard its progress forever.
+ * An attempt that exceeds the connect timeout counts as failed and is followed by another, but it
+ * stays open, and the first attempt to complete is used. The ping timeout doubles with every
+ * ejection until the node responds, like TCP's retransmission timeout (RFC 6298, section 5.5).
  */
 /**
  * Tracks the cluster's nodes, the connections to them, and the current leader. Confined to the
@@ -49,6 +54,11 @@ final class EndpointManager {
   private static final long INITIAL_TLS_CONNECT_TIMEOUT_MS = 3_000;
 
   private static final long MAX_CONNECT_TIMEOUT_MS = 20_000;
+
+  /** How long a connection attempt stays open after it has exceeded its connect timeout. */
+  private static final long SLOW_ATTEMPT_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  private static final int MAX_PING_DOUBLINGS = 4;
 
   /**
    * How long the client keeps its connections to nodes that still report the previous epoch (the
@@ -249,12 +259,27 @@ final class EndpointManager {
     connection.open();
     var unused =
         loop.schedule(
+            () -> onConnectTimeout(connection, connectTimeoutMs),
+            TimeUnit.MILLISECONDS.toNanos(connectTimeoutMs));
+  }
+
+  /** Reports the node as down if the attempt is still pending, but lets the attempt continue. */
+  private void onConnectTimeout(Connection attempt, long timeoutMs) {
+    var node = attempt.node();
+    if (attempt.isUp() || node.connection != attempt) {
+      return;
+    }
+    var reason = "connection timed out after " + timeoutMs + " ms";
+    node.slowAttempts.add(attempt);
+    events.onDown(attempt, reason, List.of());
+    var unused =
+        loop.schedule(
             () -> {
-              if (!connection.isUp() && node.connection == connection) {
-                connection.close("connection timed out after " + connectTimeoutMs + " ms");
+              if (!attempt.isUp()) {
+                attempt.close(reason);
               }
             },
-            TimeUnit.MILLISECONDS.toNanos(connectTimeoutMs));
+            SLOW_ATTEMPT_NANOS);
   }
 
   private long connectTimeoutMs(Endpoint node) {
@@ -342,6 +367,7 @@ final class EndpointManager {
   /** Marks a node as healthy after it has responded to a request. */
   void onResponse(Endpoint node) {
     node.failures = 0;
+    node.unansweredPings = 0;
     node.suspect = false;
   }
 
@@ -366,12 +392,13 @@ final class EndpointManager {
                 return;
               }
               if (connection.lastReceivedNanos() - pingNanos < 0) {
+                node.unansweredPings = Math.min(node.unansweredPings + 1, MAX_PING_DOUBLINGS);
                 connection.close("disconnected because the node did not respond to a ping");
               } else {
                 node.suspect = false;
               }
             },
-            node.roundTrip.timeoutNanos());
+            node.roundTrip.timeoutNanos() << node.unansweredPings);
   }
 
   /**
@@ -505,6 +532,7 @@ final class EndpointManager {
         continue;
       }
       nodes.remove(node.address());
+      node.closeSlowAttempts();
       if (connection != null) {
         connection.close("the address is not a member of the cluster");
       }
@@ -583,6 +611,7 @@ final class EndpointManager {
   void close() {
     closed = true;
     for (var node : new ArrayList<>(nodes.values())) {
+      node.closeSlowAttempts();
       if (node.connection != null) {
         node.connection.close("the client is closed");
       }
