@@ -1,5 +1,6 @@
 package io.quorate.server.transport.http;
 
+import com.google.common.base.CharMatcher;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.RequestException;
@@ -9,6 +10,7 @@ import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  */
 public record AccessControl(
     Authorizer authorizer, boolean local, boolean insecure, List<String> hosts) {
+  private static final Pattern PORT = Pattern.compile(":[0-9]*$");
+  private static final CharMatcher BRACKETS = CharMatcher.anyOf("[]");
+
   /**
    * Checks that a request is allowed, and returns the caller with its verified identity.
    *
@@ -105,7 +110,7 @@ public record AccessControl(
   }
 
   private static String hostName(String hostHeader) {
-    return hostHeader.replaceFirst(":[0-9]*$", "");
+    return PORT.matcher(hostHeader).replaceFirst("");
   }
 
   private boolean isOwnHost(String hostHeader) {
@@ -114,7 +119,7 @@ public record AccessControl(
       return true;
     }
     try {
-      InetAddress.ofLiteral(name.replaceAll("[\\[\\]]", ""));
+      InetAddress.ofLiteral(BRACKETS.removeFrom(name));
       return true;
     } catch (IllegalArgumentException e) {
       return false;

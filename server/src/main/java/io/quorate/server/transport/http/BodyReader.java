@@ -7,12 +7,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.function.IntConsumer;
 import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.util.thread.Invocable;
 
 /** Reads an HTTP request body without blocking, and completes with the body's bytes. */
-final class BodyReader extends CompletableFuture<byte[]> implements Runnable {
+final class BodyReader extends CompletableFuture<byte[]> implements Invocable.Task {
   private final Content.Source source;
   private final int maxBytes;
   private final IntConsumer onChunk;
+  private final InvocationType invocationType;
   private final ByteArrayOutputStream buffer = new ByteArrayOutputStream();
 
   /**
@@ -21,11 +23,20 @@ final class BodyReader extends CompletableFuture<byte[]> implements Runnable {
    * @param maxBytes the maximum size of the body, in bytes
    * @param onChunk a callback that receives the size of each chunk and may throw to reject the
    *     request
+   * @param invocationType whether the stages that depend on this future may block. If they do not,
+   *     Jetty runs them on its selector thread
    */
-  BodyReader(Content.Source source, int maxBytes, IntConsumer onChunk) {
+  BodyReader(
+      Content.Source source, int maxBytes, IntConsumer onChunk, InvocationType invocationType) {
+    this.invocationType = invocationType;
     this.source = source;
     this.maxBytes = maxBytes;
     this.onChunk = onChunk;
+  }
+
+  @Override
+  public InvocationType getInvocationType() {
+    return invocationType;
   }
 
   /** Consumes the available chunks and registers to be called again when more arrive. */

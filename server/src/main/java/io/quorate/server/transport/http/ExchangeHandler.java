@@ -14,9 +14,9 @@ import org.eclipse.jetty.util.Callback;
 
 /**
  * The Jetty handler that starts an {@link HttpRequestExchange} for each request and counts
- * in-flight requests. Thread-safe.
+ * in-flight requests. Jetty calls it on a selector thread, so it must not block. Thread-safe.
  */
-final class ExchangeHandler extends Handler.Abstract {
+final class ExchangeHandler extends Handler.Abstract.NonBlocking {
   private final Router router;
   private final ConsoleFiles console;
   private final HttpConfig config;

@@ -23,6 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.io.Content;
@@ -31,12 +32,17 @@ import org.eclipse.jetty.io.ssl.SslConnection;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 import org.eclipse.jetty.util.thread.Scheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Handles one HTTP request: reads the body, invokes the matching route and writes the response. All
  * I/O is asynchronous, so no thread blocks on a client.
+ *
+ * <p>An exchange starts on a selector thread. A small request to a {@linkplain Route#asNonBlocking
+ * non-blocking route} stays there until it waits for its read or write, and its response is sent by
+ * {@link AsyncCalls#HTTP_REPLIES}. Every other request moves to Jetty's thread pool.
  */
 final class HttpRequestExchange {
   private static final String JSON = "application/json";
@@ -47,6 +53,9 @@ final class HttpRequestExchange {
    * forms: the receive buffer, a byte array, the decoded strings and the command for the log.
    */
   private static final long BODY_COPIES = 4;
+
+  /** The size of the largest body that is parsed on a selector thread. */
+  static final int MAX_NON_BLOCKING_BODY_BYTES = 16 << 10;
 
   private final HttpConfig config;
   private final HttpErrors errors;
@@ -81,20 +90,53 @@ final class HttpRequestExchange {
     // Ignore Jetty's idle timeout while the request is being handled. Handlers have their own
     // deadlines, and a large delete that runs in many chunks may outlast the idle timeout.
     request.addIdleTimeoutListener(_ -> false);
+    String method = request.getMethod();
+    String path = request.getHttpURI().getPath();
+    Router.Match match;
+    try {
+      if (ConsoleFiles.owns(path)) {
+        respondInPool(
+            () ->
+                CompletableFuture.completedFuture(console.get(method, path, request.getHeaders())));
+        return;
+      }
+      match = router.find(method, path);
+    } catch (RuntimeException | Error e) {
+      finish(errors.toReply(e));
+      return;
+    }
+    if (isNonBlocking(match.route())) {
+      respond(() -> dispatch(match), AsyncCalls.HTTP_REPLIES);
+    } else {
+      respondInPool(() -> dispatch(match));
+    }
+  }
+
+  private boolean isNonBlocking(Route<?, ?> route) {
+    return route.nonBlocking()
+        && request.getLength() <= MAX_NON_BLOCKING_BODY_BYTES
+        && !request.getHeaders().contains(HttpHeader.TRANSFER_ENCODING);
+  }
+
+  private void respondInPool(Supplier<CompletableFuture<HttpReply>> handler) {
+    Executor pool = request.getComponents().getExecutor();
+    pool.execute(() -> respond(handler, pool));
+  }
+
+  /**
+   * Runs a handler on the current thread, and sends its response.
+   *
+   * @param sender sends a response that is not ready at once, so that the thread that completes it
+   *     does not have to
+   */
+  private void respond(Supplier<CompletableFuture<HttpReply>> handler, Executor sender) {
     CompletableFuture<HttpReply> reply;
     try {
-      String path = request.getHttpURI().getPath();
-      reply =
-          ConsoleFiles.owns(path)
-              ? CompletableFuture.completedFuture(
-                  console.get(request.getMethod(), path, request.getHeaders()))
-              : dispatch(router);
+      reply = handler.get();
     } catch (RuntimeException | Error e) {
       reply = CompletableFuture.failedFuture(e);
     }
-    // Move to Jetty's pool, so that the thread that completes the future does not have to write
-    // the response.
-    Executor executor = reply.isDone() ? Runnable::run : request.getComponents().getExecutor();
+    Executor executor = reply.isDone() ? Runnable::run : sender;
     NodeThreads.watch(reply.exceptionally(errors::toReply).thenAcceptAsync(this::finish, executor));
   }
 
@@ -111,8 +153,7 @@ final class HttpRequestExchange {
         status, content, route.mutating() || route.isParameterless() ? bytes -> {} : memory::grow);
   }
 
-  private CompletableFuture<HttpReply> dispatch(Router router) {
-    Router.Match match = router.find(request.getMethod(), request.getHttpURI().getPath());
+  private CompletableFuture<HttpReply> dispatch(Router.Match match) {
     Route<?, ?> route = match.route();
     Caller caller = config.access().check(route, caller(), request.getHeaders()::get);
     Authorizer.Registration slot = config.access().admit(route, caller);
@@ -255,7 +296,8 @@ final class HttpRequestExchange {
         new BodyReader(
             request,
             config.maxBodyBytes(),
-            contentLength < 0 ? bytes -> memory.grow(BODY_COPIES * bytes) : expected -> {});
+            contentLength < 0 ? bytes -> memory.grow(BODY_COPIES * bytes) : expected -> {},
+            isNonBlocking(route) ? InvocationType.NON_BLOCKING : InvocationType.BLOCKING);
     body.run();
     return body.whenComplete((bytes, failure) -> timeout.cancel());
   }

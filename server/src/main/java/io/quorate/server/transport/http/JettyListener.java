@@ -34,7 +34,9 @@ final class JettyListener implements AutoCloseable {
    */
   private static final int ACCEPTORS = 1;
 
-  private static final int SELECTORS = 1;
+  /** The number of threads that read requests and run the non-blocking routes. */
+  private static final int SELECTORS =
+      Math.clamp(Runtime.getRuntime().availableProcessors() / 4, 1, 8);
 
   private static final int THREAD_IDLE_MS = 5_000;
   private static final int IDLE_TIMEOUT_AT_LIMIT_MS = 1000;
@@ -74,6 +76,8 @@ final class JettyListener implements AutoCloseable {
     connector.setIdleTimeout(config.clientTimeout().toMillis());
     server.addConnector(connector);
     server.addBean(createConnectionLimit(connector));
+    // A server whose handler can be replaced treats every handler as blocking.
+    server.setDynamic(false);
     server.setHandler(handler);
     server.setErrorHandler(errors);
     JettyListener listener = new JettyListener(server, connector);

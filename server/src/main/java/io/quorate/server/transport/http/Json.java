@@ -35,6 +35,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -96,6 +97,24 @@ final class Json {
           return List.of(type.getRecordComponents());
         }
       };
+
+  /** The JSON name of a record component, and whether the component may be absent. */
+  private record Field(String name, boolean optional) {
+    static Field of(RecordComponent component) {
+      JsonProperty explicit = component.getAccessor().getAnnotation(JsonProperty.class);
+      return new Field(
+          explicit != null
+              ? explicit.value()
+              : PropertyNamingStrategies.SnakeCaseStrategy.INSTANCE.translate(component.getName()),
+          component.getAnnotatedType().isAnnotationPresent(Nullable.class));
+    }
+  }
+
+  /**
+   * Caches the fields of the components in {@link #COMPONENTS}, because the JDK parses type
+   * annotations on every call.
+   */
+  private static final Map<RecordComponent, Field> FIELDS = new ConcurrentHashMap<>();
 
   private Json() {}
 
@@ -284,14 +303,11 @@ final class Json {
   }
 
   static boolean isOptional(RecordComponent component) {
-    return component.getAnnotatedType().isAnnotationPresent(Nullable.class);
+    return FIELDS.computeIfAbsent(component, Field::of).optional();
   }
 
   static String name(RecordComponent component) {
-    JsonProperty explicit = component.getAccessor().getAnnotation(JsonProperty.class);
-    return explicit != null
-        ? explicit.value()
-        : PropertyNamingStrategies.SnakeCaseStrategy.INSTANCE.translate(component.getName());
+    return FIELDS.computeIfAbsent(component, Field::of).name();
   }
 
   static @Nullable Object value(RecordComponent component, Object fields) {

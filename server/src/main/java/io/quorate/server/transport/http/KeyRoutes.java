@@ -79,29 +79,32 @@ final class KeyRoutes {
   List<Route<?, ?>> all() {
     return List.of(
         new Route<>(
-            Rule.AUTHENTICATED,
-            "POST",
-            "/kv/set",
-            "sets a key",
-            SetRequest.class,
-            SetReply.class,
-            this::set),
+                Rule.AUTHENTICATED,
+                "POST",
+                "/kv/set",
+                "sets a key",
+                SetRequest.class,
+                SetReply.class,
+                this::set)
+            .asNonBlocking(),
         new Route<>(
-            Rule.AUTHENTICATED,
-            "GET",
-            "/kv/get/{key}",
-            "returns the value of a key, or 404 if the key does not exist",
-            GetRequest.class,
-            GetReply.class,
-            this::get),
+                Rule.AUTHENTICATED,
+                "GET",
+                "/kv/get/{key}",
+                "returns the value of a key, or 404 if the key does not exist",
+                GetRequest.class,
+                GetReply.class,
+                this::get)
+            .asNonBlocking(),
         new Route<>(
-            Rule.AUTHENTICATED,
-            "DELETE",
-            "/kv/del/{key}",
-            "deletes a key",
-            DeleteRequest.class,
-            DeleteReply.class,
-            this::delete));
+                Rule.AUTHENTICATED,
+                "DELETE",
+                "/kv/del/{key}",
+                "deletes a key",
+                DeleteRequest.class,
+                DeleteReply.class,
+                this::delete)
+            .asNonBlocking());
   }
 
   private CompletableFuture<SetReply> set(SetRequest request, RequestContext context) {

@@ -144,17 +144,23 @@ final class KeyRoutesV1 {
     String inQuery = "; the key is in the query string, which proxies do not normalize";
     return List.of(
         Route.v1("GET", "/v1/keys/{key}", "getKey", "returns a key, or 404 if it does not exist")
-            .read(GetKey.class, GetKeyResponse.class, KeyRoutesV1::get),
+            .read(GetKey.class, GetKeyResponse.class, KeyRoutesV1::get)
+            .asNonBlocking(),
         Route.v1("PUT", "/v1/keys/{key}", "putKey", "sets a key")
-            .write(PutKey.class, PutKeyResponse.class, KeyRoutesV1::put),
+            .write(PutKey.class, PutKeyResponse.class, KeyRoutesV1::put)
+            .asNonBlocking(),
         Route.v1("DELETE", "/v1/keys/{key}", "deleteKey", "deletes a key")
-            .write(DeleteKey.class, DeleteKeyResponse.class, KeyRoutesV1::delete),
+            .write(DeleteKey.class, DeleteKeyResponse.class, KeyRoutesV1::delete)
+            .asNonBlocking(),
         Route.v1("GET", "/v1/key", "getKeyByQuery", "returns a key" + inQuery)
-            .read(GetKey.class, GetKeyResponse.class, KeyRoutesV1::get),
+            .read(GetKey.class, GetKeyResponse.class, KeyRoutesV1::get)
+            .asNonBlocking(),
         Route.v1("PUT", "/v1/key", "putKeyByQuery", "sets a key" + inQuery)
-            .write(PutKey.class, PutKeyResponse.class, KeyRoutesV1::put),
+            .write(PutKey.class, PutKeyResponse.class, KeyRoutesV1::put)
+            .asNonBlocking(),
         Route.v1("DELETE", "/v1/key", "deleteKeyByQuery", "deletes a key" + inQuery)
-            .write(DeleteKey.class, DeleteKeyResponse.class, KeyRoutesV1::delete),
+            .write(DeleteKey.class, DeleteKeyResponse.class, KeyRoutesV1::delete)
+            .asNonBlocking(),
         Route.v1("GET", "/v1/keys", "listKeys", "lists the keys with a prefix or in a range")
             .read(ListKeys.class, ListKeysResponse.class, KeyRoutesV1::list),
         Route.v1("DELETE", "/v1/keys", "deleteKeys", "deletes keys with a prefix or in a range")

@@ -85,7 +85,7 @@ record KvRequestExecutor(Supplier<KvApi> api, BooleanSupplier isVoter) {
   CompletableFuture<WriteReply> send(WriteRequest write, RequestContext context) {
     return api.get()
         .writes()
-        .writeAll(List.of(write), context, Runnable::run)
+        .writeAll(List.of(write), context, AsyncCalls.HTTP_REPLIES)
         .getFirst()
         .exceptionallyComposeAsync(
             failure -> {

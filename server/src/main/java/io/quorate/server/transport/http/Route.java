@@ -28,6 +28,7 @@ import java.util.function.Supplier;
  * @param operationId the unique name of the operation, which generated clients use as a method name
  * @param mutating whether the endpoint may modify state, and therefore rejects cross-origin
  *     requests
+ * @param nonBlocking whether the handler may run on a selector thread; see {@link #asNonBlocking}
  * @param statuses the status codes of a successful response; the first is the default
  * @param requestType the record type of the request; see {@link #locationOf}. Its constructor must
  *     accept null for every component
@@ -42,6 +43,7 @@ record Route<Q, A>(
     String summary,
     Kind kind,
     boolean mutating,
+    boolean nonBlocking,
     List<Integer> statuses,
     Class<Q> requestType,
     Class<A> responseType,
@@ -127,6 +129,7 @@ record Route<Q, A>(
         summary,
         Kind.UNVERSIONED,
         mutating,
+        false,
         List.of(200),
         requestType,
         responseType,
@@ -211,11 +214,33 @@ record Route<Q, A>(
           summary,
           kind,
           mutating,
+          false,
           statuses,
           request,
           response,
           handler);
     }
+  }
+
+  /**
+   * Returns a copy of this route whose small requests are handled on the selector thread that reads
+   * them. That thread serves many connections, so the handler must never wait for a lock, the disk
+   * or the network, and its work must be proportional to the size of the request.
+   */
+  Route<Q, A> asNonBlocking() {
+    return new Route<>(
+        rule,
+        method,
+        path,
+        operationId,
+        summary,
+        kind,
+        mutating,
+        true,
+        statuses,
+        requestType,
+        responseType,
+        handler);
   }
 
   /** Returns the path, prefixed with the method unless the method is GET. */
@@ -229,7 +254,12 @@ record Route<Q, A>(
   }
 
   boolean hasBody() {
-    return !components(Location.BODY).isEmpty();
+    for (RecordComponent component : Json.components(requestType)) {
+      if (locationOf(component) == Location.BODY) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /**

@@ -22,20 +22,34 @@ final class Router {
   private Router(List<Route<?, ?>> routes) {
     this.templates =
         routes.stream()
-            .map(route -> new Template(route, new UriTemplatePathSpec(route.path())))
+            .map(Template::of)
             .sorted(
                 Comparator.comparingInt((Template template) -> -template.depth())
                     .thenComparingInt(template -> template.spec.getVariableCount()))
             .toList();
   }
 
-  private record Template(Route<?, ?> route, UriTemplatePathSpec spec) {
+  /**
+   * The compiled path of a route.
+   *
+   * @param prefix the part before the first parameter, which rules out most routes without a
+   *     regular expression
+   */
+  private record Template(Route<?, ?> route, UriTemplatePathSpec spec, String prefix) {
+    static Template of(Route<?, ?> route) {
+      return new Template(
+          route, new UriTemplatePathSpec(route.path()), route.path().split("\\{", 2)[0]);
+    }
+
     int depth() {
       return spec.getPathDepth();
     }
 
     /** Returns the undecoded path parameters, or null if the path does not match. */
     @Nullable Map<String, String> match(String path) {
+      if (!path.startsWith(prefix)) {
+        return null;
+      }
       if (!route.path().endsWith("}")) {
         boolean trailingSlash = path.length() > 1 && path.endsWith("/");
         return spec.getPathParams(trailingSlash ? path.substring(0, path.length() - 1) : path);

@@ -44,6 +44,15 @@ public final class AsyncCalls {
   public static final Executor REPLIES =
       pool(1, Thread.ofPlatform().daemon().name("quorate-answers").factory());
 
+  /**
+   * The pool that completes HTTP writes and sends the responses of non-blocking routes. All writes
+   * of a log entry complete in one task, so they cost one thread wake-up. Its tasks must not block.
+   */
+  public static final Executor HTTP_REPLIES =
+      pool(
+          Math.max(1, Runtime.getRuntime().availableProcessors() / 2),
+          Thread.ofPlatform().daemon().name("quorate-http-reply-", 0).factory());
+
   private AsyncCalls() {}
 
   /**
