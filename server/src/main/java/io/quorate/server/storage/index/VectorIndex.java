@@ -60,17 +60,26 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectorFinde
   private final UnreachableVectorFinder unreachable;
 
   VectorIndex(DistinctVectors vectors, Path directory) throws IOException {
-    super(directory, config(vectors.dimension()));
+    this(vectors, directory, WideVectors.MIN_QUANTIZED_BYTES);
+  }
+
+  /**
+   * Opens an index with a custom threshold for quantization.
+   *
+   * @param minQuantizedBytes the size of a segment's vectors from which it is quantized
+   */
+  VectorIndex(DistinctVectors vectors, Path directory, long minQuantizedBytes) throws IOException {
+    super(directory, config(vectors.dimension(), minQuantizedBytes));
     this.vectors = vectors;
     this.unreachable = new UnreachableVectorFinder(similarity());
   }
 
-  private static IndexWriterConfig config(int dimension) {
+  private static IndexWriterConfig config(int dimension, long minQuantizedBytes) {
     // Keep the segment count low, because a search must traverse one graph per segment.
     var policy = new TieredMergePolicy().setSegmentsPerTier(3);
     policy.setMaxMergedSegmentMB(
         Math.max(1, (double) MAX_SEGMENT_VECTORS * Float.BYTES * dimension / (1 << 20)));
-    return new IndexWriterConfig().setCodec(new HighDimensionCodec()).setMergePolicy(policy);
+    return new IndexWriterConfig().setCodec(new HighDimensionCodec(minQuantizedBytes)).setMergePolicy(policy);
   }
 
   @Override

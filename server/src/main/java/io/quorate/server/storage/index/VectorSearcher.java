@@ -34,6 +34,9 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
    */
   private static final int DEVIATIONS = 16;
 
+  /** The minimum number of extra neighbors that are returned if scores are approximate. */
+  private static final int MIN_OVERSAMPLING = 10;
+
   private final IndexSnapshot<List<List<UnreachableVectorFinder.EntryPoint>>> index;
   private final VectorSimilarityFunction similarity;
   private final Runnable onDamaged;
@@ -74,21 +77,32 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
         }
       }
       all.sort((one, other) -> Float.compare(other.score, one.score));
+      int wanted = oversampled(limit);
       var near = new LinkedHashMap<Hash128, Neighbor>();
       float last = 0;
       for (ScoreDoc hit : all) {
-        if (near.size() >= limit && hit.score < last * (1 - SCORE_TOLERANCE)) {
+        if (near.size() >= wanted && hit.score < last * (1 - SCORE_TOLERANCE)) {
           break;
         }
         Neighbor next = near(hit.doc);
         near.putIfAbsent(next.vector(), next);
-        last = near.size() <= limit ? hit.score : last;
+        last = near.size() <= wanted ? hit.score : last;
       }
       return List.copyOf(near.values());
     } catch (IOException e) {
       onDamaged.run();
       throw new UncheckedIOException(e);
     }
+  }
+
+  /**
+   * Returns how many neighbors the caller must rescore from the stored vectors to find the {@code
+   * limit} nearest ones. Quantization errors can move a neighbor down by a few ranks.
+   */
+  private int oversampled(int limit) {
+    return index.reader().leaves().stream().anyMatch(WideVectors::isQuantized)
+        ? limit + Math.max(MIN_OVERSAMPLING, limit / 2)
+        : limit;
   }
 
   /**

@@ -16,12 +16,15 @@ import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
 import io.quorate.document.DistinctVectors;
 import io.quorate.document.IndexedContent;
+import io.quorate.document.SearchIndex;
 import io.quorate.engine.Engine;
 import io.quorate.engine.StateView;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
+import io.quorate.proto.v1.Value;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.server.request.read.EngineReplica;
 import io.quorate.store.StoreOptions;
@@ -41,11 +44,17 @@ import java.util.stream.Stream;
 import org.apache.lucene.index.IndexWriter;
 import org.apache.lucene.index.IndexWriterConfig;
 import org.apache.lucene.index.SegmentInfos;
+import org.apache.lucene.index.StandardDirectoryReader;
+import org.apache.lucene.search.IndexSearcher;
+import org.apache.lucene.search.KnnFloatVectorQuery;
 import org.apache.lucene.store.FSDirectory;
 import org.apache.lucene.util.StringHelper;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests a vector index by running its indexing steps manually against a real storage engine. */
 @Tag("integration")
@@ -65,12 +74,16 @@ class IndexedVectorsTest {
   }
 
   private Engine open(String name, int dimension) {
+    return open(name, dimension, DistanceMetric.EUCLIDEAN);
+  }
+
+  private Engine open(String name, int dimension, DistanceMetric metric) {
     var engine = Engine.open(directory.resolve(name), StoreOptions.SMALL);
     var options =
         Collection.newBuilder()
             .setName(NAME)
             .setDimension(dimension)
-            .setMetric(DistanceMetric.EUCLIDEAN);
+            .setMetric(metric);
     apply(engine, new DocumentOperation.CreateCollection(options.build()));
     return engine;
   }
@@ -348,8 +361,142 @@ class IndexedVectorsTest {
     }
   }
 
+  /** Adds the missing vectors to the index, and merges it into one quantized segment. */
+  private void quantize(StateView view) throws IOException {
+    var vectors = (DistinctVectors) view.read(IndexedContent::all).getFirst();
+    try (var index = new VectorIndex(vectors, directory.resolve("index"), 0)) {
+      for (var key : index.keys(view, null, Integer.MAX_VALUE)) {
+        index.reindex(view, key);
+      }
+      index.writer.forceMerge(1);
+    }
+  }
+
+  private static List<Boolean> quantizedSegments(VectorIndex index, StateView view)
+      throws IOException {
+    var snapshot = Objects.requireNonNull(index.acquireSnapshot(1, view.operations()));
+    try {
+      return snapshot.reader().leaves().stream().map(WideVectors::isQuantized).toList();
+    } finally {
+      snapshot.reader().decRef();
+    }
+  }
+
+  /** Returns search indexes that consist of one vector index. */
+  private static SearchIndex searchIndex(VectorIndex index) {
+    return new SearchIndex() {
+      @Override
+      public @Nullable VectorSnapshot vectorIndex(long collection, long changes) {
+        return index.searcher(1, changes);
+      }
+
+      @Override
+      public @Nullable TextSnapshot textIndex(long collection, long changes) {
+        return null;
+      }
+
+      @Override
+      public TextSnapshot emptyTextIndex() {
+        return NONE.emptyTextIndex();
+      }
+    };
+  }
+
+  /** Writes 400 documents with 64 dimensions. The field "even" is true in every other one. */
+  private static void putFrom(Engine engine, int first, Random random) {
+    var documents = new ArrayList<Document>();
+    for (var i = first; i < first + 400; i++) {
+      documents.add(
+          document("d" + i, randomVector(random, 64)).toBuilder()
+              .setMetadata(even(i % 2 == 0))
+              .build());
+    }
+    put(engine, documents);
+  }
+
+  private static Fields even(boolean isEven) {
+    var field = Field.newBuilder().setName("even").setValue(Value.newBuilder().setBoolean(isEven));
+    return Fields.newBuilder().addFields(field).build();
+  }
+
+  /**
+   * Starts with a full-precision index, as earlier versions wrote it, and lets a merge quantize it.
+   * Hits are compared including their scores.
+   */
+  @ParameterizedTest
+  @EnumSource(names = {"COSINE", "DOT", "EUCLIDEAN"})
+  void aQuantizedIndexReturnsTheHitsOfAnExactSearch(DistanceMetric metric) throws IOException {
+    var random = new Random(7);
+    try (var engine = open("state", 64, metric)) {
+      putFrom(engine, 0, random);
+      try (var view = engine.view();
+          var index = index(view)) {
+        catchUp(index, view);
+        assertEquals(List.of(false), quantizedSegments(index, view));
+      }
+      putFrom(engine, 400, random);
+      try (var view = engine.view()) {
+        quantize(view);
+        try (var index = index(view)) {
+          catchUp(index, view);
+          assertEquals(List.of(true), quantizedSegments(index, view));
+          var missed = 0;
+          for (var i = 0; i < 100; i++) {
+            var request = search(randomVector(random, 64), false).toBuilder();
+            if (i % 5 == 0) {
+              request.setFilter(even(true));
+            }
+            var found = view.search(request.build(), searchIndex(index), () -> {});
+            var exact = view.search(request.setExact(true).build(), SearchIndex.NONE, () -> {});
+            assertFalse(found.getExact());
+            for (var hit : exact.getHitsList()) {
+              missed += found.getHitsList().contains(hit) ? 0 : 1;
+            }
+          }
+          assertTrue(missed <= 20, "missed %d of 1,000 hits".formatted(missed));
+          try (var searcher = Objects.requireNonNull(index.searcher(1, view.operations()))) {
+            assertTrue(searcher.nearest(randomVector(random, 64), 10, 72, null).size() >= 20);
+          }
+        }
+      }
+    }
+  }
+
+  /**
+   * A node of an earlier version can receive a quantized index in a full sync. It ignores the
+   * segment attribute, which this test simulates by overwriting it.
+   */
+  @Test
+  void aQuantizedSegmentCanBeReadAtFullPrecision() throws IOException {
+    var random = new Random(7);
+    try (var engine = open("state", 64)) {
+      for (var first : List.of(0, 400)) {
+        putFrom(engine, first, random);
+        try (var view = engine.view()) {
+          quantize(view);
+        }
+      }
+    }
+    try (var files = FSDirectory.open(directory.resolve("index"))) {
+      var segments = SegmentInfos.readLatestCommit(files);
+      assertEquals(
+          "lucene104-uint8", segments.info(0).info.putAttribute("QuorateWide.quantization", ""));
+      try (var reader = StandardDirectoryReader.open(files, segments, List.of(), null, null)) {
+        var vectors = reader.leaves().getFirst().reader().getFloatVectorValues(VectorIndex.VECTOR);
+        var query = new KnnFloatVectorQuery(VectorIndex.VECTOR, vectors.vectorValue(5).clone(), 50);
+        var nearest = new IndexSearcher(reader).search(query, 1).scoreDocs[0];
+        assertEquals(5, nearest.doc);
+        assertEquals(1, nearest.score);
+      }
+    }
+  }
+
   private static float[] randomWideVector(Random random) {
-    var vector = new float[128];
+    return randomVector(random, 128);
+  }
+
+  private static float[] randomVector(Random random, int dimension) {
+    var vector = new float[dimension];
     for (var i = 0; i < vector.length; i++) {
       vector[i] = (float) random.nextGaussian();
     }
