@@ -120,6 +120,19 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   private final ArrayDeque<DocumentUpdate> pending = new ArrayDeque<>();
 
   /**
+   * The segments found on disk whose checksums have not been verified yet. Lucene itself would
+   * detect a corrupt segment only when merging it. Indexing starts once this queue is empty.
+   */
+  private final ArrayDeque<LeafReaderContext> unverifiedSegments = new ArrayDeque<>();
+
+  /**
+   * The position after the last step, if no document was waiting to be indexed then. It is ahead of
+   * {@link #position} if only unrelated data has changed, and is committed on close so that the
+   * next start need not read those changes again.
+   */
+  private @Nullable IndexPosition caughtUpPosition;
+
+  /**
    * The keys that were added (true) or removed (false) since the Lucene reader was last refreshed.
    */
   final Map<Bytes, Boolean> unrefreshedKeys = new HashMap<>();
@@ -162,11 +175,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
       this.position = IndexPosition.of(writer);
       opened = DirectoryReader.open(writer);
       this.reader = opened;
-      for (LeafReaderContext leaf : reader.leaves()) {
-        // Verify the checksums now, because Lucene would otherwise detect a corrupt segment only
-        // when merging it.
-        leaf.reader().checkIntegrity();
-      }
+      unverifiedSegments.addAll(reader.leaves());
     } catch (IOException | RuntimeException e) {
       // Close the reader and the writer, so that the index files are unmapped and Lucene's write
       // lock is released.
@@ -194,6 +203,11 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   abstract void reindex(StateView view, Bytes key) throws IOException;
 
   abstract C auxiliaryData(DirectoryReader of);
+
+  /** Returns whether searches may use the index before its checksums have been verified. */
+  boolean canServeUnverified() {
+    return false;
+  }
 
   /** Optionally starts segment merges that were deferred during heavy indexing. */
   void compact(DirectoryReader reader) throws IOException {}
@@ -275,6 +289,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
       return true;
     }
     unpublish();
+    caughtUpPosition = null;
     boolean isKnown = position.isUnknown() || position.isInHistoryOf(view);
     if (isKnown && !position.isReachedBy(view)) {
       return false;
@@ -345,8 +360,13 @@ abstract class CollectionIndex<C> implements AutoCloseable {
    * @return whether more work should follow immediately
    */
   boolean step(StateView view) throws IOException {
+    caughtUpPosition = null;
     if (hasGap) {
       startSweep(view);
+    }
+    if (!unverifiedSegments.isEmpty()) {
+      continueVerification();
+      return true;
     }
     if (isSweeping) {
       continueSweep(view);
@@ -371,6 +391,32 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     // segments.
     boolean isQuiet = System.nanoTime() - lastBurstNanos > QUIET_PERIOD_NANOS && isMerged();
     isComplete = improve(reader, QUIET_PERIOD_NANOS / (isQuiet ? 10 : 1_000)) && isQuiet;
+    publish();
+    if (pending.isEmpty()
+        && position.asOf() < view.operations()
+        && System.nanoTime() - committedNanos > POSITION_COMMIT_INTERVAL_NANOS) {
+      position = position.at(view, lastReadChange);
+      commit();
+    }
+    commitIfDue();
+    caughtUpPosition = pending.isEmpty() ? position.at(view, lastReadChange) : null;
+    return isQuiet ? !isComplete : pending.size() >= BATCH_SIZE;
+  }
+
+  /** Verifies one segment, unless the index can be made available to searches first. */
+  private void continueVerification() throws IOException {
+    boolean canServe = canServeUnverified() && !isSweeping;
+    if (!canServe || currentSnapshot != null) {
+      unverifiedSegments.remove().reader().checkIntegrity();
+    }
+    if (canServe) {
+      progress = estimateProgress();
+      publish();
+    }
+  }
+
+  /** Makes the current reader and the pending documents available to searches. */
+  private void publish() {
     IndexSnapshot<C> last = currentSnapshot;
     C auxiliary = auxiliaryData(reader);
     if (last == null
@@ -381,14 +427,6 @@ abstract class CollectionIndex<C> implements AutoCloseable {
           new IndexSnapshot<>(
               reader, generation, position, lastReadChange, List.copyOf(pending), auxiliary);
     }
-    if (pending.isEmpty()
-        && position.asOf() < view.operations()
-        && System.nanoTime() - committedNanos > POSITION_COMMIT_INTERVAL_NANOS) {
-      position = position.at(view, lastReadChange);
-      commit();
-    }
-    commitIfDue();
-    return isQuiet ? !isComplete : pending.size() >= BATCH_SIZE;
   }
 
   private boolean isMerged() throws IOException {
@@ -604,6 +642,9 @@ abstract class CollectionIndex<C> implements AutoCloseable {
         // Indexing stopped in the middle of a batch, so the index does not match any single version
         // of the data.
         position = position.unknown();
+      } else if (caughtUpPosition != null && caughtUpPosition.changes() > position.changes()) {
+        position = caughtUpPosition;
+        commit();
       }
       if (writer.hasUncommittedChanges()) {
         commit();

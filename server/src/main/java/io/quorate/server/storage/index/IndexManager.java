@@ -23,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -51,6 +52,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   private static final long BOOST_NANOS = Duration.ofSeconds(5).toNanos();
   private static final int MAX_BACKOFF_SECONDS = 60;
   private static final int CLOSE_TIMEOUT_SECONDS = 10;
+  private static final int OPEN_TIMEOUT_SECONDS = 2;
 
   /** Opens an index in a directory, which may be empty. */
   interface Opener<T, I> {
@@ -97,6 +99,9 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
    * documents. A second thread is needed because a lowered thread priority cannot be raised again.
    */
   private final ExecutorService boostedWorker;
+
+  /** Released once the indexes that were on disk at startup have been opened. */
+  private final CountDownLatch opened;
 
   private volatile boolean closing;
   private volatile long boostUntilNanos = System.nanoTime();
@@ -145,6 +150,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     this.state = state;
     this.diskIsFull = diskIsFull;
     this.onCorruption = onCorruption;
+    this.opened = new CountDownLatch(Files.isDirectory(directory) ? 1 : 0);
     this.worker = executor("quorate-" + kind.name + "-work");
     this.boostedWorker = executor("quorate-" + kind.name + "-hurry");
     this.poller = new PeriodicTask("quorate-" + kind.name, POLL_INTERVAL, this::poll);
@@ -159,6 +165,24 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
    */
   @Nullable I get(long collection) {
     return indexes.get(collection);
+  }
+
+  /**
+   * Waits until the indexes that were on disk at startup have been opened. Gives up after two
+   * seconds, and then no longer waits in later calls. Thread-safe.
+   */
+  void awaitOpened() {
+    if (opened.getCount() == 0) {
+      return;
+    }
+    reportMiss();
+    try {
+      if (!opened.await(OPEN_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+        opened.countDown();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   /**
@@ -278,6 +302,9 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
         isBusy |= runStep(each.getKey(), () -> index.step(view));
       }
       isDone &= runStep(each.getKey(), index::isIdle);
+    }
+    if (attached.size() == indexes.size()) {
+      opened.countDown();
     }
     if (isBusy) {
       poller.wake();
@@ -453,6 +480,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   @Override
   public void close() {
     closing = true;
+    opened.countDown();
     poller.close();
     worker.shutdown();
     boostedWorker.shutdown();

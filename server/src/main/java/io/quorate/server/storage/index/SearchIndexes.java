@@ -83,6 +83,8 @@ public final class SearchIndexes implements AutoCloseable {
     return new SearchIndex() {
       @Override
       public @Nullable VectorSnapshot vectorIndex(long collection, long changes) {
+        // Right after a start, waiting for the index is faster than comparing all vectors.
+        vectors.awaitOpened();
         VectorIndex index = vectors.get(collection);
         if (index == null) {
           return null;

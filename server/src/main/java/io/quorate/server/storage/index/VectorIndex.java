@@ -183,6 +183,12 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectorFinde
     };
   }
 
+  /** Hits are checked and scored against the state, so a corrupt index can only lower recall. */
+  @Override
+  boolean canServeUnverified() {
+    return true;
+  }
+
   @Override
   void compact(DirectoryReader reader) throws IOException {
     int all = reader.numDocs();

@@ -92,6 +92,10 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
     } catch (IOException e) {
       onDamaged.run();
       throw new UncheckedIOException(e);
+    } catch (IndexOutOfBoundsException | IllegalArgumentException e) {
+      // Lucene fails this way on a corrupt graph whose checksum has not been verified yet.
+      onDamaged.run();
+      throw new UncheckedIOException(new IOException(e));
     }
   }
 

@@ -11,6 +11,7 @@ import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.DocumentOperation;
 import io.quorate.command.Entry;
+import io.quorate.command.KvOperation;
 import io.quorate.command.Limits;
 import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
@@ -41,6 +42,7 @@ import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.lucene.index.CorruptIndexException;
 import org.apache.lucene.index.IndexWriter;
 import org.apache.lucene.index.IndexWriterConfig;
 import org.apache.lucene.index.SegmentInfos;
@@ -310,6 +312,49 @@ class IndexedVectorsTest {
       }
       assertThrows(IOException.class, () -> index(view));
       assertThrows(IOException.class, () -> IndexPosition.of(directory.resolve("index")));
+    }
+  }
+
+  /** Verifying the checksums of a large index takes seconds, so searches must not wait for it. */
+  @Test
+  void servesSearchesBeforeItVerifiesChecksums() throws IOException {
+    try (var engine = open("state", 64)) {
+      putFrom(engine, 0, new Random(7));
+      try (var view = engine.view()) {
+        try (var index = index(view)) {
+          catchUp(index, view);
+        }
+        var file = directory.resolve("index/_0.cfs");
+        var bytes = Files.readAllBytes(file);
+        bytes[bytes.length / 2] ^= 1;
+        Files.write(file, bytes);
+        try (var index = index(view)) {
+          index.attach(view, 1);
+          index.step(view);
+          Objects.requireNonNull(index.searcher(1, view.operations())).close();
+          assertThrows(CorruptIndexException.class, () -> catchUp(index, view));
+        }
+      }
+    }
+  }
+
+  /**
+   * Otherwise the next start would read these changes again before it serves searches, or scan all
+   * documents if the change log no longer has them.
+   */
+  @Test
+  void recordsUnrelatedChangesAsReadWhenItIsClosed() throws IOException {
+    try (var engine = open("state")) {
+      put(engine, List.of(document("a", randomVector(new Random(1), 0, 1))));
+      for (var i = 0; i < 2; i++) {
+        apply(engine, new KvOperation.Put(Bytes.utf8("key" + i), Bytes.utf8("value")));
+        try (var view = engine.view()) {
+          try (var index = index(view)) {
+            catchUp(index, view);
+          }
+          assertEquals(view.operations(), IndexPosition.of(directory.resolve("index")).changes());
+        }
+      }
     }
   }
 

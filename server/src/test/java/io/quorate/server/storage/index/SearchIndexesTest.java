@@ -251,6 +251,15 @@ class SearchIndexesTest {
     awaitIndex();
   }
 
+  /** Comparing all vectors of a large collection takes much longer than opening its index. */
+  @Test
+  void theFirstSearchAfterARestartUsesTheIndex() {
+    awaitIndex();
+    try (var indexes = open()) {
+      assertFalse(search(indexes).getExact());
+    }
+  }
+
   private void awaitIndex() {
     try (var indexes = open()) {
       await().atMost(TIMEOUT).until(() -> !search(indexes).getExact());
