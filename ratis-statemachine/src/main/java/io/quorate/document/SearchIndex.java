@@ -101,8 +101,9 @@ public interface SearchIndex {
 
     /**
      * Returns the nearest {@link DistinctVectors}, nearest first, followed by any that may be tied
-     * with them within rounding or quantization error. The result is approximate: it may miss closer vectors, and
-     * may include vectors that no document has anymore. The caller must rescore all of them.
+     * with them within rounding or quantization error. The result is approximate: it may miss
+     * closer vectors, and may include vectors that no document has anymore. The caller must rescore
+     * all of them.
      *
      * @param candidates the number of candidates to consider; more candidates improve recall
      * @param filter a filter on vector hashes, or null to accept all vectors

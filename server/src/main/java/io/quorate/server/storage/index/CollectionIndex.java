@@ -69,6 +69,12 @@ abstract class CollectionIndex<C> implements AutoCloseable {
    */
   private static final int MAX_PENDING = 20_000;
 
+  /**
+   * The backlog of documents from which indexing counts as a bulk load. Searches cannot use an
+   * index that is this far behind.
+   */
+  private static final int BULK_LOAD_SIZE = 10_000;
+
   private static final int BATCH_SIZE = 500;
   private static final long MAX_BATCH_NANOS = Duration.ofSeconds(1).toNanos();
   private static final long QUIET_PERIOD_NANOS = Duration.ofSeconds(2).toNanos();
@@ -154,6 +160,9 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   private long lastBurstNanos = System.nanoTime() - QUIET_PERIOD_NANOS;
   private long committedNanos = System.nanoTime();
 
+  /** The size of the index when it was last logged as complete. */
+  private int loggedEntries;
+
   private boolean isComplete;
   private boolean hasRoom = true;
 
@@ -209,6 +218,19 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     return false;
   }
 
+  /**
+   * Optionally adapts segment merging to the backlog. Returns true if indexing should pause until
+   * the merges have caught up.
+   */
+  boolean scheduleMerges(boolean isBulkLoading) throws IOException {
+    return false;
+  }
+
+  /** Returns the number of entries that are slow to search until they have been merged. */
+  int unfinishedEntries(DirectoryReader reader) {
+    return 0;
+  }
+
   /** Optionally starts segment merges that were deferred during heavy indexing. */
   void compact(DirectoryReader reader) throws IOException {}
 
@@ -261,7 +283,12 @@ abstract class CollectionIndex<C> implements AutoCloseable {
 
   private Progress estimateProgress() {
     if (!isSweeping) {
-      return new Progress(Math.max(0, documents - pending.size()), Duration.ZERO);
+      long indexed = documents - pending.size();
+      if (pending.size() > BULK_LOAD_SIZE) {
+        // The queue is limited, so more documents may be waiting in the change log.
+        indexed = Math.min(indexed, reader.numDocs());
+      }
+      return new Progress(Math.max(0, indexed - unfinishedEntries(reader)), Duration.ZERO);
     }
     long left = Math.max(0, documents - sweptKeyCount);
     Duration elapsed = Duration.ofNanos(System.nanoTime() - sweepStartNanos);
@@ -368,6 +395,12 @@ abstract class CollectionIndex<C> implements AutoCloseable {
       continueVerification();
       return true;
     }
+    long backlog = isSweeping ? documents - sweptKeyCount : pending.size();
+    if (hasRoom && scheduleMerges(backlog > BULK_LOAD_SIZE)) {
+      isComplete = false;
+      commitIfDue();
+      return false;
+    }
     if (isSweeping) {
       continueSweep(view);
       progress = estimateProgress();
@@ -392,6 +425,10 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     boolean isQuiet = System.nanoTime() - lastBurstNanos > QUIET_PERIOD_NANOS && isMerged();
     isComplete = improve(reader, QUIET_PERIOD_NANOS / (isQuiet ? 10 : 1_000)) && isQuiet;
     publish();
+    if (isComplete && Math.abs(reader.numDocs() - loggedEntries) >= BULK_LOAD_SIZE) {
+      loggedEntries = reader.numDocs();
+      LOG.info("the index in {} is complete, with {} entries", directory, loggedEntries);
+    }
     if (pending.isEmpty()
         && position.asOf() < view.operations()
         && System.nanoTime() - committedNanos > POSITION_COMMIT_INTERVAL_NANOS) {

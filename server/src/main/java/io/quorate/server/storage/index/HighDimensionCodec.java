@@ -1,14 +1,18 @@
 package io.quorate.server.storage.index;
 
+import java.util.function.BooleanSupplier;
 import org.apache.lucene.codecs.KnnVectorsFormat;
 import org.apache.lucene.codecs.lucene104.Lucene104Codec;
 
-/** Lucene's default codec, with a vector format that allows more dimensions and quantizes large segments. */
+/**
+ * Lucene's default codec, with a vector format that allows more dimensions and quantizes large
+ * segments.
+ */
 final class HighDimensionCodec extends Lucene104Codec {
   private final KnnVectorsFormat vectors;
 
-  HighDimensionCodec(long minQuantizedBytes) {
-    this.vectors = new WideVectors(minQuantizedBytes);
+  HighDimensionCodec(long minQuantizedBytes, BooleanSupplier deferGraphs) {
+    this.vectors = new WideVectors(minQuantizedBytes, deferGraphs);
   }
 
   @Override

@@ -16,6 +16,7 @@ import org.apache.lucene.document.Document;
 import org.apache.lucene.document.KnnFloatVectorField;
 import org.apache.lucene.index.DirectoryReader;
 import org.apache.lucene.index.IndexWriterConfig;
+import org.apache.lucene.index.SegmentReader;
 import org.apache.lucene.index.TieredMergePolicy;
 import org.apache.lucene.index.VectorSimilarityFunction;
 import org.apache.lucene.util.BytesRef;
@@ -57,6 +58,7 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectorFinde
   private static final double MAX_UNMERGED_FRACTION = 0.2;
 
   private final DistinctVectors vectors;
+  private final DeferredGraphMergePolicy merges;
   private final UnreachableVectorFinder unreachable;
 
   VectorIndex(DistinctVectors vectors, Path directory) throws IOException {
@@ -69,17 +71,31 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectorFinde
    * @param minQuantizedBytes the size of a segment's vectors from which it is quantized
    */
   VectorIndex(DistinctVectors vectors, Path directory, long minQuantizedBytes) throws IOException {
-    super(directory, config(vectors.dimension(), minQuantizedBytes));
+    this(vectors, directory, minQuantizedBytes, mergePolicy(vectors.dimension()));
+  }
+
+  private VectorIndex(
+      DistinctVectors vectors,
+      Path directory,
+      long minQuantizedBytes,
+      DeferredGraphMergePolicy merges)
+      throws IOException {
+    super(
+        directory,
+        new IndexWriterConfig()
+            .setCodec(new HighDimensionCodec(minQuantizedBytes, merges::isBulkLoading))
+            .setMergePolicy(merges));
     this.vectors = vectors;
+    this.merges = merges;
     this.unreachable = new UnreachableVectorFinder(similarity());
   }
 
-  private static IndexWriterConfig config(int dimension, long minQuantizedBytes) {
+  private static DeferredGraphMergePolicy mergePolicy(int dimension) {
     // Keep the segment count low, because a search must traverse one graph per segment.
     var policy = new TieredMergePolicy().setSegmentsPerTier(3);
     policy.setMaxMergedSegmentMB(
         Math.max(1, (double) MAX_SEGMENT_VECTORS * Float.BYTES * dimension / (1 << 20)));
-    return new IndexWriterConfig().setCodec(new HighDimensionCodec(minQuantizedBytes)).setMergePolicy(policy);
+    return new DeferredGraphMergePolicy(policy, MAX_SEGMENT_VECTORS);
   }
 
   @Override
@@ -187,6 +203,22 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectorFinde
   @Override
   boolean canServeUnverified() {
     return true;
+  }
+
+  @Override
+  boolean scheduleMerges(boolean isBulkLoading) throws IOException {
+    merges.setBulkLoading(isBulkLoading);
+    writer.maybeMerge();
+    return isBulkLoading && merges.isSaturated();
+  }
+
+  @Override
+  int unfinishedEntries(DirectoryReader reader) {
+    return reader.leaves().stream()
+        .map(leaf -> (SegmentReader) leaf.reader())
+        .filter(segment -> WideVectors.isGraphDeferred(segment.getSegmentInfo().info))
+        .mapToInt(SegmentReader::numDocs)
+        .sum();
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.quorate.server.storage.index;
 
 import io.quorate.command.Limits;
 import java.io.IOException;
+import java.util.function.BooleanSupplier;
 import org.apache.lucene.codecs.KnnVectorsFormat;
 import org.apache.lucene.codecs.KnnVectorsReader;
 import org.apache.lucene.codecs.KnnVectorsWriter;
@@ -42,21 +43,41 @@ public final class WideVectors extends KnnVectorsFormat {
 
   private static final String LUCENE104_8_BIT = "lucene104-uint8";
 
+  /** The segment attribute that marks a segment whose graph a later merge will build. */
+  private static final String GRAPH_DEFERRED = "QuorateWide.graphDeferred";
+
+  /** Lucene omits the graph of any segment that has fewer vectors than this threshold. */
+  private final KnnVectorsFormat withoutGraph =
+      new Lucene99HnswVectorsFormat(MAX_CONNECTIONS, BEAM_WIDTH, 10_000_000);
+
   private final KnnVectorsFormat fullPrecision =
       new Lucene99HnswVectorsFormat(MAX_CONNECTIONS, BEAM_WIDTH);
   private final KnnVectorsFormat quantized =
       new Lucene104HnswScalarQuantizedVectorsFormat(
           ScalarEncoding.UNSIGNED_BYTE, MAX_CONNECTIONS, BEAM_WIDTH);
   private final long minQuantizedBytes;
+  private final BooleanSupplier deferGraphs;
 
   /** Creates the format. Lucene's service loader calls this constructor. */
   public WideVectors() {
-    this(MIN_QUANTIZED_BYTES);
+    this(MIN_QUANTIZED_BYTES, () -> false);
   }
 
-  WideVectors(long minQuantizedBytes) {
+  /**
+   * Creates the format for writing.
+   *
+   * @param minQuantizedBytes the size of a segment's vectors from which it is quantized
+   * @param deferGraphs whether new segments are flushed without a graph
+   */
+  WideVectors(long minQuantizedBytes, BooleanSupplier deferGraphs) {
     super("QuorateWide");
     this.minQuantizedBytes = minQuantizedBytes;
+    this.deferGraphs = deferGraphs;
+  }
+
+  /** Returns whether a segment was flushed without a graph, so that searches must scan it. */
+  static boolean isGraphDeferred(SegmentInfo segment) {
+    return segment.getAttribute(GRAPH_DEFERRED) != null;
   }
 
   /** Returns whether graph searches of a segment compute approximate scores. */
@@ -70,7 +91,13 @@ public final class WideVectors extends KnnVectorsFormat {
 
   @Override
   public KnnVectorsWriter fieldsWriter(SegmentWriteState state) throws IOException {
-    if (!shouldQuantize(state)) {
+    boolean isMerge = state.context.context() == IOContext.Context.MERGE;
+    if (!isMerge && deferGraphs.getAsBoolean()) {
+      state.segmentInfo.putAttribute(GRAPH_DEFERRED, "true");
+      return withoutGraph.fieldsWriter(state);
+    }
+    // The size of a flushed segment is not known yet, but the indexing buffer keeps it small.
+    if (!isMerge || !shouldQuantize(state)) {
       return fullPrecision.fieldsWriter(state);
     }
     state.segmentInfo.putAttribute(QUANTIZATION, LUCENE104_8_BIT);
@@ -78,10 +105,6 @@ public final class WideVectors extends KnnVectorsFormat {
   }
 
   private boolean shouldQuantize(SegmentWriteState state) {
-    if (state.context.context() != IOContext.Context.MERGE) {
-      // The size of a flushed segment is not known yet, but the indexing buffer keeps it small.
-      return false;
-    }
     int dimension = state.fieldInfos.fieldInfo(VectorIndex.VECTOR).getVectorDimension();
     return dimension >= MIN_QUANTIZED_DIMENSION
         && (long) state.segmentInfo.maxDoc() * dimension * Float.BYTES >= minQuantizedBytes;

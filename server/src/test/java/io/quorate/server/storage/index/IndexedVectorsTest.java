@@ -25,8 +25,8 @@ import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
-import io.quorate.proto.v1.Value;
 import io.quorate.proto.v1.SearchDocuments;
+import io.quorate.proto.v1.Value;
 import io.quorate.server.request.read.EngineReplica;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
@@ -81,11 +81,7 @@ class IndexedVectorsTest {
 
   private Engine open(String name, int dimension, DistanceMetric metric) {
     var engine = Engine.open(directory.resolve(name), StoreOptions.SMALL);
-    var options =
-        Collection.newBuilder()
-            .setName(NAME)
-            .setDimension(dimension)
-            .setMetric(metric);
+    var options = Collection.newBuilder().setName(NAME).setDimension(dimension).setMetric(metric);
     apply(engine, new DocumentOperation.CreateCollection(options.build()));
     return engine;
   }
