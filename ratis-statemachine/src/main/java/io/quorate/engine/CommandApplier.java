@@ -27,6 +27,7 @@ import io.quorate.document.DocumentChangeListener;
 import io.quorate.document.DocumentTable;
 import io.quorate.document.DroppedCollections;
 import io.quorate.document.IndexMaintenance;
+import io.quorate.kv.HeaderIndex;
 import io.quorate.kv.KeyExpiryIndex;
 import io.quorate.kv.KvChangeListener;
 import io.quorate.kv.KvHeaderCache;
@@ -43,7 +44,7 @@ import io.quorate.session.SessionLimits;
 import io.quorate.session.SessionTable;
 import io.quorate.store.Batch;
 import io.quorate.store.Hash128;
-import io.quorate.store.StateReader;
+import io.quorate.store.RocksStore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -67,16 +68,18 @@ final class CommandApplier {
   private final RevisionCounter revisions;
   private final KeyExpiryIndex expiries;
   private final KvHeaderCache headers = new KvHeaderCache();
+  private final HeaderIndex headerIndex;
   private ReplicatedSettings settings;
   private @Nullable ReplicaSet replicas;
 
   /** The session or lease that the current command was not allowed to use, if any. */
   private String denied = "";
 
-  CommandApplier(StateReader state) {
+  CommandApplier(RocksStore state) {
     changes = ChangeLog.open(state);
     sessions = new SessionTable(changes::session, resource -> denied = resource);
     digest = Digest.load(state);
+    headerIndex = HeaderIndex.open(state, digest.root());
     auth = new AuthTable(state);
     revisions = new RevisionCounter(state);
     expiries = new KeyExpiryIndex(state);
@@ -103,6 +106,10 @@ final class CommandApplier {
 
   ChangeLog changes() {
     return changes;
+  }
+
+  HeaderIndex headerIndex() {
+    return headerIndex;
   }
 
   RevisionCounter revisions() {
@@ -146,7 +153,7 @@ final class CommandApplier {
     EntryContext(Batch batch) {
       this.batch = batch;
       this.idempotency = new IdempotencyTable(batch, IdempotencyTable.Quota.DEFAULT);
-      this.kv = new KvTable(batch, headers, expiries, this);
+      this.kv = new KvTable(batch, headers, headerIndex, expiries, this);
       this.leases = new LeaseTable(batch, this, resource -> denied = resource);
       this.documents = new DocumentTable(batch, this);
     }
@@ -186,6 +193,7 @@ final class CommandApplier {
         digest.mark(batch);
       }
       headers.update(batch);
+      headerIndex.update(batch, digest.root());
       return results;
     }
 

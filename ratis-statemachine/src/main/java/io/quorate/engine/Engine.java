@@ -65,6 +65,12 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 public final class Engine implements AutoCloseable {
+  /**
+   * The number of keys from which the header index is used. In a smaller store, the header cache
+   * has most keys, and the index would cost more than it saves.
+   */
+  private static final long HEADER_INDEX_MIN_KEYS = 250_000;
+
   private final RocksStore store;
   private final KvCache cache;
 
@@ -124,6 +130,9 @@ public final class Engine implements AutoCloseable {
   private volatile @Nullable DigestMark lastMark;
 
   private volatile @Nullable Consumer<StateView> markListener;
+
+  /** Whether the apply thread should enable the header index, which may be enabled already. */
+  private volatile boolean headerIndexRequested;
 
   private Engine(RocksStore store, KvCache cache) {
     this.store = store;
@@ -386,6 +395,9 @@ public final class Engine implements AutoCloseable {
       applier = new CommandApplier(store);
     }
     CommandApplier loaded = applier;
+    if (headerIndexRequested) {
+      loaded.headerIndex().enable();
+    }
     var applied = new TermIndex(term, index);
     long timeMs = Math.max(before.timeMs(), entry.timeMs());
     var batch = new Batch(store, term, index, timeMs, entry.wallMs(), hasher);
@@ -528,7 +540,18 @@ public final class Engine implements AutoCloseable {
     }
     trimmedTo = target.firstChange();
     store.dropFiles(ColumnFamily.CHANGE, Keyspace.change(trimmedTo));
+    if (store.estimateDistinctKeys(ColumnFamily.KV) >= HEADER_INDEX_MIN_KEYS) {
+      enableHeaderIndex();
+    }
     return reached;
+  }
+
+  /**
+   * Enables the {@link io.quorate.kv.HeaderIndex} from the next entry on, permanently. {@link
+   * #flush} calls this method once the store is large enough to benefit.
+   */
+  public void enableHeaderIndex() {
+    headerIndexRequested = true;
   }
 
   /**
@@ -541,6 +564,7 @@ public final class Engine implements AutoCloseable {
     store.moveOutOfLevel0(ColumnFamily.CHANGE, Keyspace.change(trimmedTo));
     store.dropFiles(ColumnFamily.CHANGE, Keyspace.change(trimmedTo));
     store.compact(ColumnFamily.KV, spareBytes);
+    store.compact(ColumnFamily.HEADER, spareBytes);
     store.compact(ColumnFamily.DOCUMENT, spareBytes);
     store.compact(ColumnFamily.VECTOR, spareBytes);
   }

@@ -5,9 +5,11 @@ import io.quorate.command.Bytes;
 import io.quorate.command.TermIndex;
 import io.quorate.digest.Digest;
 import io.quorate.digest.DigestVerification;
+import io.quorate.kv.HeaderIndex;
 import io.quorate.store.AppliedPosition;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.CorruptStateException;
+import io.quorate.store.Hash128;
 import io.quorate.store.Keyspace;
 import io.quorate.store.RocksStore;
 import io.quorate.store.StateReader;
@@ -46,7 +48,7 @@ public record StateVerification(
    * @param meter a callback that receives the number of bytes read since its last call, and may
    *     block to limit the rate
    * @throws CorruptStateException if the state cannot be read, or its records do not match its
-   *     digest
+   *     digest or its header index
    */
   public static StateVerification of(Path directory, LongConsumer progress, LongConsumer meter) {
     try (RocksStore store = RocksStore.openReadOnly(directory)) {
@@ -57,13 +59,19 @@ public record StateVerification(
             "the records in %s do not match the stored digest: %d buckets differ, %d records are damaged"
                 .formatted(directory, scrub.differingBuckets().size(), scrub.damagedKeys().size()));
       }
+      Hash128 root = Digest.load(store).root();
+      if (HeaderIndex.isCurrent(store, root)) {
+        // Use another reader, so that the keys are not counted twice.
+        HeaderIndex.verify(
+            new CountingReader(store, _ -> {}, meter)::scan, Bytes.EMPTY, Bytes.EMPTY);
+      }
       AppliedPosition position =
           AppliedPosition.read(store.get(ColumnFamily.META, Keyspace.APPLIED_KEY));
       return new StateVerification(
           position.applied(),
           position.timeMs(),
           Engine.entryVersion(store, 1),
-          Digest.load(store).root().toString(),
+          root.toString(),
           reader.keys,
           reader.documents,
           TermHistory.load(store).spans(position.applied()),

@@ -59,17 +59,14 @@ public final class KvHeaderCache {
    */
   int prefetchSink;
 
-  /** The header of a record and the size of the entire record. */
-  record Cached(Bytes header, int recordSize) {}
-
   /** Returns the cached header and record size of a key, or null if the key is not cached. */
-  @Nullable Cached find(Bytes key) {
+  @Nullable RecordHeader find(Bytes key) {
     int slot = slotOf(key, RecordHasher.hash32(key));
     if (slot < 0) {
       return null;
     }
     int header = slot * SLOT_BYTES + HEADER_OFFSET;
-    return new Cached(
+    return new RecordHeader(
         Bytes.wrap(Arrays.copyOfRange(slots, header, header + KvRecord.HEADER)),
         ByteBuffer.wrap(slots).getInt(slot * SLOT_BYTES + SIZE_OFFSET));
   }

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class KvTable {
   private final Batch batch;
   private final KvHeaderCache headers;
+  private final HeaderIndex headerIndex;
   private final KeyExpiryIndex expiries;
   private final KvChangeListener effects;
 
@@ -37,11 +38,17 @@ public final class KvTable {
    * Creates a table for applying one log entry.
    *
    * @param headers the header cache, which the caller must update at the end of the entry
+   * @param headerIndex the header index, which the caller must update likewise
    */
   public KvTable(
-      Batch batch, KvHeaderCache headers, KeyExpiryIndex expiries, KvChangeListener effects) {
+      Batch batch,
+      KvHeaderCache headers,
+      HeaderIndex headerIndex,
+      KeyExpiryIndex expiries,
+      KvChangeListener effects) {
     this.batch = batch;
     this.headers = headers;
+    this.headerIndex = headerIndex;
     this.expiries = expiries;
     this.effects = effects;
     this.deletedVersions = new DeletedRecordVersions(batch);
@@ -210,14 +217,19 @@ public final class KvTable {
 
   /** Returns the record of a key with its value left empty, or null if the key does not exist. */
   private @Nullable KeyValue withoutValue(Bytes key) {
-    KvHeaderCache.Cached cached = batch.hasWritten(ColumnFamily.KV, key) ? null : headers.find(key);
-    if (cached == null) {
+    RecordHeader found = batch.hasWritten(ColumnFamily.KV, key) ? null : findHeader(key);
+    if (found == null) {
       return KvQuery.header(batch, batch.timeMs(), key).map(this::forEntry).orElse(null);
     }
-    // Charge a cache hit like a miss, because every node must count the same amount of work.
-    batch.budget().read(key.size() + cached.recordSize());
-    batch.setBase(ColumnFamily.KV, key, Hash128.read(cached.header().array(), 0));
-    return forEntry(KvRecord.withoutValue(key, cached.header(), batch.timeMs()));
+    // Charge for reading the record, because every node must count the same amount of work.
+    batch.budget().read(key.size() + found.recordSize());
+    batch.setBase(ColumnFamily.KV, key, Hash128.read(found.header().array(), 0));
+    return forEntry(KvRecord.withoutValue(key, found.header(), batch.timeMs()));
+  }
+
+  private @Nullable RecordHeader findHeader(Bytes key) {
+    RecordHeader cached = headers.find(key);
+    return cached != null ? cached : headerIndex.find(key);
   }
 
   /**

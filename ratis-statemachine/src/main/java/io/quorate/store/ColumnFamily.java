@@ -15,7 +15,13 @@ public enum ColumnFamily {
   CLUSTER(6, "cluster", false),
   META(7, "meta", false),
   DOCUMENT(8, "document", true),
-  VECTOR(9, "vector", true);
+  VECTOR(9, "vector", true),
+
+  /**
+   * The header index. It uses RocksDB's default column family, which older releases open but
+   * ignore. They could not open a database that has an additional column family.
+   */
+  HEADER(10, "default", false);
 
   /**
    * A tag that is included in the hash of every record in this column family, and therefore must

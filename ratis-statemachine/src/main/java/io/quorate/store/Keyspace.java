@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
  *
  * <pre>
  * kv       user key                       → hash:16 version:8 createIndex:8 modifyIndex:8 leaseId:8 [revision:8 createRevision:8] value; see KvRecord
+ * default  user key                       → the header and size of some kv records; see HeaderIndex and RecordHeader
  * lease    'h' leaseId:8                  → ttl:8 expires:8 ending:1 keys:8 owner
  *          'k' leaseId:8 user key         → (empty)          keys attached to the lease
  *          'e' expires:8 leaseId:8        → (empty)          leases by expiration time
@@ -40,6 +41,7 @@ import java.nio.charset.StandardCharsets;
  *          'c'                            → change log: first:8 next:8 bytes:8, open segment: first:8 bytes:8 firstTime:8 lastTime:8
  *          'g' first counter:8            → closed segment of the change log: count:8 bytes:8 lastTime:8
  *          'o'                            → timeline of the backup that the cluster was restored from, as JSON
+ *          'h'                            → digest root:16 of the state that the header index matches; absent if there is no index
  *          'm' index:8                    → digest root:16
  * document 'c' name                       → collection:8 Collection (document.proto)
  *          'g' collection:8               → deletion cursor of a dropped collection that still has records
@@ -63,6 +65,7 @@ public final class Keyspace {
   public static final Bytes ENTRY_VERSION_KEY = Bytes.utf8("v");
   public static final Bytes REVISION_KEY = Bytes.utf8("r");
   public static final Bytes NEXT_KEY_EXPIRY_KEY = Bytes.utf8("t");
+  public static final Bytes HEADER_INDEX_KEY = Bytes.utf8("h");
   public static final Bytes ORIGIN_KEY = Bytes.utf8("o");
   public static final Bytes CHANGE_LOG_KEY = Bytes.utf8("c");
   public static final Bytes CHANGE_SEGMENTS = Bytes.utf8("g");

@@ -41,7 +41,6 @@ final class RocksOptions implements AutoCloseable {
 
   private final List<AutoCloseable> owned = new ArrayList<>();
   private final DBOptions db;
-  private final ColumnFamilyOptions defaultFamilyOptions;
   private final BlockBasedTableConfig table;
   private final Map<ColumnFamily, ColumnFamilyOptions> families = new EnumMap<>(ColumnFamily.class);
 
@@ -94,7 +93,7 @@ final class RocksOptions implements AutoCloseable {
     for (ColumnFamily columnFamily : ColumnFamily.values()) {
       boolean busy =
           switch (columnFamily) {
-            case KV, SESSION, CHANGE, DOCUMENT, VECTOR -> true;
+            case KV, SESSION, CHANGE, DOCUMENT, VECTOR, HEADER -> true;
             case LEASE, DIGEST, CLUSTER, META -> false;
           };
       ColumnFamilyOptions family =
@@ -103,14 +102,21 @@ final class RocksOptions implements AutoCloseable {
         // Do not compress the change log. Its files are deleted without being rewritten, and it
         // grows to its size limit with or without compression.
         family.setCompressionType(CompressionType.NO_COMPRESSION);
+      } else if (columnFamily == ColumnFamily.HEADER) {
+        // Hashes and varints are incompressible.
+        family.setCompressionType(CompressionType.NO_COMPRESSION);
       } else {
         // Newly flushed files are compacted soon, so compressing them would be wasted work.
         family.setCompressionPerLevel(
             List.of(CompressionType.NO_COMPRESSION, CompressionType.LZ4_COMPRESSION));
       }
+      if (columnFamily == ColumnFamily.KV || columnFamily == ColumnFamily.HEADER) {
+        // In a large store, few lookups find their key in a memtable. A Bloom filter, which counts
+        // toward the memtable's size, saves them the search.
+        family.setMemtableWholeKeyFiltering(true).setMemtablePrefixBloomSizeRatio(0.005);
+      }
       families.put(columnFamily, family);
     }
-    defaultFamilyOptions = family(64 * 1024);
   }
 
   private ColumnFamilyOptions family(long writeBufferBytes) {
@@ -133,21 +139,13 @@ final class RocksOptions implements AutoCloseable {
     return db;
   }
 
-  /**
-   * Returns the options for the default column family, which RocksDB requires but Quorate does not
-   * use.
-   */
-  ColumnFamilyOptions defaultFamily() {
-    return defaultFamilyOptions;
-  }
-
   ColumnFamilyOptions family(ColumnFamily columnFamily) {
     return Objects.requireNonNull(families.get(columnFamily));
   }
 
   /** Returns options for reading individual SST files. The caller must close them. */
   Options forSstFiles() {
-    return new Options(db, defaultFamilyOptions);
+    return new Options(db, family(ColumnFamily.META));
   }
 
   private <T extends AutoCloseable> T own(T resource) {

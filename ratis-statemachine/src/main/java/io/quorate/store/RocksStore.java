@@ -1,6 +1,7 @@
 package io.quorate.store;
 
 import io.quorate.command.Bytes;
+import io.quorate.command.Limits;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -58,7 +59,6 @@ public final class RocksStore implements StateReader, AutoCloseable {
   private final Path directory;
   private final RocksOptions options;
   private final RocksDB db;
-  private final ColumnFamilyHandle defaultFamily;
   private final Map<ColumnFamily, ColumnFamilyHandle> families;
 
   /**
@@ -114,12 +114,10 @@ public final class RocksStore implements StateReader, AutoCloseable {
       Path directory,
       RocksOptions options,
       RocksDB db,
-      ColumnFamilyHandle defaultFamily,
       Map<ColumnFamily, ColumnFamilyHandle> families) {
     this.directory = directory;
     this.options = options;
     this.db = db;
-    this.defaultFamily = defaultFamily;
     this.families = families;
     var familyIds = new EnumMap<ColumnFamily, Integer>(ColumnFamily.class);
     families.forEach((columnFamily, family) -> familyIds.put(columnFamily, family.getID()));
@@ -177,8 +175,6 @@ public final class RocksStore implements StateReader, AutoCloseable {
           .setCreateMissingColumnFamilies(mode != Mode.READ)
           .setErrorIfExists(create);
       var descriptors = new ArrayList<ColumnFamilyDescriptor>();
-      descriptors.add(
-          new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, options.defaultFamily()));
       Set<ColumnFamily> existing =
           mode == Mode.READ ? listColumnFamilies(directory) : EnumSet.allOf(ColumnFamily.class);
       for (ColumnFamily columnFamily : existing) {
@@ -192,12 +188,14 @@ public final class RocksStore implements StateReader, AutoCloseable {
               : RocksDB.open(options.db(), directory.toString(), descriptors, handles);
       var families = new EnumMap<ColumnFamily, ColumnFamilyHandle>(ColumnFamily.class);
       var opened = handles.iterator();
-      ColumnFamilyHandle defaultFamily = opened.next();
-      // A missing column family is mapped to the unused default one, so that it appears empty.
+      existing.forEach(columnFamily -> families.put(columnFamily, opened.next()));
+      // A database that lacks a column family predates the header index. Map the missing family to
+      // the index, so that it appears empty.
+      ColumnFamilyHandle empty = Objects.requireNonNull(families.get(ColumnFamily.HEADER));
       for (ColumnFamily columnFamily : ColumnFamily.values()) {
-        families.put(columnFamily, existing.contains(columnFamily) ? opened.next() : defaultFamily);
+        families.putIfAbsent(columnFamily, empty);
       }
-      return new RocksStore(directory, options, db, defaultFamily, families);
+      return new RocksStore(directory, options, db, families);
     } catch (RocksDBException e) {
       options.close();
       throw StorageErrors.of("opening " + directory, e);
@@ -305,7 +303,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
         "reading",
         database -> {
           synchronized (writeBuffer) {
-            if (columnFamily.digested()) {
+            if (columnFamily.digested() || columnFamily == ColumnFamily.HEADER) {
               WriteBuffer.Found found = writeBuffer.find(columnFamily, key);
               if (found != null) {
                 return found.value();
@@ -512,9 +510,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
         "flushing",
         database -> {
           drainWriteBuffer(database);
-          var all = new ArrayList<>(families.values());
-          all.add(defaultFamily);
-          database.flush(blockingFlush, all);
+          database.flush(blockingFlush, List.copyOf(families.values()));
           return null;
         });
   }
@@ -525,6 +521,22 @@ public final class RocksStore implements StateReader, AutoCloseable {
    */
   public void compact(ColumnFamily columnFamily, LongSupplier spareBytes) {
     new SpaceReclaimer(this, columnFamily, spareBytes).run();
+  }
+
+  /**
+   * Deletes all records of a column family, in constant time. The deletion becomes durable no later
+   * than the next batch, and compactions reclaim the space.
+   */
+  public void clear(ColumnFamily columnFamily) {
+    use(
+        "clearing a column family",
+        database -> {
+          drainWriteBuffer(database);
+          byte[] end = new byte[Limits.KEY_BYTES + 1];
+          Arrays.fill(end, (byte) 0xff);
+          database.deleteRange(family(columnFamily), withoutWal, new byte[0], end);
+          return null;
+        });
   }
 
   /**
@@ -748,6 +760,26 @@ public final class RocksStore implements StateReader, AutoCloseable {
         });
   }
 
+  /**
+   * Returns the estimated number of distinct keys in the files of a column family. Unlike {@link
+   * #estimateRecords}, the result does not grow when the same keys are overwritten.
+   */
+  public long estimateDistinctKeys(ColumnFamily columnFamily) {
+    return use(
+        "reading a property",
+        database -> {
+          ColumnFamilyHandle family = family(columnFamily);
+          long records =
+              database.getLongProperty(family, "rocksdb.estimate-num-keys")
+                  - database.getLongProperty(family, "rocksdb.num-entries-active-mem-table")
+                  - database.getLongProperty(family, "rocksdb.num-entries-imm-mem-tables");
+          double liveBytes =
+              (double) database.getLongProperty(family, "rocksdb.estimate-live-data-size");
+          long fileBytes = database.getLongProperty(family, "rocksdb.live-sst-files-size");
+          return (long) (Math.max(0, records) * liveBytes / Math.max(1, fileBytes));
+        });
+  }
+
   /** Returns the total size of the files in the database directory, in bytes. */
   public long diskBytes() {
     return use(
@@ -798,7 +830,6 @@ public final class RocksStore implements StateReader, AutoCloseable {
         snapshots.clear();
       }
       families.values().forEach(ColumnFamilyHandle::close);
-      defaultFamily.close();
       db.close();
       readLatest.close();
       readFlushed.close();

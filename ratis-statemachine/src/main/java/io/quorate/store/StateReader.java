@@ -47,6 +47,12 @@ public interface StateReader {
    */
   default void reserveTransient(long heapBytes) {}
 
+  /** Scans a key range like {@link StateReader#scan}, with or without filling the block cache. */
+  @FunctionalInterface
+  interface Scanner {
+    void scan(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor);
+  }
+
   /** Receives the records of a scan, one at a time. */
   @FunctionalInterface
   interface Visitor {

@@ -192,9 +192,8 @@ final class WriteBuffer {
   }
 
   /**
-   * Returns the latest buffered write of a key, or null if there is none. Use this method only for
-   * column families that are included in the state digest, because other families may contain
-   * unindexed writes.
+   * Returns the latest buffered write of a key, or null if there is none. Does not find records
+   * that were added with {@link #append}.
    */
   @Nullable Found find(ColumnFamily columnFamily, Bytes key) {
     long entry = index[find(columnFamily, key, hash(columnFamily, key))];

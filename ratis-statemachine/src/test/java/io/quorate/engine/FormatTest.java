@@ -77,6 +77,7 @@ class FormatTest {
     try (Engine engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL)) {
       assertEquals(ROOT_120, engine.digest().root());
       assertConsistent(engine, 212, 510);
+      engine.enableHeaderIndex();
       replay(engine, STATE_AT);
       assertEquals(ROOT_240, engine.digest().root());
       assertConsistent(engine, 712, 1005);

@@ -34,6 +34,7 @@ class KillTest {
             Engine.open(
                 Path.of(args[0] + "-shadow-" + ProcessHandle.current().pid()), StoreOptions.SMALL);
         Engine engine = Engine.open(Path.of(args[0]), StoreOptions.SMALL)) {
+      engine.enableHeaderIndex();
       long applied = engine.applied().index();
       System.out.println("open " + applied);
       var flusher = Thread.ofPlatform().daemon().unstarted(() -> flushUntilClosed(engine));

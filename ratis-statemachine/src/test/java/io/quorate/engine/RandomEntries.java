@@ -232,13 +232,17 @@ final class RandomEntries {
     return key(random.nextInt(KEYS));
   }
 
+  /**
+   * Every other key is too long for the header cache, so that its header is read from the store.
+   */
   private static Bytes key(int number) {
-    return Bytes.utf8("k" + (char) ('a' + number));
+    return Bytes.utf8("k" + (char) ('a' + number) + "-".repeat(number % 2 * 60));
   }
 
+  /** About half of the values are large enough for the header index. */
   private Bytes value() {
     return random.nextInt(12) == 0
         ? Bytes.wrap(new byte[random.nextInt(3_000)])
-        : Bytes.utf8("v" + random.nextInt(5));
+        : Bytes.utf8("v".repeat(random.nextBoolean() ? 1 : 100) + random.nextInt(3));
   }
 }

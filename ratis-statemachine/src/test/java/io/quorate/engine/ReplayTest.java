@@ -35,6 +35,9 @@ class ReplayTest {
           Engine engine = Engine.open(state, StoreOptions.SMALL);
           try {
             for (int index = 1; index <= log.size(); index++) {
+              if (random.nextInt(50) == 0) {
+                engine.enableHeaderIndex();
+              }
               engine.apply(term(index), index, log.get(index - 1));
               if (random.nextInt(10) == 0) {
                 engine.flush();
@@ -64,6 +67,9 @@ class ReplayTest {
           try {
             int crashes = 0;
             for (int index = 1; index <= log.size(); index++) {
+              if (random.nextInt(50) == 0) {
+                engine.enableHeaderIndex();
+              }
               engine.apply(term(index), index, log.get(index - 1));
               if (random.nextInt(30) == 0) {
                 engine.flush();

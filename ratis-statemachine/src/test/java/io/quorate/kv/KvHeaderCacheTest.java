@@ -70,7 +70,7 @@ class KvHeaderCacheTest {
 
   private void check(RocksStore store, Random random) {
     var headers = new KvHeaderCache();
-    Map<Bytes, KvHeaderCache.Cached> written = new HashMap<>();
+    Map<Bytes, RecordHeader> written = new HashMap<>();
     for (int entry = 1; entry < 200; entry++) {
       var batch = new Batch(store, 1, entry, 0, 0, hasher);
       for (int i = random.nextInt(100); i > 0; i--) {
@@ -84,7 +84,7 @@ class KvHeaderCacheTest {
           batch.put(ColumnFamily.KV, key, record);
           written.put(
               key,
-              new KvHeaderCache.Cached(
+              new RecordHeader(
                   Bytes.wrap(Arrays.copyOf(record.array(), KvRecord.HEADER)), record.size()));
         }
       }
@@ -92,7 +92,7 @@ class KvHeaderCacheTest {
     }
     int cached = 0;
     for (int i = 0; i < KEYS; i++) {
-      KvHeaderCache.Cached found = headers.find(key(i));
+      RecordHeader found = headers.find(key(i));
       if (found != null) {
         assertEquals(written.get(key(i)), found);
         cached++;

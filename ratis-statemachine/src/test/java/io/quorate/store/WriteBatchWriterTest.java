@@ -10,6 +10,7 @@ import io.quorate.command.Bytes;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -19,7 +20,12 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
 class WriteBatchWriterTest {
-  private static final List<ColumnFamily> COLUMN_FAMILIES = List.of(ColumnFamily.values());
+  /**
+   * All column families except RocksDB's default one. RocksDB omits that family's ID when it writes
+   * a batch, but accepts it when it reads one.
+   */
+  private static final List<ColumnFamily> COLUMN_FAMILIES =
+      List.copyOf(EnumSet.complementOf(EnumSet.of(ColumnFamily.HEADER)));
 
   @TempDir Path directory;
 

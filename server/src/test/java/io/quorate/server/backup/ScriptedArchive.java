@@ -41,6 +41,7 @@ final class ScriptedArchive implements AutoCloseable {
     this.store = store;
     this.archive = new ArchiveStore(store);
     this.node = new SourceNode(directory.resolve("first"));
+    node.engine().enableHeaderIndex();
     put("initial");
     skip();
   }

@@ -152,6 +152,22 @@ class MirrorStateTest {
   }
 
   @Test
+  void keepsTheHeaderIndexOfItsUpstreamUpToDate() throws IOException {
+    var put = new KvOperation.Put(Bytes.utf8("key"), Bytes.wrap(new byte[200]));
+    var entry = new Entry(1, 1, List.of(ProposedCommand.of(put)));
+    source.enableHeaderIndex();
+    var _ = source.apply(1, 1, entry);
+    state.replace(GROUP, source.checkpoint(directory.resolve("checkpoint")), () -> {});
+
+    Engine mirror = state.local().query(engine -> engine).orElseThrow();
+    assertEquals(source.apply(1, 2, entry), mirror.apply(1, 2, entry));
+    assertEquals(source.digest(), mirror.digest());
+    try (StateView view = mirror.view()) {
+      assertEquals(List.of(), view.scrub().differingBuckets());
+    }
+  }
+
+  @Test
   void aCheckpointThatIsDamagedOrOfAnotherClusterChangesNothing() throws IOException {
     state.replace(GROUP, checkpoint(1), () -> {});
     Checkpoint next = checkpoint(2);
