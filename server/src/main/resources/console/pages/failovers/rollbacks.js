@@ -58,7 +58,12 @@ export function Rollbacks({ status }) {
 }
 
 function RollbackList({ status }) {
-  const { data, loading, reload } = useRequest((signal) => loadRollbacks(status, signal), []);
+  // Load again when a node returns, because it may have saved writes while it was unreachable.
+  const reachable = status.nodes.filter((node) => node.reachable).map((node) => node.id);
+  const { data, loading, reload } = useRequest(
+    (signal) => loadRollbacks(status, signal),
+    [reachable.toSorted().join()],
+  );
   const [opened, open] = useState();
   const columns = [
     { header: "Node", cell: (it) => it.node },
