@@ -251,7 +251,10 @@ class MetricsTest {
   private Map<String, Double> values() {
     var values = new TreeMap<String, Double>();
     for (Meter meter : metrics.registry().getMeters()) {
-      if (meter.getId().getName().startsWith("quorate.")) {
+      if (meter.getId().getName().startsWith("quorate.memory.")) {
+        // These values change with the whole process. A gauge that has lost its source is NaN.
+        meter.measure().forEach(it -> assertFalse(Double.isNaN(it.getValue()), meter::toString));
+      } else if (meter.getId().getName().startsWith("quorate.")) {
         meter
             .measure()
             .forEach(it -> values.put(meter.getId() + " " + it.getStatistic(), it.getValue()));
