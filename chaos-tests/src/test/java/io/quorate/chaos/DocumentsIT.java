@@ -479,12 +479,13 @@ class DocumentsIT {
         var vector = new float[DIMENSION];
         vector[1] = random.nextInt(1000);
         var options = SearchOptions.nearest(10).withExactSearch();
-        var first = clients.getFirst().collection("documents");
+        // A node that was just restarted may have to rebuild its full-text index first.
+        var first = clients.getFirst().collection("documents").withTimeout(Cluster.TIMEOUT);
         var byWords = first.search(text, options).hits();
         var byVector = first.search(vector, options).hits();
         var byBoth = first.search(vector, text, options).hits();
         for (var client : clients) {
-          var documents = client.collection("documents");
+          var documents = client.collection("documents").withTimeout(Cluster.TIMEOUT);
           assertEquals(byWords, documents.search(text, options).hits(), text);
           assertEquals(byVector, documents.search(vector, options).hits());
           assertEquals(byBoth, documents.search(vector, text, options).hits(), text);
