@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.impl.DurableStorage;
+import org.apache.ratis.server.impl.TransientTransactions;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -73,6 +74,7 @@ final class StateMachineCallbacks implements StateMachineHost {
     AdjustableElectionTimeouts.install(started);
     division.onStarting(started);
     DurableStorage.install(started);
+    TransientTransactions.install(started);
     voteGuard.starting(started);
     appendMonitor.reset(false);
   }

@@ -10,6 +10,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.raftlog.segmented.BoundedLogCache;
 import org.apache.ratis.server.raftlog.segmented.DurableLogQueue;
 import org.apache.ratis.server.storage.DurableMetadataFile;
 import org.apache.ratis.statemachine.SnapshotInfo;
@@ -24,8 +25,8 @@ public final class DurableStorage {
   private DurableStorage() {}
 
   /**
-   * Adds the missing fsyncs to a Ratis division (the local Raft member). Call after its storage is
-   * initialized and before its log is opened.
+   * Adds the missing fsyncs and the {@link BoundedLogCache} to a Ratis division (the local Raft
+   * member). Call after its storage is initialized and before its log is opened.
    */
   public static void install(RaftServer.Division division) throws IOException {
     Path directory = division.getRaftStorage().getStorageDir().getCurrentDir().toPath();
@@ -44,6 +45,7 @@ public final class DurableStorage {
                   discardLogBehindState(division, directory);
                   RaftLog log = original.get();
                   DurableLogQueue.install(log, directory);
+                  BoundedLogCache.install(log);
                   return log;
                 }));
   }

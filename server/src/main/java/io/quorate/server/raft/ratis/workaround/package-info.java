@@ -6,8 +6,10 @@
  * <p>Workarounds that need package-private access are in Ratis' own packages: {@link
  * org.apache.ratis.server.impl.DurableStorage}, {@link
  * org.apache.ratis.server.impl.CaughtUpMarker}, {@link
+ * org.apache.ratis.server.impl.TransientTransactions}, {@link
  * org.apache.ratis.server.impl.PromotedLearner}, {@link org.apache.ratis.server.impl.VoteFile},
  * {@link org.apache.ratis.server.leader.CheckpointNotice}, {@link
+ * org.apache.ratis.server.raftlog.segmented.BoundedLogCache}, {@link
  * org.apache.ratis.server.raftlog.segmented.LogBarrier}, {@link
  * org.apache.ratis.grpc.server.PeerConnections} and {@link org.apache.ratis.util.AwaitForSignal}.
  */
