@@ -18,6 +18,9 @@ import org.apache.ratis.util.TimeDuration;
 final class RatisProperties {
   private static final Duration IMMEDIATE = Duration.ofMillis(1);
 
+  /** The number of AppendEntries requests that may be in flight to one follower. */
+  private static final int OUTSTANDING_APPENDS = 8;
+
   private RatisProperties() {}
 
   /**
@@ -80,7 +83,7 @@ final class RatisProperties {
     GrpcConfigKeys.Server.setBossGroupSize(properties, 1);
     // Send heartbeats on a separate gRPC channel, so that they are not delayed behind log entries.
     GrpcConfigKeys.Server.setHeartbeatChannel(properties, true);
-    GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(properties, 8);
+    GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(properties, OUTSTANDING_APPENDS);
     GrpcConfigKeys.setMessageSizeMax(properties, SizeInBytes.valueOf("64MB"));
     GrpcConfigKeys.setFlowControlWindow(properties, SizeInBytes.valueOf("4MB"));
     RaftServerConfigKeys.Rpc.setRequestTimeout(properties, time(settings.requestTimeout()));
@@ -135,6 +138,9 @@ final class RatisProperties {
     // Limit each AppendEntries request to half the capacity of a follower's log queue, so that a
     // single request never fills the queue (design 016).
     RaftServerConfigKeys.Log.Appender.setBufferElementLimit(properties, 2048);
+    // The queue of unwritten entries is on the heap, and fills up while the disk stalls.
+    RaftServerConfigKeys.Log.setQueueByteLimit(
+        properties, SizeInBytes.valueOf(OUTSTANDING_APPENDS * settings.appenderBytes()));
     // The buffer must fit the largest entry plus an 8-byte header. Each group allocates one direct
     // buffer of this size.
     RaftServerConfigKeys.Log.setWriteBufferSize(
