@@ -6,6 +6,7 @@ import io.quorate.chaos.cluster.ServerProgram;
 import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
+import io.quorate.client.Kv;
 import io.quorate.client.NodeStatus;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,11 +16,13 @@ import java.util.Map;
 /**
  * Performs a rolling upgrade of three nodes from an earlier build to this build while clients
  * write: {@code chaos-tests/lab/upgrade COMMIT}. The leader is upgraded last. The test fails if an
- * acknowledged write is lost, the nodes' states diverge, or a removed member reappears.
+ * acknowledged write is lost, the nodes' digests differ after any step, or a removed member
+ * reappears.
  */
 public final class RollingUpgradeRunner {
   private static final int WRITERS = 16;
   private static final int WRITES_PER_STEP = 500;
+  private static final int REWRITTEN_KEYS = 60;
 
   private RollingUpgradeRunner() {}
 
@@ -38,20 +41,15 @@ public final class RollingUpgradeRunner {
     cluster.awaitAllServing();
     removed.kill();
     cluster.client().admin().forceRemoveNode(removed.name());
-    var load = BackgroundWriters.start(cluster.client(), WRITERS);
-    try (load) {
-      load.awaitAcknowledged(WRITES_PER_STEP);
-      var order = new ArrayList<ClusterNode>(cluster.followers());
-      order.remove(removed);
-      order.add(cluster.leader());
-      for (var node : order) {
-        node.terminate();
-        node.setProgram(ServerProgram.RELEASED);
-        node.start();
-        cluster.awaitAllServing();
-        load.awaitAcknowledged(WRITES_PER_STEP);
-        TestLog.line("upgrade: %s runs this build; %s", node, load.ledger());
-      }
+    var order = new ArrayList<ClusterNode>(cluster.followers());
+    order.remove(removed);
+    order.add(cluster.leader());
+    rewriteKeys(cluster.client().kv(), 0);
+    var loads = new ArrayList<BackgroundWriters>();
+    for (var node : order) {
+      loads.add(upgradeUnderLoad(cluster, node));
+      rewriteKeys(cluster.client().kv(), loads.size());
+      cluster.awaitEqualDigests();
     }
     var documents = cluster.client().collection("after-the-upgrade");
     documents.create(CollectionOptions.vectors(1, DistanceMetric.DOT));
@@ -60,15 +58,40 @@ public final class RollingUpgradeRunner {
       throw new AssertionError(
           "search did not find a document that was inserted after the upgrade");
     }
-    load.verify(cluster);
+    loads.forEach(load -> load.verify(cluster));
     var members =
         cluster.client().admin().status().nodes().stream().map(NodeStatus::name).sorted().toList();
     if (!members.equals(List.of("n1", "n2", "n3"))) {
       throw new AssertionError(
           "expected members n1, n2, n3 after the upgrade, but found " + members);
     }
+  }
+
+  /** Restarts a node with this build while clients write, and returns the stopped writers. */
+  private static BackgroundWriters upgradeUnderLoad(Cluster cluster, ClusterNode node) {
+    var load = BackgroundWriters.start(cluster.client(), WRITERS);
+    try (load) {
+      load.awaitAcknowledged(WRITES_PER_STEP);
+      node.terminate();
+      node.setProgram(ServerProgram.RELEASED);
+      node.start();
+      cluster.awaitAllServing();
+      load.awaitAcknowledged(WRITES_PER_STEP);
+    }
     TestLog.line(
-        "upgrade: writes were unavailable for at most %d ms",
-        load.longestGap().longest().toMillis());
+        "upgrade: %s runs this build; %s; writes were unavailable for at most %d ms",
+        node, load.ledger(), load.longestGap().longest().toMillis());
+    return load;
+  }
+
+  /** Overwrites, deletes and recreates keys, so that results depend on an earlier build's data. */
+  private static void rewriteKeys(Kv kv, int step) {
+    for (var i = 0; i < REWRITTEN_KEYS; i++) {
+      if ((i + step) % 3 == 0) {
+        kv.delete("rewritten/" + i);
+      } else {
+        kv.put("rewritten/" + i, "step " + step);
+      }
+    }
   }
 }
