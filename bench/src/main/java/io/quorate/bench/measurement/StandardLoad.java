@@ -9,6 +9,7 @@ import io.quorate.harness.load.PerSecondSample;
 import io.quorate.harness.load.SendSchedule;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
 
@@ -17,10 +18,12 @@ public final class StandardLoad implements LoadDriver {
   public static final int VALUE_BYTES = 256;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(60);
 
   private final ClientPool clients;
   private final BenchmarkCase row;
   private final KeySet keys;
+  private boolean connected;
 
   /**
    * Creates a load driver for the benchmark case. Closing the driver also closes the given clients.
@@ -42,13 +45,35 @@ public final class StandardLoad implements LoadDriver {
   /** Writes the keys from number {@code from}, inclusive, to {@code to}, exclusive. */
   public static void preload(ClientPool clients, int from, int to) {
     var plan = new LoadPlan(KeySet.uniform(to).space(), VALUE_BYTES, 0, from);
+    connect(clients, OperationKind.PUT, plan.keys().key(from));
     var _ = KeyPreloader.load(plan, from, clients.targets(), () -> false);
+  }
+
+  /**
+   * Completes one operation on each client in turn, so that the rounds do not measure connection
+   * setup. Operations are retried, because a JVM that has just started can exceed their timeout.
+   */
+  private static void connect(ClientPool clients, OperationKind kind, byte[] key) {
+    for (var target : clients.targets()) {
+      var deadline = System.nanoTime() + CONNECT_TIMEOUT.toNanos();
+      while (true) {
+        try {
+          (kind == OperationKind.GET ? target.get(key) : target.put(key, new byte[VALUE_BYTES]))
+              .join();
+          break;
+        } catch (CompletionException e) {
+          if (System.nanoTime() - deadline > 0) throw e;
+        }
+      }
+    }
   }
 
   @Override
   public BenchmarkRoundResult measure(
       int number, int seconds, List<ProcessHandle> nodes, List<ProcessHandle> waiting)
       throws InterruptedException {
+    if (!connected) connect(clients, row.work().kind(), keys.space().key(0));
+    connected = true;
     var settle = settleSeconds(seconds);
     var window = new CpuTimeSampler(nodes, waiting, settle, settle + seconds);
     // The interruption latch is never released, because Ctrl-C simply exits the JVM.
