@@ -28,28 +28,44 @@ public final class LoadGeneratorProcess implements AutoCloseable {
   private final ObjectOutputStream tasks;
   private final ObjectInputStream responses;
 
-  /**
-   * A request to the load generator process. The process runs one measurement round of a benchmark
-   * case or, if {@code seconds} is 0, preloads the keys from {@code number} onward.
-   */
-  private record Task(
-      QuorateEndpoints cluster,
-      BenchmarkCase row,
-      KeySet keys,
-      int number,
-      int seconds,
-      List<Long> nodes,
-      List<Long> waiting)
-      implements Serializable {
-    @Nullable BenchmarkRoundResult run() throws IOException, InterruptedException {
-      if (seconds == 0) {
-        try (var clients = cluster.clients(row)) {
-          StandardLoad.preload(clients, number, keys.count());
-          return null;
+  /** A request to the child process. */
+  private sealed interface Task extends Serializable {}
+
+  /** Writes the keys from number {@code from}, inclusive, to {@code to}, exclusive. */
+  private record Load(QuorateEndpoints cluster, int from, int to) implements Task {}
+
+  /** Opens the clients of a benchmark case, which all of its rounds share. */
+  private record Open(QuorateEndpoints cluster, BenchmarkCase row, KeySet keys) implements Task {}
+
+  /** Measures one round of the open benchmark case. The lists contain process IDs. */
+  private record Measure(int number, int seconds, List<Long> nodes, List<Long> waiting)
+      implements Task {}
+
+  private record Close() implements Task {}
+
+  /** Executes tasks in the child process. */
+  private static final class Worker {
+    private @Nullable LoadDriver driver;
+
+    /** Runs a task and returns its result, or an error message if it fails. */
+    @Nullable Object execute(Task task) throws InterruptedException {
+      try {
+        switch (task) {
+          case Load(var cluster, var from, var to) -> {
+            try (var clients = cluster.clients(BenchmarkCase.PUT_256)) {
+              StandardLoad.preload(clients, from, to);
+            }
+          }
+          case Open(var cluster, var row, var keys) -> driver = cluster.loadDriver(row, keys);
+          case Measure(var number, var seconds, var nodes, var waiting) -> {
+            return requireNonNull(driver)
+                .measure(number, seconds, processes(nodes), processes(waiting));
+          }
+          case Close _ -> requireNonNull(driver).close();
         }
-      }
-      try (var load = cluster.loadDriver(row, keys)) {
-        return load.measure(number, seconds, processes(nodes), processes(waiting));
+        return null;
+      } catch (IOException | RuntimeException | LinkageError e) {
+        return e.toString();
       }
     }
 
@@ -85,9 +101,10 @@ public final class LoadGeneratorProcess implements AutoCloseable {
   public static void main(String[] arguments) throws Exception {
     var responses = new ObjectOutputStream(ProgressLog.reserveStdout());
     responses.flush();
+    var worker = new Worker();
     try (var tasks = new ObjectInputStream(System.in)) {
       while (true) {
-        responses.writeObject(execute((Task) tasks.readObject()));
+        responses.writeObject(worker.execute((Task) tasks.readObject()));
         responses.flush();
       }
     } catch (EOFException e) {
@@ -96,35 +113,26 @@ public final class LoadGeneratorProcess implements AutoCloseable {
     }
   }
 
-  /** Runs a task and returns its result, or an error message if it fails. */
-  private static @Nullable Object execute(Task task) throws InterruptedException {
-    try {
-      return task.run();
-    } catch (IOException | RuntimeException | LinkageError e) {
-      return e.toString();
-    }
-  }
-
   void load(QuorateEndpoints cluster, int from, int to) throws IOException {
-    var _ =
-        submit(
-            new Task(
-                cluster, BenchmarkCase.PUT_256, KeySet.uniform(to), from, 0, List.of(), List.of()));
+    var _ = submit(new Load(cluster, from, to));
   }
 
-  LoadDriver callers(QuorateEndpoints cluster, BenchmarkCase row, KeySet keys) {
+  /** Opens the clients of a benchmark case. Only one case can be open at a time. */
+  LoadDriver callers(QuorateEndpoints cluster, BenchmarkCase row, KeySet keys) throws IOException {
+    var _ = submit(new Open(cluster, row, keys));
     return new LoadDriver() {
       @Override
       public BenchmarkRoundResult measure(
           int number, int seconds, List<ProcessHandle> nodes, List<ProcessHandle> waiting)
           throws IOException {
         return (BenchmarkRoundResult)
-            requireNonNull(
-                submit(new Task(cluster, row, keys, number, seconds, ids(nodes), ids(waiting))));
+            requireNonNull(submit(new Measure(number, seconds, ids(nodes), ids(waiting))));
       }
 
       @Override
-      public void close() {}
+      public void close() throws IOException {
+        var _ = submit(new Close());
+      }
     };
   }
 
