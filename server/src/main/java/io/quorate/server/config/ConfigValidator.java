@@ -318,6 +318,21 @@ final class ConfigValidator {
     if (areResolved(MEMORY_BUDGET, MEMTABLE, BLOCK_CACHE, RECORD_CACHE, LOG_SEGMENT_SIZE)) {
       MemoryBudget.of(settings, process).ifPresent(this::checkFits);
     }
+    if (areResolved(MEMORY_BUDGET) && get(MEMORY_BUDGET) > 0) {
+      process.containerLimit().ifPresent(this::checkContainerLimit);
+    }
+  }
+
+  private void checkContainerLimit(long limitBytes) {
+    // Compare whole MiB, because the kernel rounds a limit down to a multiple of the page size.
+    long limitMib = limitBytes >> 20;
+    if ((get(MEMORY_BUDGET) >> 20) > limitMib) {
+      addProblem(
+          MEMORY_BUDGET,
+          ("exceeds the container (cgroup) memory limit of %s, so the kernel could kill the node."
+                  + " Lower the budget or raise the limit")
+              .formatted(UnitParser.print(limitMib << 20)));
+    }
   }
 
   private void checkFits(MemoryBudget budget) {

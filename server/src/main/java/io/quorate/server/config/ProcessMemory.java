@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -20,7 +21,8 @@ import java.util.stream.Stream;
  */
 public final class ProcessMemory {
   /** Provides no default budget, as for a node that does not own its process. */
-  public static final ProcessMemory UNKNOWN = new ProcessMemory(Optional.empty(), Optional.empty());
+  public static final ProcessMemory UNKNOWN =
+      new ProcessMemory(Optional.empty(), Optional.empty(), OptionalLong::empty);
 
   /** The system property that is true if the launcher derived the heap size from the budget. */
   static final String SIZED_PROPERTY = "quorate.heapFromBudget";
@@ -37,26 +39,40 @@ public final class ProcessMemory {
   private static final Pattern HEAP_OPTION = Pattern.compile("-Xmx|-XX:MaxHeapSize=|-XX:MaxRAM");
 
   private final Optional<RawSettingValue> defaultBudget;
-  // Lazy, because a node that has no budget would load JMX only for this value.
+  // Lazy, because a node that has no budget would load JMX only for these values.
   private final Optional<LongSupplier> heapBytes;
+  private final Supplier<OptionalLong> containerLimit;
 
-  ProcessMemory(Optional<RawSettingValue> defaultBudget, Optional<LongSupplier> heapBytes) {
+  ProcessMemory(
+      Optional<RawSettingValue> defaultBudget,
+      Optional<LongSupplier> heapBytes,
+      Supplier<OptionalLong> containerLimit) {
     this.defaultBudget = defaultBudget;
     this.heapBytes = heapBytes;
+    this.containerLimit = containerLimit;
   }
 
   /** Describes the running server. It has a default budget only if the launcher sized its heap. */
   public static ProcessMemory ofThisProcess() {
     return Boolean.getBoolean(SIZED_PROPERTY)
-        ? new ProcessMemory(Optional.of(detectBudget()), Optional.empty())
-        : new ProcessMemory(Optional.empty(), Optional.of(ProcessMemory::maxHeapBytes));
+        ? withDerivedHeap()
+        : withFixedHeap(ProcessMemory::maxHeapBytes);
   }
 
   /** Describes a server that the launcher would start here with the given environment variables. */
   public static ProcessMemory ofLauncher(Map<String, String> environment) {
     return setsHeapSize(environment)
-        ? UNKNOWN
-        : new ProcessMemory(Optional.of(detectBudget()), Optional.empty());
+        ? new ProcessMemory(Optional.empty(), Optional.empty(), ProcessMemory::detectLimit)
+        : withDerivedHeap();
+  }
+
+  private static ProcessMemory withDerivedHeap() {
+    return new ProcessMemory(
+        Optional.of(detectBudget()), Optional.empty(), ProcessMemory::detectLimit);
+  }
+
+  private static ProcessMemory withFixedHeap(LongSupplier heapBytes) {
+    return new ProcessMemory(Optional.empty(), Optional.of(heapBytes), ProcessMemory::detectLimit);
   }
 
   /** Returns whether the environment variables contain a JVM option that sets the heap size. */
@@ -74,10 +90,25 @@ public final class ProcessMemory {
     return heapBytes.map(LongSupplier::getAsLong);
   }
 
+  /** Returns the memory limit of the process's cgroup in bytes, or empty if there is none. */
+  OptionalLong containerLimit() {
+    return containerLimit.get();
+  }
+
+  private static OptionalLong detectLimit() {
+    long available = availableBytes();
+    return available < machineBytes().orElse(available)
+        ? OptionalLong.of(available)
+        : OptionalLong.empty();
+  }
+
+  /** Returns the cgroup's limit if there is one, and otherwise the machine's memory. */
+  private static long availableBytes() {
+    return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
+  }
+
   private static RawSettingValue detectBudget() {
-    // The JDK reports the cgroup's limit if there is one, and otherwise the machine's memory.
-    long available =
-        ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
+    long available = availableBytes();
     return defaultBudget(available, machineBytes().orElse(available));
   }
 

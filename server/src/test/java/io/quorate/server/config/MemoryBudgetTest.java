@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -67,6 +68,17 @@ class MemoryBudgetTest {
   }
 
   @Test
+  void aBudgetAboveTheContainerLimitIsRejected() {
+    assertRejected(
+        inContainer(1024),
+        Map.of("memory.budget", "2GiB"),
+        "memory limit of 1GiB",
+        "Lower the budget or raise the limit",
+        "found 2GiB");
+    assertTrue(load(inContainer(1024), Map.of("memory.budget", "1GiB")).memory().isPresent());
+  }
+
+  @Test
   void sizesThatExceedTheBudgetAreRejected() {
     assertRejected(
         inContainer(512),
@@ -96,11 +108,13 @@ class MemoryBudgetTest {
 
   private static ProcessMemory inContainer(long mib) {
     return new ProcessMemory(
-        Optional.of(ProcessMemory.defaultBudget(mib * MIB, Long.MAX_VALUE)), Optional.empty());
+        Optional.of(ProcessMemory.defaultBudget(mib * MIB, Long.MAX_VALUE)),
+        Optional.empty(),
+        () -> OptionalLong.of(mib * MIB));
   }
 
   private static ProcessMemory withHeap(long mib) {
-    return new ProcessMemory(Optional.empty(), Optional.of(() -> mib * MIB));
+    return new ProcessMemory(Optional.empty(), Optional.of(() -> mib * MIB), OptionalLong::empty);
   }
 
   private static NodeConfig load(ProcessMemory process, Map<String, String> settings) {
