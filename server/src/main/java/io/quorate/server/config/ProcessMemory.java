@@ -12,8 +12,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * The inputs of the {@link MemoryBudget} that come from the machine and the JVM rather than from
@@ -36,7 +34,6 @@ public final class ProcessMemory {
 
   private static final long MIB = 1L << 20;
   private static final long MAX_MACHINE_SHARE = 4096 * MIB;
-  private static final Pattern HEAP_OPTION = Pattern.compile("-Xmx|-XX:MaxHeapSize=|-XX:MaxRAM");
 
   private final Optional<RawSettingValue> defaultBudget;
   // Lazy, because a node that has no budget would load JMX only for these values.
@@ -61,8 +58,9 @@ public final class ProcessMemory {
 
   /** Describes a server that the launcher would start here with the given environment variables. */
   public static ProcessMemory ofLauncher(Map<String, String> environment) {
-    return setsHeapSize(environment)
-        ? new ProcessMemory(Optional.empty(), Optional.empty(), ProcessMemory::detectLimit)
+    var options = new HeapOptions(environment);
+    return options.setsMaximum()
+        ? withFixedHeap(() -> options.maxBytes(ProcessMemory::availableBytes))
         : withDerivedHeap();
   }
 
@@ -77,8 +75,7 @@ public final class ProcessMemory {
 
   /** Returns whether the environment variables contain a JVM option that sets the heap size. */
   public static boolean setsHeapSize(Map<String, String> environment) {
-    return Stream.of("QUORATE_JVM_OPTS", "JDK_JAVA_OPTIONS", "JAVA_TOOL_OPTIONS")
-        .anyMatch(name -> HEAP_OPTION.matcher(environment.getOrDefault(name, "")).find());
+    return new HeapOptions(environment).setsMaximum();
   }
 
   Optional<RawSettingValue> defaultBudget() {

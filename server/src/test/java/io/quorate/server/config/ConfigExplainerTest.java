@@ -77,6 +77,23 @@ class ConfigExplainerTest {
 
   @ParameterizedTest
   @CsvSource({
+    "-Xmx320m, 320MiB",
+    "-Xmx1g -XX:MaxHeapSize=209715200, 200MiB",
+    "-XX:MaxRAM=1G, 256MiB",
+    "-XX:MaxRAM=1000m -XX:MaxRAMPercentage=30.0, 300MiB"
+  })
+  void showsTheSplitWithAnExplicitHeapSize(String options, String heap) {
+    String text =
+        ConfigExplainer.explain(
+            file,
+            Map.of("QUORATE_JVM_OPTS", options),
+            Map.of("memory.budget", "1GiB"),
+            WriteRate.ASSUMED);
+    assertContains(text, "is split as follows: heap " + heap);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
     "backup.ping_url, https://me:s3cret@example.com:81/s3cret?s3cret,"
         + " https://example.com:81/(hidden)",
     "replication.on_promotion, /usr/bin/curl -u me:s3cret example.com, /usr/bin/curl (hidden)",
