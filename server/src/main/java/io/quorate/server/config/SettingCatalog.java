@@ -293,10 +293,11 @@ final class SettingCatalog {
   static final Setting<Long> MEMORY_BUDGET =
       constant(
           "memory.budget",
-          bytes(0, 1024 * GIB)
+          bytes(0, Long.MAX_VALUE)
+              .withSyntax("an integer with a binary unit, such as 1536MiB or 2GiB")
               .where(
-                  "at least 512MiB, which is the minimum for a node, or 0",
-                  size -> size == 0 || size >= MemoryBudget.MIN_BYTES),
+                  "0, or at least 512MiB (the minimum for a node) and at most 1TiB",
+                  size -> size == 0 || (size >= MemoryBudget.MIN_BYTES && size <= 1024 * GIB)),
           0L,
           "The total memory of the node, from which its heap, caches and buffers are derived. With"
               + " `quorate server`, the default is the container's memory limit, or else a quarter"

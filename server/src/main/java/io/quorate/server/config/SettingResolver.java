@@ -195,7 +195,7 @@ final class SettingResolver {
           "%s: expected %s, found \"%s\" (%s)"
               .formatted(
                   key.name(),
-                  key.type().expected(),
+                  e instanceof SettingSyntaxException ? e.getMessage() : key.type().expected(),
                   SettingTypes.mayContainSecrets(key.type())
                       ? SettingTypes.HIDDEN
                       : SettingTypes.mayContainSecrets(key.type())

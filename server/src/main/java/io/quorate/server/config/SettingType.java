@@ -23,6 +23,23 @@ record SettingType<T>(String expected, Function<String, T> parse, Function<T, St
         print);
   }
 
+  /**
+   * Returns a type that reports malformed text with {@code syntax}, even if {@link #where} later
+   * replaces the description of the valid values.
+   */
+  SettingType<T> withSyntax(String syntax) {
+    return new SettingType<>(
+        expected,
+        text -> {
+          try {
+            return parse.apply(text);
+          } catch (IllegalArgumentException e) {
+            throw new SettingSyntaxException(syntax, e);
+          }
+        },
+        print);
+  }
+
   SettingType<T> printedAs(Function<T, String> printer) {
     return new SettingType<>(expected, parse, printer);
   }

@@ -67,6 +67,16 @@ class MemoryBudgetTest {
     assertRejected(inContainer(256), Map.of(), "at least 512MiB", "\"256MiB\" (container limit)");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "2GB, expected an integer with a binary unit",
+    "1.5GiB, expected an integer with a binary unit",
+    "2TiB, at most 1TiB"
+  })
+  void anInvalidBudgetIsReportedWithItsCause(String budget, String cause) {
+    assertRejected(withHeap(256), Map.of("memory.budget", budget), cause, budget);
+  }
+
   @Test
   void aBudgetAboveTheContainerLimitIsRejected() {
     assertRejected(
