@@ -6,13 +6,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the {@code quorate} script in a source tree that has no jar and a failing Maven stub. */
+/** Tests the launcher scripts with stubs in place of Maven and Java. */
 @EnabledOnOs(OS.LINUX) // needs flock
 class LauncherTest {
   @TempDir private Path root;
@@ -37,5 +40,39 @@ class LauncherTest {
     }
     assertTrue(String.valueOf(launcher.errorReader().readLine()).contains("building"));
     assertEquals(1, launcher.waitFor());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"quorate", "deploy/quorate"})
+  @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void passesAllJvmOptionsToTheServer(String launcher) throws Exception {
+    var script = Files.copy(Path.of("..", launcher), root.resolve("quorate"));
+    Files.createFile(root.resolve("pom.xml"));
+    Files.createFile(Files.createDirectories(root.resolve("cli/target")).resolve("quorate.jar"));
+    Files.writeString(root.resolve("release"), "JAVA_VERSION=25\n");
+    // As the short-lived JVM, the stub prints an option if it receives _JAVA_OPTIONS only as input.
+    var java =
+        Files.writeString(
+            Files.createDirectory(root.resolve("bin")).resolve("java"),
+            """
+            #!/bin/sh
+            case "$*/$_JAVA_OPTIONS/$QUORATE_JVM_OPTS" in
+              *LauncherOptions*//*-Dlast) echo -Dderived ;;
+              *LauncherOptions*) ;;
+              *) printf '%s\\n' "$@" ;;
+            esac
+            """);
+    Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwx------"));
+    var builder = new ProcessBuilder("bash", script.toString(), "server");
+    builder.environment().put("JAVA_HOME", root.toString());
+    builder.environment().put("PATH", root.resolve("bin") + ":" + System.getenv("PATH"));
+    builder.environment().put("QUORATE_JVM_OPTS", "-Dfirst\n  -Dsecond\n");
+    builder.environment().put("_JAVA_OPTIONS", "-Dlast");
+
+    try (var output = builder.start().inputReader()) {
+      var arguments = output.lines().toList();
+      assertTrue(
+          arguments.containsAll(List.of("-Dderived", "-Dfirst", "-Dsecond")), arguments::toString);
+    }
   }
 }

@@ -47,13 +47,14 @@ public final class LauncherOptions {
     if (file != null && !Files.isRegularFile(file)) {
       return List.of();
     }
+    var process = ProcessMemory.ofLauncher(environment);
     try {
-      return NodeConfig.load(file, environment, overrides, ProcessMemory.ofLauncher(environment))
+      return NodeConfig.load(file, environment, overrides, process)
           .memory()
-          .map(budget -> budget.jvmOptions(!ProcessMemory.setsHeapSize(environment)))
+          .map(budget -> budget.jvmOptions(!process.hasFixedHeap()))
           .orElse(List.of());
     } catch (ConfigException e) {
-      return ProcessMemory.setsHeapSize(environment) ? List.of() : ProcessMemory.UNSIZED_OPTIONS;
+      return process.hasFixedHeap() ? List.of() : process.unsizedOptions();
     }
   }
 }

@@ -11,6 +11,8 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class LauncherOptionsTest {
   @TempDir Path directory;
@@ -42,6 +44,39 @@ class LauncherOptionsTest {
   @Test
   void anExplicitHeapSizeIsRespected() {
     assertEquals(List.of(), heap(Map.of("QUORATE_JVM_OPTS", "-Xmx300m"), "--config", file));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"QUORATE_JVM_OPTS", "JDK_JAVA_OPTIONS", "JAVA_TOOL_OPTIONS", "_JAVA_OPTIONS"})
+  void aHeapSizeIsFoundInEveryVariable(String name) {
+    assertEquals(List.of(), heap(Map.of(name, "-Xss1m\n-Xmx300m\n"), "--config", file));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"@", "-XX:VMOptionsFile="})
+  void aHeapSizeIsFoundInAnOptionsFile(String prefix) throws IOException {
+    var options = Files.writeString(directory.resolve("jvm.options"), "-Xss1m\n\"-Xmx300m\"\n");
+    assertEquals(List.of(), heap(Map.of("QUORATE_JVM_OPTS", prefix + options), "--config", file));
+  }
+
+  @Test
+  void commentsAndPropertyValuesDoNotSetTheHeapSize() throws IOException {
+    var options =
+        Files.writeString(directory.resolve("jvm.options"), "# -Xmx1g\n-Dchild='-ea -Xmx1g'\n");
+    assertEquals(
+        List.of("-Xmx288m"), heap(Map.of("QUORATE_JVM_OPTS", "@" + options), "--config", file));
+  }
+
+  @Test
+  void theHeapIsAtLeastTheInitialHeapSize() {
+    assertEquals(
+        List.of("-Xmx288m"), heap(Map.of("QUORATE_JVM_OPTS", "-Xms64m"), "--config", file));
+    assertEquals(
+        List.of("-Xmx320m"), heap(Map.of("QUORATE_JVM_OPTS", "-Xms320m"), "--config", file));
+    // This heap exceeds the budget, but the server must start in order to report that.
+    assertEquals(
+        List.of("-Xmx2048m"), heap(Map.of("QUORATE_JVM_OPTS", "-Xms2g"), "--config", file));
   }
 
   @Test

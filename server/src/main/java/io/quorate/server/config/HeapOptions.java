@@ -1,5 +1,11 @@
 package io.quorate.server.config;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -16,10 +22,15 @@ import java.util.stream.Stream;
 final class HeapOptions {
   /** The variables in the order in which the JVM applies them. The last option takes effect. */
   private static final List<String> VARIABLES =
-      List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "QUORATE_JVM_OPTS");
+      List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "QUORATE_JVM_OPTS", "_JAVA_OPTIONS");
+
+  /** Matches a comment, or an option that may contain quoted parts. */
+  private static final Pattern TOKEN = Pattern.compile("#.*|(?:\"[^\"]*\"|'[^']*'|[^\\s\"']+)++");
 
   private static final String SIZE = "(\\d{1,18})([kKmMgGtT]?)";
   private static final Pattern MAX_HEAP = Pattern.compile("(?:-Xmx|-XX:MaxHeapSize=)" + SIZE);
+  private static final Pattern INITIAL_HEAP =
+      Pattern.compile("(?:-Xms|-XX:InitialHeapSize=)" + SIZE);
   private static final Pattern MAX_RAM = Pattern.compile("-XX:MaxRAM=" + SIZE);
   private static final Pattern MAX_RAM_PERCENTAGE =
       Pattern.compile("-XX:MaxRAMPercentage=(\\d+\\.?\\d*)");
@@ -30,8 +41,34 @@ final class HeapOptions {
   HeapOptions(Map<String, String> environment) {
     options =
         VARIABLES.stream()
-            .flatMap(name -> Stream.of(environment.getOrDefault(name, "").split("\\s+")))
+            .flatMap(name -> split(environment.getOrDefault(name, "")))
+            .flatMap(option -> expand("@", option))
+            .flatMap(option -> expand("-XX:VMOptionsFile=", option))
             .toList();
+  }
+
+  private static Stream<String> split(String text) {
+    return TOKEN.matcher(text).results().map(token -> token.group().replaceAll("[\"']", ""));
+  }
+
+  /** Replaces an option that consists of {@code prefix} and a path with the file's options. */
+  private static Stream<String> expand(String prefix, String option) {
+    if (!option.startsWith(prefix)) {
+      return Stream.of(option);
+    }
+    try {
+      Path file = Path.of(option.substring(prefix.length()));
+      // Reading a pipe here would leave nothing for the server's JVM to read.
+      return Files.isRegularFile(file) ? split(Files.readString(file, ISO_8859_1)) : Stream.empty();
+    } catch (IOException | InvalidPathException e) {
+      // The server's JVM reports a file that it cannot read.
+      return Stream.empty();
+    }
+  }
+
+  /** Returns the initial heap size, or 0 if no option sets it. */
+  long initialBytes() {
+    return size(INITIAL_HEAP).orElse(0L);
   }
 
   /** Returns whether an option determines the maximum heap size. */
@@ -42,7 +79,8 @@ final class HeapOptions {
 
   /** Returns the maximum heap size, which the JVM may round up to its heap alignment. */
   long maxBytes(LongSupplier availableBytes) {
-    return size(MAX_HEAP).orElseGet(() -> shareOf(size(MAX_RAM).orElseGet(availableBytes::getAsLong)));
+    return size(MAX_HEAP)
+        .orElseGet(() -> shareOf(size(MAX_RAM).orElseGet(availableBytes::getAsLong)));
   }
 
   private long shareOf(long ramBytes) {

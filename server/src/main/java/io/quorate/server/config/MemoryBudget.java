@@ -32,7 +32,7 @@ public record MemoryBudget(
         : Optional.of(
             new MemoryBudget(
                 total,
-                process.heapBytes().orElse(defaultHeap(total)),
+                process.heapBytes(total),
                 settings.get(SettingCatalog.MEMTABLE),
                 settings.get(SettingCatalog.BLOCK_CACHE),
                 settings.get(SettingCatalog.RECORD_CACHE)));

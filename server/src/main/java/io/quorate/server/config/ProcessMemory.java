@@ -20,22 +20,16 @@ import java.util.function.Supplier;
 public final class ProcessMemory {
   /** Provides no default budget, as for a node that does not own its process. */
   public static final ProcessMemory UNKNOWN =
-      new ProcessMemory(Optional.empty(), Optional.empty(), OptionalLong::empty);
+      new ProcessMemory(Optional.empty(), Optional.empty(), 0, OptionalLong::empty);
 
   /** The system property that is true if the launcher derived the heap size from the budget. */
   static final String SIZED_PROPERTY = "quorate.heapFromBudget";
-
-  /**
-   * The JVM options of a server whose configuration is invalid. With them, the server derives the
-   * same default budget as the launcher, and reports the same problems.
-   */
-  public static final List<String> UNSIZED_OPTIONS =
-      List.of("-Xmx160m", "-D" + SIZED_PROPERTY + "=true");
 
   private static final long MIB = 1L << 20;
   private static final long MAX_MACHINE_SHARE = 4096 * MIB;
 
   private final Optional<RawSettingValue> defaultBudget;
+  private final long initialHeapBytes;
   // Lazy, because a node that has no budget would load JMX only for these values.
   private final Optional<LongSupplier> heapBytes;
   private final Supplier<OptionalLong> containerLimit;
@@ -43,16 +37,18 @@ public final class ProcessMemory {
   ProcessMemory(
       Optional<RawSettingValue> defaultBudget,
       Optional<LongSupplier> heapBytes,
+      long initialHeapBytes,
       Supplier<OptionalLong> containerLimit) {
     this.defaultBudget = defaultBudget;
     this.heapBytes = heapBytes;
+    this.initialHeapBytes = initialHeapBytes;
     this.containerLimit = containerLimit;
   }
 
   /** Describes the running server. It has a default budget only if the launcher sized its heap. */
   public static ProcessMemory ofThisProcess() {
     return Boolean.getBoolean(SIZED_PROPERTY)
-        ? withDerivedHeap()
+        ? withDerivedHeap(new HeapOptions(System.getenv()))
         : withFixedHeap(ProcessMemory::maxHeapBytes);
   }
 
@@ -61,30 +57,48 @@ public final class ProcessMemory {
     var options = new HeapOptions(environment);
     return options.setsMaximum()
         ? withFixedHeap(() -> options.maxBytes(ProcessMemory::availableBytes))
-        : withDerivedHeap();
+        : withDerivedHeap(options);
   }
 
-  private static ProcessMemory withDerivedHeap() {
+  private static ProcessMemory withDerivedHeap(HeapOptions options) {
     return new ProcessMemory(
-        Optional.of(detectBudget()), Optional.empty(), ProcessMemory::detectLimit);
+        Optional.of(detectBudget()),
+        Optional.empty(),
+        Math.ceilDiv(options.initialBytes(), MIB) * MIB,
+        ProcessMemory::detectLimit);
   }
 
   private static ProcessMemory withFixedHeap(LongSupplier heapBytes) {
-    return new ProcessMemory(Optional.empty(), Optional.of(heapBytes), ProcessMemory::detectLimit);
+    return new ProcessMemory(
+        Optional.empty(), Optional.of(heapBytes), 0, ProcessMemory::detectLimit);
   }
 
-  /** Returns whether the environment variables contain a JVM option that sets the heap size. */
-  public static boolean setsHeapSize(Map<String, String> environment) {
-    return new HeapOptions(environment).setsMaximum();
+  /** Returns whether the operator has chosen the maximum heap size. */
+  public boolean hasFixedHeap() {
+    return heapBytes.isPresent();
+  }
+
+  /**
+   * Returns the JVM options of a server whose configuration is invalid. With them, the server
+   * derives the same default budget as the launcher, and reports the same problems.
+   */
+  public List<String> unsizedOptions() {
+    long heapMib = heapBytes(MemoryBudget.MIN_BYTES) / MIB;
+    return List.of("-Xmx" + heapMib + "m", "-D" + SIZED_PROPERTY + "=true");
   }
 
   Optional<RawSettingValue> defaultBudget() {
     return defaultBudget;
   }
 
-  /** Returns the maximum heap size, or empty if the budget is free to choose it. */
-  Optional<Long> heapBytes() {
-    return heapBytes.map(LongSupplier::getAsLong);
+  /**
+   * Returns the maximum heap size under a budget. A derived size is at least the operator's {@code
+   * -Xms}, because the JVM would not start otherwise.
+   */
+  long heapBytes(long budgetBytes) {
+    return heapBytes
+        .map(LongSupplier::getAsLong)
+        .orElse(Math.max(MemoryBudget.defaultHeap(budgetBytes), initialHeapBytes));
   }
 
   /** Returns the memory limit of the process's cgroup in bytes, or empty if there is none. */

@@ -120,11 +120,13 @@ class MemoryBudgetTest {
     return new ProcessMemory(
         Optional.of(ProcessMemory.defaultBudget(mib * MIB, Long.MAX_VALUE)),
         Optional.empty(),
+        0,
         () -> OptionalLong.of(mib * MIB));
   }
 
   private static ProcessMemory withHeap(long mib) {
-    return new ProcessMemory(Optional.empty(), Optional.of(() -> mib * MIB), OptionalLong::empty);
+    return new ProcessMemory(
+        Optional.empty(), Optional.of(() -> mib * MIB), 0, OptionalLong::empty);
   }
 
   private static NodeConfig load(ProcessMemory process, Map<String, String> settings) {
