@@ -160,8 +160,7 @@ public final class Main {
         "the memory budget is {} MiB, with a heap of {} MiB",
         budget.totalBytes() >> 20,
         budget.heapBytes() >> 20);
-    MemoryMonitor.ofThisProcess()
-        .enable(budget.totalBytes(), budget.usableBytes(), budget.maxDirectBytes());
+    MemoryMonitor.ofThisProcess().enable(budget.totalBytes(), budget.usableBytes());
   }
 
   /**

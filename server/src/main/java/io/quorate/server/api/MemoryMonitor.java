@@ -1,6 +1,7 @@
 package io.quorate.server.api;
 
 import com.google.common.base.Suppliers;
+import com.sun.management.HotSpotDiagnosticMXBean;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
@@ -38,9 +39,9 @@ public final class MemoryMonitor {
    * Starts to report pressure. Only a node that owns its process may call this method.
    *
    * @param maxResidentBytes the anonymous resident memory above which the node is under pressure
-   * @param maxDirectBytes the JVM's limit on direct memory
    */
-  public void enable(long budgetBytes, long maxResidentBytes, long maxDirectBytes) {
+  public void enable(long budgetBytes, long maxResidentBytes) {
+    long maxDirectBytes = maxDirectBytes();
     this.budgetBytes = budgetBytes;
     pressure =
         Suppliers.memoizeWithExpiration(
@@ -77,6 +78,13 @@ public final class MemoryMonitor {
     } catch (IOException e) {
       return 0;
     }
+  }
+
+  /** Returns the JVM's limit on direct memory in bytes, which defaults to the heap size. */
+  public static long maxDirectBytes() {
+    var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+    long configured = Long.parseLong(jvm.getVMOption("MaxDirectMemorySize").getValue());
+    return configured == 0 ? Runtime.getRuntime().maxMemory() : configured;
   }
 
   private static long directBytes() {

@@ -1,11 +1,17 @@
 package io.quorate.server.api;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.lang.ref.Reference;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class MemoryMonitorTest {
   private static final long UNLIMITED = Long.MAX_VALUE;
@@ -15,14 +21,43 @@ class MemoryMonitorTest {
   @Test
   void reportsNoPressureWithinTheLimits() {
     assertFalse(monitor.isUnderPressure());
-    monitor.enable(UNLIMITED, UNLIMITED, UNLIMITED);
+    monitor.enable(UNLIMITED, UNLIMITED);
     assertFalse(monitor.isUnderPressure());
   }
 
   @Test
   @EnabledOnOs(OS.LINUX)
   void reportsPressureAboveTheResidentLimit() {
-    monitor.enable(UNLIMITED, MemoryMonitor.residentBytes() / 2, UNLIMITED);
+    monitor.enable(UNLIMITED, MemoryMonitor.residentBytes() / 2);
     assertTrue(monitor.isUnderPressure());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"-Xmx32m, true", "-XX:MaxDirectMemorySize=32m, true", "-Xmx64m, false"})
+  void comparesDirectMemoryWithTheLimitOfTheJvm(String option, String pressure) throws Exception {
+    var java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    var classPath = System.getProperty("java.class.path");
+    var process =
+        new ProcessBuilder(java, option, "-cp", classPath, DirectAllocation.class.getName())
+            .redirectError(ProcessBuilder.Redirect.INHERIT)
+            .start();
+    try (var output = process.inputReader()) {
+      assertEquals(pressure, output.readLine());
+    }
+  }
+
+  /** Allocates 29 MiB of direct memory, and prints whether the process is under pressure. */
+  static final class DirectAllocation {
+    private DirectAllocation() {}
+
+    public static void main(String[] arguments) {
+      var buffer = ByteBuffer.allocateDirect(29 << 20);
+      try {
+        MemoryMonitor.ofThisProcess().enable(UNLIMITED, UNLIMITED);
+        System.out.println(MemoryMonitor.ofThisProcess().isUnderPressure());
+      } finally {
+        Reference.reachabilityFence(buffer);
+      }
+    }
   }
 }

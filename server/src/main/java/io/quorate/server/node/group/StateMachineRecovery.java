@@ -1,8 +1,8 @@
 package io.quorate.server.node.group;
 
-import com.sun.management.HotSpotDiagnosticMXBean;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
+import io.quorate.server.api.MemoryMonitor;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.raft.GroupSpec;
@@ -23,7 +23,6 @@ import io.quorate.store.StateDirectory;
 import io.quorate.store.StorageException;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -234,9 +233,7 @@ public final class StateMachineRecovery
    * direct memory.
    */
   private static long recordCache(long configured) {
-    var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
-    long maxDirectMemory = Long.parseLong(jvm.getVMOption("MaxDirectMemorySize").getValue());
-    long max = (maxDirectMemory == 0 ? Runtime.getRuntime().maxMemory() : maxDirectMemory) / 2;
+    long max = MemoryMonitor.maxDirectBytes() / 2;
     if (configured > max) {
       LOG.warn(
           "state.record_cache is {} but is capped at {}, half of -XX:MaxDirectMemorySize",
