@@ -168,6 +168,7 @@
                 <argument>-XX:+UseCompactObjectHeaders</argument>
                 <argument>-XX:+UnlockDiagnosticVMOptions</argument>
                 <argument>-XX:-AOTRecordTraining</argument>
+                <argument>-XX:-AOTAdapterCaching</argument>
                 <argument>-Djava.locale.providers=SPI</argument>
                 <argument>-Xlog:aot=error</argument>
                 <argument>-XX:AOTCacheOutput=${project.build.directory}/quorate.aot</argument>
@@ -224,6 +225,7 @@
                 <argument>io.quorate.cli.local.AotTrainingCommands</argument>
                 <!-- The remaining arguments are for the JVM that performs the training run. -->
                 <argument>@${project.basedir}/commands.options</argument>
+                <argument>-XX:-AOTAdapterCaching</argument>
                 <argument>-Xlog:aot=error</argument>
                 <argument>-XX:AOTCacheOutput=${project.build.directory}/commands.aot</argument>
               </arguments>
