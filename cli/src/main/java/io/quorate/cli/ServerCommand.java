@@ -41,6 +41,10 @@ final class ServerCommand extends Subcommand {
                 + " node.region and node.data_dir");
       }
     }
+    // The launcher scripts apply the server's JVM options only if this command is the first word.
+    if (!spec().root().commandLine().getParseResult().originalArgs().getFirst().equals("server")) {
+      throw usage("`server` must be the first argument; put all options after it");
+    }
     return io.quorate.server.Main.run(config, settings);
   }
 }
