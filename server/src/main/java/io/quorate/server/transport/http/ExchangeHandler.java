@@ -46,6 +46,12 @@ final class ExchangeHandler extends Handler.Abstract.NonBlocking {
 
   @Override
   public boolean handle(Request request, Response response, Callback callback) {
+    // Jetty closes an idle connection by shutting down its output, and still reads requests from
+    // it. Such a request must not run, because its response cannot be sent.
+    if (request.getConnectionMetaData().getConnection().getEndPoint().isOutputShutdown()) {
+      callback.failed(new Request.Handler.AbortException("the connection is closing"));
+      return true;
+    }
     HttpRequestExchange exchange = begin(request, response, callback);
     if (config.security().mode().acceptsPlaintext() || exchange.tlsSession() != null) {
       exchange.run(router, console);

@@ -7,7 +7,6 @@ import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
-import org.eclipse.jetty.server.NetworkConnectionLimit;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
@@ -39,7 +38,6 @@ final class JettyListener implements AutoCloseable {
       Math.clamp(Runtime.getRuntime().availableProcessors() / 4, 1, 8);
 
   private static final int THREAD_IDLE_MS = 5_000;
-  private static final int IDLE_TIMEOUT_AT_LIMIT_MS = 1000;
 
   private final Server server;
   private final ServerConnector connector;
@@ -59,6 +57,7 @@ final class JettyListener implements AutoCloseable {
   static JettyListener open(HttpConfig config, Handler handler, Request.Handler errors) {
     Server server = new Server(createThreadPool());
     ProtocolDetector detector = ProtocolDetector.create(config, Math.max(1, MAX_CONNECTIONS / 2));
+    HttpConfiguration http = createHttpConfiguration();
     ServerConnector connector =
         new ServerConnector(
             server,
@@ -68,14 +67,16 @@ final class JettyListener implements AutoCloseable {
             ACCEPTORS,
             SELECTORS,
             detector,
-            new HttpConnectionFactory(createHttpConfiguration()));
+            new HttpConnectionFactory(http));
     connector.setHost(config.host());
     connector.setPort(config.port());
     // With the default of 50, the kernel drops a probe's connection during a burst of others.
     connector.setAcceptQueueSize(MAX_CONNECTIONS);
     connector.setIdleTimeout(config.clientTimeout().toMillis());
     server.addConnector(connector);
-    server.addBean(createConnectionLimit(connector));
+    var connectionLimit = new HttpConnectionLimit(MAX_CONNECTIONS, connector);
+    server.addBean(connectionLimit);
+    http.addCustomizer(connectionLimit);
     // A server whose handler can be replaced treats every handler as blocking.
     server.setDynamic(false);
     server.setHandler(handler);
@@ -111,16 +112,6 @@ final class JettyListener implements AutoCloseable {
     threads.setName("quorate-http");
     threads.setDaemon(true);
     return threads;
-  }
-
-  /**
-   * Creates the connection limit. Once the limit is reached, idle connections are closed after a
-   * much shorter timeout.
-   */
-  private static NetworkConnectionLimit createConnectionLimit(ServerConnector connector) {
-    NetworkConnectionLimit limit = new NetworkConnectionLimit(MAX_CONNECTIONS, connector);
-    limit.setEndPointIdleTimeout(IDLE_TIMEOUT_AT_LIMIT_MS);
-    return limit;
   }
 
   private static HttpConfiguration createHttpConfiguration() {
