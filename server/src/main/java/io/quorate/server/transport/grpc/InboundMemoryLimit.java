@@ -6,20 +6,23 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.WatchGrpc;
+import io.quorate.server.api.ReceiveBufferLimiter;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.api.RequestMemoryLimiter;
+import io.quorate.server.transport.rpc.AsyncCalls;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
  * Limits the direct memory used by partially received client messages. gRPC buffers a complete
  * message for every call before the service sees it, and has no limit across calls. A call that
- * exceeds the limit fails with {@code OVERLOADED}.
+ * exceeds the limit, or whose message is stalled when the limit is reached, fails with {@code
+ * OVERLOADED}.
  *
  * <p>There is one instance per call, used on the call's event loop.
  */
 final class InboundMemoryLimit extends ServerStreamTracer {
-  private static final RequestMemoryLimiter BUFFERS =
-      new RequestMemoryLimiter(Math.max(16 << 20, Runtime.getRuntime().maxMemory() / 8));
+  private static final ReceiveBufferLimiter BUFFERS =
+      new ReceiveBufferLimiter(Math.max(16 << 20, Runtime.getRuntime().maxMemory() / 8));
   private static final Context.Key<InboundMemoryLimit> KEY = Context.key("inbound-limit");
 
   /** A tracer factory that applies the memory limit to every call of the Kv and Watch services. */
@@ -34,7 +37,9 @@ final class InboundMemoryLimit extends ServerStreamTracer {
         }
       };
 
-  private final RequestMemoryLimiter.Reservation buffered = BUFFERS.open();
+  private final Executor eventLoop = AsyncCalls.eventLoop();
+  private final ReceiveBufferLimiter.Buffer buffered =
+      BUFFERS.open(reason -> AsyncCalls.executeOrRun(eventLoop, () -> fail(reason)));
   private Consumer<RequestException> abort = reason -> {};
   private boolean closed;
 
@@ -59,8 +64,13 @@ final class InboundMemoryLimit extends ServerStreamTracer {
     try {
       reserve(bytes);
     } catch (RequestException e) {
-      close();
-      abort.accept(e);
+      fail(e);
+    }
+  }
+
+  private void fail(RequestException reason) {
+    if (close()) {
+      abort.accept(reason);
     }
   }
 
@@ -70,14 +80,17 @@ final class InboundMemoryLimit extends ServerStreamTracer {
     }
   }
 
-  private synchronized void close() {
+  /** Releases the memory, and returns whether the call was still open. */
+  private synchronized boolean close() {
+    boolean wasOpen = !closed;
     closed = true;
-    buffered.close();
+    buffered.release();
+    return wasOpen;
   }
 
   @Override
   public void inboundMessageRead(int number, long wireBytes, long uncompressedBytes) {
-    buffered.close();
+    buffered.release();
   }
 
   @Override

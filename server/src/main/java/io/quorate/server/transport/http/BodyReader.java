@@ -1,37 +1,51 @@
 package io.quorate.server.transport.http;
 
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.api.ReceiveBufferLimiter;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.transport.rpc.AsyncCalls;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
-import java.util.function.IntConsumer;
 import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.util.thread.Invocable;
 
 /** Reads an HTTP request body without blocking, and completes with the body's bytes. */
 final class BodyReader extends CompletableFuture<byte[]> implements Invocable.Task {
-  private final Content.Source source;
+  /**
+   * The limit is a sixteenth of the heap. A growing buffer can be twice the size of its content.
+   */
+  private static final ReceiveBufferLimiter BUFFERS =
+      new ReceiveBufferLimiter(Runtime.getRuntime().maxMemory() / 16);
+
+  private final Request request;
   private final int maxBytes;
-  private final IntConsumer onChunk;
   private final InvocationType invocationType;
   private final ByteArrayOutputStream buffer = new ByteArrayOutputStream();
+  private final ReceiveBufferLimiter.Buffer memory;
 
   /**
    * Creates a reader, which starts when {@link #run} is called.
    *
    * @param maxBytes the maximum size of the body, in bytes
-   * @param onChunk a callback that receives the size of each chunk and may throw to reject the
-   *     request
    * @param invocationType whether the stages that depend on this future may block. If they do not,
    *     Jetty runs them on its selector thread
    */
-  BodyReader(
-      Content.Source source, int maxBytes, IntConsumer onChunk, InvocationType invocationType) {
+  BodyReader(Request request, int maxBytes, InvocationType invocationType) {
     this.invocationType = invocationType;
-    this.source = source;
+    this.request = request;
     this.maxBytes = maxBytes;
-    this.onChunk = onChunk;
+    Executor pool = request.getComponents().getExecutor();
+    this.memory = BUFFERS.open(reason -> AsyncCalls.executeOrRun(pool, () -> abort(reason)));
+  }
+
+  private void abort(RequestException reason) {
+    if (!isDone()) {
+      request.fail(reason);
+    }
   }
 
   @Override
@@ -44,29 +58,33 @@ final class BodyReader extends CompletableFuture<byte[]> implements Invocable.Ta
   public void run() {
     try {
       while (!isDone()) {
-        Content.Chunk chunk = source.read();
+        Content.Chunk chunk = request.read();
         if (chunk == null) {
-          source.demand(this);
+          request.demand(this);
           return;
         }
         append(chunk);
       }
     } catch (RuntimeException e) {
+      memory.release();
       completeExceptionally(e);
     }
   }
 
   private void append(Content.Chunk chunk) {
     if (Content.Chunk.isFailure(chunk)) {
-      completeExceptionally(failure(chunk.getFailure()));
-      return;
+      throw failure(chunk.getFailure());
     }
     try {
       ByteBuffer bytes = chunk.getByteBuffer();
       if (buffer.size() + bytes.remaining() > maxBytes) {
         throw HttpException.tooLarge(maxBytes);
       }
-      onChunk.accept(bytes.remaining());
+      // The last chunk is not held while waiting for the client, so a body that arrives at once
+      // never depends on this limit.
+      if (!chunk.isLast() && buffer.size() + bytes.remaining() != request.getLength()) {
+        memory.grow(bytes.remaining());
+      }
       byte[] copy = new byte[bytes.remaining()];
       bytes.get(copy);
       buffer.writeBytes(copy);
@@ -74,11 +92,15 @@ final class BodyReader extends CompletableFuture<byte[]> implements Invocable.Ta
       chunk.release();
     }
     if (chunk.isLast()) {
+      memory.release();
       complete(buffer.toByteArray());
     }
   }
 
-  private static HttpException failure(Throwable cause) {
+  private static RuntimeException failure(Throwable cause) {
+    if (cause instanceof RequestException evicted) {
+      return evicted;
+    }
     return cause instanceof TimeoutException
         ? new HttpException(
             408, ErrorCode.TIMEOUT, "timed out reading the request body; retry the request")

@@ -185,6 +185,7 @@ final class HttpRequestExchange {
     return (hasNoBody() ? CompletableFuture.completedFuture(NO_FIELDS) : readBody(route))
         .thenCompose(
             body -> {
+              memory.grow(BODY_COPIES * body.length);
               memory.grow(Json.heapBytes(body));
               // The client can delay its body until after it has lost access.
               return call(route, decoder, body, config.access().authorize(route, caller));
@@ -282,21 +283,14 @@ final class HttpRequestExchange {
           ErrorCode.INVALID_ARGUMENT,
           "the request body must be JSON with Content-Type " + JSON + "; found " + type);
     }
-    long contentLength = request.getLength();
-    if (contentLength > config.maxBodyBytes()) {
+    if (request.getLength() > config.maxBodyBytes()) {
       throw HttpException.tooLarge(config.maxBodyBytes());
-    }
-    if (contentLength > 0) {
-      // Reserve memory for the whole body up front. Otherwise many partially received bodies could
-      // exhaust the memory, and none of them could finish.
-      memory.grow(BODY_COPIES * contentLength);
     }
     Scheduler.Task timeout = scheduleTimeout(() -> request.fail(new TimeoutException()));
     BodyReader body =
         new BodyReader(
             request,
             config.maxBodyBytes(),
-            contentLength < 0 ? bytes -> memory.grow(BODY_COPIES * bytes) : expected -> {},
             isNonBlocking(route) ? InvocationType.NON_BLOCKING : InvocationType.BLOCKING);
     body.run();
     return body.whenComplete((bytes, failure) -> timeout.cancel());
