@@ -21,7 +21,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
@@ -65,6 +64,7 @@ final class HttpRequestExchange {
   private final Request request;
   private final Response response;
   private final Callback callback;
+  private final Scheduler scheduler;
   private final Map<String, String> responseHeaders = new ConcurrentHashMap<>();
 
   HttpRequestExchange(
@@ -84,6 +84,7 @@ final class HttpRequestExchange {
     this.request = request;
     this.response = response;
     this.callback = callback;
+    this.scheduler = request.getComponents().getScheduler();
   }
 
   void run(Router router, ConsoleFiles console) {
@@ -158,7 +159,7 @@ final class HttpRequestExchange {
     Caller caller = config.access().check(route, caller(), request.getHeaders()::get);
     Authorizer.Registration slot = config.access().admit(route, caller);
     CompletableFuture<HttpReply> reply =
-        AsyncCalls.call(() -> dispatch(route, match.parameters(), caller))
+        AsyncCalls.call(() -> dispatch(route, match.layout(), match.parameters(), caller))
             .whenComplete((_, _) -> slot.close());
     return route.kind() == Route.Kind.UNVERSIONED
         ? reply
@@ -177,12 +178,12 @@ final class HttpRequestExchange {
   }
 
   private <Q> CompletableFuture<HttpReply> dispatch(
-      Route<Q, ?> route, Map<String, String> parameters, Caller caller) {
-    RequestDecoder<Q> decoder = new RequestDecoder<>(route, parameters, request);
-    if (!route.hasBody() && (route.kind() == Route.Kind.UNVERSIONED || !hasContent())) {
+      Route<Q, ?> route, RequestLayout layout, Map<String, String> parameters, Caller caller) {
+    RequestDecoder<Q> decoder = new RequestDecoder<>(route, layout, parameters, request);
+    if (!layout.hasBody() && (route.kind() == Route.Kind.UNVERSIONED || !hasContent())) {
       return call(route, decoder, null, caller);
     }
-    return (hasNoBody() ? CompletableFuture.completedFuture(NO_FIELDS) : readBody(route))
+    return (hasNoBody() ? CompletableFuture.completedFuture(NO_FIELDS) : readBody(route, layout))
         .thenCompose(
             body -> {
               memory.grow(BODY_COPIES * body.length);
@@ -273,11 +274,11 @@ final class HttpRequestExchange {
     return !hasContent() && !request.getHeaders().contains(HttpHeader.CONTENT_TYPE);
   }
 
-  private CompletableFuture<byte[]> readBody(Route<?, ?> route) {
+  private CompletableFuture<byte[]> readBody(Route<?, ?> route, RequestLayout layout) {
     String type = request.getHeaders().get(HttpHeader.CONTENT_TYPE);
     boolean isJson = type != null && type.split(";", 2)[0].strip().equalsIgnoreCase(JSON);
     // Some clients send a request without a body as an empty chunked one, which has no type.
-    if (!isJson && route.hasBody()) {
+    if (!isJson && layout.hasBody()) {
       throw new HttpException(
           415,
           ErrorCode.INVALID_ARGUMENT,
@@ -286,14 +287,14 @@ final class HttpRequestExchange {
     if (request.getLength() > config.maxBodyBytes()) {
       throw HttpException.tooLarge(config.maxBodyBytes());
     }
-    Scheduler.Task timeout = scheduleTimeout(() -> request.fail(new TimeoutException()));
     BodyReader body =
         new BodyReader(
             request,
             config.maxBodyBytes(),
             isNonBlocking(route) ? InvocationType.NON_BLOCKING : InvocationType.BLOCKING);
     body.run();
-    return body.whenComplete((bytes, failure) -> timeout.cancel());
+    failRequestUnlessDone(body);
+    return body;
   }
 
   /**
@@ -306,14 +307,15 @@ final class HttpRequestExchange {
       send(reply);
       return;
     }
-    Scheduler.Task timeout = scheduleTimeout(() -> request.fail(new TimeoutException()));
+    var consumed = new CompletableFuture<Void>();
     Content.Source.consumeAll(
         request,
         Callback.from(
             () -> {
-              timeout.cancel();
+              consumed.complete(null);
               send(reply);
             }));
+    failRequestUnlessDone(consumed);
   }
 
   private void send(HttpReply reply) {
@@ -335,26 +337,31 @@ final class HttpRequestExchange {
 
   private void sendBody(HttpReply reply) {
     EndPoint client = request.getConnectionMetaData().getConnection().getEndPoint();
-    Scheduler.Task timeout =
-        scheduleTimeout(
-            () ->
-                client.close(
-                    new TimeoutException("timed out waiting for the client to read the response")));
     response.getHeaders().put(HttpHeader.CONTENT_LENGTH, reply.size());
+    var sent = new CompletableFuture<Void>();
     Content.copy(
         Content.Source.from(reply.body().toArray(ByteBuffer[]::new)),
         response,
-        Callback.from(timeout::cancel, callback));
+        Callback.from(() -> sent.complete(null), callback));
+    scheduleTimeout(
+        sent,
+        () ->
+            client.close(
+                new TimeoutException("timed out waiting for the client to read the response")));
+  }
+
+  private void failRequestUnlessDone(CompletableFuture<?> read) {
+    scheduleTimeout(read, () -> request.fail(new TimeoutException()));
   }
 
   /**
-   * Schedules an action to run when the timeout for slow clients expires. The caller can cancel the
-   * action through the returned task.
+   * Runs an action if a transfer that has started does not complete within the timeout for slow
+   * clients. Most transfers complete at once, and need no timer.
    */
-  private Scheduler.Task scheduleTimeout(Runnable onTimeout) {
-    return request
-        .getComponents()
-        .getScheduler()
-        .schedule(onTimeout, config.clientTimeout().toMillis(), TimeUnit.MILLISECONDS);
+  private void scheduleTimeout(CompletableFuture<?> transfer, Runnable onTimeout) {
+    if (!transfer.isDone()) {
+      Scheduler.Task timeout = scheduler.schedule(onTimeout, config.clientTimeout());
+      NodeThreads.whenDone(transfer, (_, _) -> timeout.cancel());
+    }
   }
 }

@@ -229,6 +229,9 @@ final class Json {
    * encoding them as UTF-8 would silently replace them with "?".
    */
   private static void requireUnicode(byte[] json) {
+    if (isAsciiWithoutEscapes(json)) {
+      return;
+    }
     try (JsonParser parser = BODIES.createParser(json)) {
       for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
         boolean isName = token == JsonToken.FIELD_NAME;
@@ -246,6 +249,16 @@ final class Json {
       // Ignore malformed JSON here. Parsing the body later fails at the same token and reports the
       // error.
     }
+  }
+
+  private static boolean isAsciiWithoutEscapes(byte[] json) {
+    for (byte next : json) {
+      // A zero byte makes Jackson read the body as UTF-16 or UTF-32.
+      if (next <= 0 || next == '\\') {
+        return false;
+      }
+    }
+    return true;
   }
 
   private static boolean hasUnpairedSurrogate(String text) {

@@ -19,6 +19,7 @@ final class RequestDecoder<Q> {
       List.of(HttpHeader.IF_MATCH, HttpHeader.IF_NONE_MATCH, HttpHeader.IF_UNMODIFIED_SINCE);
 
   private final Route<Q, ?> route;
+  private final RequestLayout layout;
   private final CallOptions options;
   private final Q parameters;
 
@@ -27,11 +28,16 @@ final class RequestDecoder<Q> {
    *
    * @throws HttpException if a parameter is unknown or invalid
    */
-  RequestDecoder(Route<Q, ?> route, Map<String, String> pathParameters, Request request) {
+  RequestDecoder(
+      Route<Q, ?> route,
+      RequestLayout layout,
+      Map<String, String> pathParameters,
+      Request request) {
     this.route = route;
+    this.layout = layout;
     boolean versioned = route.kind() != Route.Kind.UNVERSIONED;
     Map<String, String> query =
-        versioned || !(route.isParameterless() || route.hasBody())
+        versioned || !(route.isParameterless() || layout.hasBody())
             ? query(request, versioned)
             : new HashMap<>();
     options = CallOptions.extract(route.kind(), query);
@@ -51,7 +57,7 @@ final class RequestDecoder<Q> {
    * variable in a script would otherwise make a conditional request unconditional.
    */
   private void rejectBlank(Map<String, String> query) {
-    for (RecordComponent component : route.components(Route.Location.QUERY)) {
+    for (RecordComponent component : layout.queryComponents()) {
       String name = Json.name(component);
       if (query.containsKey(name) && Json.value(component, parameters) == null) {
         throw HttpException.invalid("query parameter \"" + name + "\" has no value");
@@ -103,7 +109,7 @@ final class RequestDecoder<Q> {
 
   private List<String> validQueryParameters() {
     List<String> valid = new ArrayList<>();
-    route.components(Route.Location.QUERY).forEach(component -> valid.add(Json.name(component)));
+    layout.queryComponents().forEach(component -> valid.add(Json.name(component)));
     valid.addAll(route.kind().commonParameters());
     return valid;
   }
@@ -119,7 +125,7 @@ final class RequestDecoder<Q> {
    * @throws HttpException if the body is invalid or a required field is missing
    */
   Q decode(byte @Nullable [] body) {
-    if (body != null && route.hasBody()) {
+    if (body != null && layout.hasBody()) {
       return Json.requireComplete(merge(Json.parseBody(body, route.requestType())));
     }
     // Ignoring a field such as "if_revision" or "dry_run" would do what the client tried to
@@ -142,7 +148,7 @@ final class RequestDecoder<Q> {
     for (int i = 0; i < values.length; i++) {
       RecordComponent component = components.get(i);
       Object inBody = Json.value(component, body);
-      Route.Location location = route.locationOf(component);
+      Route.Location location = layout.locations().get(i);
       values[i] = location == Route.Location.BODY ? inBody : Json.value(component, parameters);
       if (location != Route.Location.BODY && inBody != null && !inBody.equals(values[i])) {
         throw HttpException.invalid(
@@ -153,11 +159,7 @@ final class RequestDecoder<Q> {
       }
     }
     try {
-      return route
-          .requestType()
-          .getDeclaredConstructor(
-              components.stream().map(RecordComponent::getType).toArray(Class<?>[]::new))
-          .newInstance(values);
+      return route.requestType().cast(layout.constructor().newInstance(values));
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException(e);
     }

@@ -1,5 +1,6 @@
 package io.quorate.server.transport.http;
 
+import com.google.common.base.Suppliers;
 import com.google.common.collect.Maps;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.security.Rule;
@@ -11,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import org.eclipse.jetty.http.pathmap.UriTemplatePathSpec;
 import org.jspecify.annotations.Nullable;
 
@@ -34,11 +36,16 @@ final class Router {
    *
    * @param prefix the part before the first parameter, which rules out most routes without a
    *     regular expression
+   * @param layout computed on first use, to keep reflection out of startup
    */
-  private record Template(Route<?, ?> route, UriTemplatePathSpec spec, String prefix) {
+  private record Template(
+      Route<?, ?> route, UriTemplatePathSpec spec, String prefix, Supplier<RequestLayout> layout) {
     static Template of(Route<?, ?> route) {
       return new Template(
-          route, new UriTemplatePathSpec(route.path()), route.path().split("\\{", 2)[0]);
+          route,
+          new UriTemplatePathSpec(route.path()),
+          route.path().split("\\{", 2)[0],
+          Suppliers.memoize(() -> RequestLayout.of(route)));
     }
 
     int depth() {
@@ -87,7 +94,7 @@ final class Router {
    *
    * @param parameters the decoded path parameters
    */
-  record Match(Route<?, ?> route, Map<String, String> parameters) {}
+  record Match(Route<?, ?> route, RequestLayout layout, Map<String, String> parameters) {}
 
   /**
    * Returns the route that matches a request. Of the paths that match, only those with the most
@@ -109,7 +116,9 @@ final class Router {
         if (template.route.method().equals(wanted)
             || (template.route.rule() == Rule.PUBLIC && method.equals("OPTIONS"))) {
           return new Match(
-              template.route, Map.copyOf(Maps.transformValues(parameters, Router::decode)));
+              template.route,
+              template.layout.get(),
+              Map.copyOf(Maps.transformValues(parameters, Router::decode)));
         }
         matches.add(template);
       }
