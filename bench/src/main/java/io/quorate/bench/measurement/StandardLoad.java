@@ -12,13 +12,15 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** The standard benchmark load: random operations on a key set, with values of 256 bytes. */
 public final class StandardLoad implements LoadDriver {
   public static final int VALUE_BYTES = 256;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
-  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration RETRY_TIMEOUT = Duration.ofMinutes(2);
+  private static final int PRELOAD_BATCH = 20_000;
 
   private final ClientPool clients;
   private final BenchmarkCase row;
@@ -44,26 +46,32 @@ public final class StandardLoad implements LoadDriver {
 
   /** Writes the keys from number {@code from}, inclusive, to {@code to}, exclusive. */
   public static void preload(ClientPool clients, int from, int to) {
-    var plan = new LoadPlan(KeySet.uniform(to).space(), VALUE_BYTES, 0, from);
-    connect(clients, OperationKind.PUT, plan.keys().key(from));
-    var _ = KeyPreloader.load(plan, from, clients.targets(), () -> false);
+    for (var next = from; next < to; next += PRELOAD_BATCH) {
+      var first = next;
+      var keys = KeySet.uniform(Math.min(to, first + PRELOAD_BATCH)).space();
+      var plan = new LoadPlan(keys, VALUE_BYTES, 0, first);
+      retry(() -> KeyPreloader.load(plan, first, clients.targets(), () -> false));
+    }
   }
 
-  /**
-   * Completes one operation on each client in turn, so that the rounds do not measure connection
-   * setup. Operations are retried, because a JVM that has just started can exceed their timeout.
-   */
-  private static void connect(ClientPool clients, OperationKind kind, byte[] key) {
+  /** Completes one operation on each client, so that the rounds exclude connection setup. */
+  private void connect() {
+    var key = keys.space().key(0);
+    var isGet = row.work().kind() == OperationKind.GET;
     for (var target : clients.targets()) {
-      var deadline = System.nanoTime() + CONNECT_TIMEOUT.toNanos();
-      while (true) {
-        try {
-          (kind == OperationKind.GET ? target.get(key) : target.put(key, new byte[VALUE_BYTES]))
-              .join();
-          break;
-        } catch (CompletionException e) {
-          if (System.nanoTime() - deadline > 0) throw e;
-        }
+      retry(() -> (isGet ? target.get(key) : target.put(key, new byte[VALUE_BYTES])).join());
+    }
+  }
+
+  /** Retries setup work, because JVMs that have just started can exceed the operation timeout. */
+  private static void retry(Supplier<?> work) {
+    var deadline = System.nanoTime() + RETRY_TIMEOUT.toNanos();
+    while (true) {
+      try {
+        var _ = work.get();
+        return;
+      } catch (CompletionException e) {
+        if (System.nanoTime() - deadline > 0) throw e;
       }
     }
   }
@@ -72,13 +80,14 @@ public final class StandardLoad implements LoadDriver {
   public BenchmarkRoundResult measure(
       int number, int seconds, List<ProcessHandle> nodes, List<ProcessHandle> waiting)
       throws InterruptedException {
-    if (!connected) connect(clients, row.work().kind(), keys.space().key(0));
+    if (!connected) connect();
     connected = true;
     var settle = settleSeconds(seconds);
     var window = new CpuTimeSampler(nodes, waiting, settle, settle + seconds);
     // The interruption latch is never released, because Ctrl-C simply exits the JVM.
     var report = run(number, seconds, new CountDownLatch(1), window);
-    if (report.partial() || report.operations() == 0) {
+    // Round 0 is the warm-up, in which a cold JVM may cause timeouts.
+    if ((report.partial() && number > 0) || report.operations() == 0) {
       throw new IllegalStateException(
           "too few operations completed in round %d: %s".formatted(number, report.errorsByCode()));
     }
