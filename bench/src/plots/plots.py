@@ -231,7 +231,7 @@ def vector_search(document):
 # The name of each plot, the name of the result file that it shows, and the function that draws it.
 PLOTS = [
     ("throughput", "peers", throughput),
-    ("many-clients", "peers", many_clients),
+    ("many-clients", "clients", many_clients),
     ("key-count", "keys", key_count),
     ("failover", "keys", failover),
     ("commits", "compare", commits),
