@@ -67,7 +67,7 @@ class MemoryLimitIT {
       node.start();
       assertEquals(2, node.awaitExit(Cluster.TIMEOUT));
       assertTrue(node.log().contains("at least 512MiB"), () -> node.log().tail(10));
-      assertTrue(node.log().contains("(container limit)"), () -> node.log().tail(10));
+      assertTrue(node.log().contains("raise the limit"), () -> node.log().tail(10));
     } finally {
       ClusterBuilder.discard(cluster);
     }

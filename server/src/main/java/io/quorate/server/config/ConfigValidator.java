@@ -2,8 +2,6 @@ package io.quorate.server.config;
 
 import static io.quorate.server.config.SecuritySettings.*;
 import static io.quorate.server.config.SettingCatalog.*;
-import static io.quorate.server.config.SettingCatalog.BACKUP_ARCHIVE;
-import static io.quorate.server.config.SettingCatalog.BACKUP_REPOSITORY;
 
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -326,7 +324,12 @@ final class ConfigValidator {
   private void checkContainerLimit(long limitBytes) {
     // Compare whole MiB, because the kernel rounds a limit down to a multiple of the page size.
     long limitMib = limitBytes >> 20;
-    if ((get(MEMORY_BUDGET) >> 20) > limitMib) {
+    if (limitBytes < MemoryBudget.MIN_BYTES) {
+      problems.add(
+          "the container (cgroup) memory limit is %s, but a node needs at least %s; raise the limit"
+              .formatted(
+                  UnitParser.print(limitMib << 20), UnitParser.print(MemoryBudget.MIN_BYTES)));
+    } else if ((get(MEMORY_BUDGET) >> 20) > limitMib) {
       addProblem(
           MEMORY_BUDGET,
           ("exceeds the container (cgroup) memory limit of %s, so the kernel could kill the node."

@@ -126,7 +126,11 @@ public final class ProcessMemory {
   static RawSettingValue defaultBudget(long availableBytes, long machineBytes) {
     boolean isLimited = availableBytes < machineBytes;
     long share = Math.clamp(machineBytes / 4, MemoryBudget.MIN_BYTES, MAX_MACHINE_SHARE);
-    long bytes = isLimited ? availableBytes : Math.min(share, machineBytes);
+    // ConfigValidator reports a limit that is below the minimum.
+    long bytes =
+        isLimited
+            ? Math.max(availableBytes, MemoryBudget.MIN_BYTES)
+            : Math.min(share, machineBytes);
     return new RawSettingValue(
         SettingCatalog.MEMORY_BUDGET.name(),
         UnitParser.print(bytes / MIB * MIB),

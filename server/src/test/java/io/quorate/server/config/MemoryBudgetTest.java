@@ -63,8 +63,9 @@ class MemoryBudgetTest {
   }
 
   @Test
-  void aBudgetBelowTheMinimumIsRejected() {
-    assertRejected(inContainer(256), Map.of(), "at least 512MiB", "\"256MiB\" (container limit)");
+  void aContainerLimitBelowTheMinimumIsRejected() {
+    assertRejected(
+        inContainer(256), Map.of(), "limit is 256MiB", "at least 512MiB", "raise the limit");
   }
 
   @ParameterizedTest
