@@ -294,6 +294,8 @@ final class SettingCatalog {
       constant(
           "memory.budget",
           bytes(0, Long.MAX_VALUE)
+              // A size such as 2048 is valid syntax, but its unit was probably forgotten.
+              .where("", size -> size == 0 || size >= MIB)
               .withSyntax("an integer with a binary unit, such as 1536MiB or 2GiB")
               .where(
                   "0, or at least 512MiB (the minimum for a node) and at most 1TiB",

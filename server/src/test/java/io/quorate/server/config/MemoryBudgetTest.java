@@ -72,6 +72,8 @@ class MemoryBudgetTest {
   @CsvSource({
     "2GB, expected an integer with a binary unit",
     "1.5GiB, expected an integer with a binary unit",
+    "2048, expected an integer with a binary unit",
+    "256MiB, at least 512MiB",
     "2TiB, at most 1TiB"
   })
   void anInvalidBudgetIsReportedWithItsCause(String budget, String cause) {
