@@ -143,8 +143,8 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
 
   private String memoryWithoutBudget() {
     return """
-    Memory     These settings use up to %s (memtables, block and record caches, log cache, write queue, transfers),
-               in addition to the heap that the rest of the JVM needs. Set memory.budget to limit the total.\
+    Memory     These settings use up to %s (memtables, block and record caches, log cache, write queue, transfers).
+               Requests, indexes and the JVM itself need more. Set memory.budget to limit the total.\
     """
         .formatted(UnitParser.print(memoryBytes()));
   }
