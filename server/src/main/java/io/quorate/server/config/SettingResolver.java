@@ -196,11 +196,7 @@ final class SettingResolver {
               .formatted(
                   key.name(),
                   e instanceof SettingSyntaxException ? e.getMessage() : key.type().expected(),
-                  SettingTypes.mayContainSecrets(key.type())
-                      ? SettingTypes.HIDDEN
-                      : SettingTypes.mayContainSecrets(key.type())
-                          ? SettingTypes.HIDDEN
-                          : given.text(),
+                  SettingTypes.mayContainSecrets(key.type()) ? SettingTypes.HIDDEN : given.text(),
                   given.source()));
     }
   }
