@@ -95,6 +95,13 @@ public final class ReceiveBufferLimiter {
             + " large requests concurrently");
   }
 
+  private static RequestException stalled() {
+    return RequestException.overloaded(
+        RETRY_AFTER_MS,
+        "the request stalled while it was being received, and other requests needed its memory;"
+            + " check the client's network connection, and retry");
+  }
+
   /** Accounts for the received bytes of one request. Its state is guarded by the limiter. */
   public final class Buffer {
     private final RequestMemoryLimiter.Reservation reservation = memory.open();
@@ -113,11 +120,11 @@ public final class ReceiveBufferLimiter {
      *     has been evicted
      */
     public void grow(long bytes) {
-      List<Buffer> stalled = new ArrayList<>();
-      boolean reserved = reserve(this, bytes, stalled);
-      for (Buffer other : stalled) {
+      List<Buffer> victims = new ArrayList<>();
+      boolean reserved = reserve(this, bytes, victims);
+      for (Buffer other : victims) {
         if (!other.equals(this)) {
-          other.onEvicted.accept(overloaded());
+          other.onEvicted.accept(stalled());
         }
       }
       if (!reserved) {

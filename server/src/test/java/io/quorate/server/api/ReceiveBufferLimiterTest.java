@@ -2,6 +2,7 @@ package io.quorate.server.api;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,6 +36,14 @@ class ReceiveBufferLimiterTest {
     receive("new", MIB);
     assertEquals(List.of("trickling"), evicted);
     assertThrows(RequestException.class, () -> trickling.grow(1));
+  }
+
+  @Test
+  void tellsAnEvictedRequestThatItStalled() {
+    limiter.open(reason -> evicted.add(reason.error().getMessage())).grow(4 * MIB);
+    nanoTime.addAndGet(Duration.ofSeconds(2).toNanos());
+    receive("new", MIB);
+    assertTrue(evicted.getFirst().contains("stalled"), evicted::toString);
   }
 
   @Test
