@@ -62,7 +62,7 @@ final class OpenApi {
             .put("summary", route.summary());
     operation.putArray("tags").add(route.kind() == Route.Kind.UNVERSIONED ? "unversioned" : "v1");
     addParameters(operation, route);
-    if (route.hasBody()) {
+    if (RequestLayout.of(route).hasBody()) {
       addContent(
           operation.putObject("requestBody").put("required", true),
           "application/json",

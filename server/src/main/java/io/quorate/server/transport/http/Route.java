@@ -253,15 +253,6 @@ record Route<Q, A>(
     return requestType == NoParameters.class && kind == Kind.UNVERSIONED;
   }
 
-  boolean hasBody() {
-    for (RecordComponent component : Json.components(requestType)) {
-      if (locationOf(component) == Location.BODY) {
-        return true;
-      }
-    }
-    return false;
-  }
-
   /**
    * Returns the components of the request record that come from one part of the request. A path
    * parameter has no base64 alternative, so that component is left out.
