@@ -15,10 +15,16 @@ record UsageErrorHandler(Terminal terminal) implements IParameterExceptionHandle
   @Override
   public int handleParseException(ParameterException e, String[] args) {
     var command = e.getCommandLine();
-    var message =
-        e instanceof UnmatchedArgumentException unmatched
-            ? describeUnmatched(unmatched)
-            : String.valueOf(e.getMessage());
+    var message = String.valueOf(e.getMessage());
+    if (e instanceof UnmatchedArgumentException unmatched) {
+      var word = unmatched.getUnmatched().getFirst();
+      var owner = findOptionOwner(command, word, args);
+      message =
+          owner.isPresent()
+              ? "%s must come after '%s'".formatted(word, owner.get().getCommandName())
+              : describeUnmatched(unmatched);
+      command = owner.orElse(command);
+    }
     if (requestsJson(args)) {
       CommandFailure.of(ExitCode.USAGE, "USAGE", message).report(terminal, true);
       return ExitCode.USAGE;
@@ -33,6 +39,19 @@ record UsageErrorHandler(Terminal terminal) implements IParameterExceptionHandle
           .println("Run '" + command.getCommandSpec().qualifiedName() + " --help' for details.");
     }
     return ExitCode.USAGE;
+  }
+
+  /** Returns the subcommand in {@code args} that has an option which its parent lacks. */
+  private static Optional<CommandLine> findOptionOwner(
+      CommandLine parent, String option, String[] args) {
+    var name = option.split("=", 2)[0];
+    var command = parent;
+    for (var word : args) {
+      command = command.getSubcommands().getOrDefault(word, command);
+    }
+    return command.getCommandSpec().optionsMap().containsKey(name) && !command.equals(parent)
+        ? Optional.of(command)
+        : Optional.empty();
   }
 
   /** Returns a message that names the first unrecognized argument and suggests a correction. */
