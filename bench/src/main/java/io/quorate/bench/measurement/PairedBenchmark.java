@@ -1,6 +1,5 @@
 package io.quorate.bench.measurement;
 
-import io.quorate.harness.load.OperationKind;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -20,7 +19,7 @@ public final class PairedBenchmark {
   private static final int CLIENT_WARM_UP_SECONDS = 15;
 
   /** Identifies the benchmark cases that run the same code, and so share a warm-up. */
-  private record CodePath(Workload workload, OperationKind kind) {}
+  private record CodePath(Workload workload, OperationType operation) {}
 
   private final BenchmarkedStore first;
   private final BenchmarkedStore second;
@@ -35,8 +34,8 @@ public final class PairedBenchmark {
    *
    * @param rounds the number of rounds per benchmark case and store
    * @param seconds the duration of one round
-   * @param warmUp the warm-up time in seconds, applied to each store once for puts and once for
-   *     gets. Each further key count adds a third of it, to fill the caches.
+   * @param warmUp the warm-up time in seconds, applied to each store once for each type of
+   *     operation. Each further key count adds a third of it, to fill the caches.
    */
   public record Durations(int rounds, int seconds, int warmUp) {}
 
@@ -137,7 +136,7 @@ public final class PairedBenchmark {
       BenchmarkedStore waiting)
       throws IOException, InterruptedException {
     var warmUps = store.equals(first) ? firstWarmUps : secondWarmUps;
-    var previous = warmUps.put(new CodePath(row.workload(), row.work().kind()), keys.count());
+    var previous = warmUps.put(new CodePath(row.workload(), row.work()), keys.count());
     if (previous != null && previous == keys.count()) return;
     var seconds = previous == null ? durations.warmUp() : durations.warmUp() / 3;
     if (!store.isJitCompiled()) seconds = Math.min(seconds, CLIENT_WARM_UP_SECONDS);

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * The command-line options of {@code bench/peers}.
  *
  * @param modes the replication modes to benchmark, in order
- * @param warmUp the warm-up time in seconds, applied to each store once for puts and once for gets
+ * @param warmUp the warm-up time in seconds, applied once per store and type of operation
  * @param keyCounts the numbers of keys, in ascending order
  * @param failovers how often each leader is killed at each key count
  * @param json the output file for the results of all rounds, or null for none
