@@ -5,6 +5,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * An executor that runs each task on its own virtual thread, so tasks may block. Closing the
@@ -13,6 +15,8 @@ import java.util.concurrent.RejectedExecutionException;
  * shutdown.
  */
 public final class VirtualThreadExecutor implements Executor, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(VirtualThreadExecutor.class);
+
   private final ExecutorService threads;
 
   /** Creates an executor whose thread names start with {@code name}. */
@@ -33,9 +37,10 @@ public final class VirtualThreadExecutor implements Executor, AutoCloseable {
     try {
       task.run();
     } catch (RequestException e) {
-      // This is how a task reports that close() has interrupted its wait, which is not an error.
+      // This is not a bug: close() has interrupted the task, or the node's state has become
+      // unavailable, for example because the node has halted.
       if (!threads.isShutdown()) {
-        throw e;
+        LOG.warn("task {} stopped early: {}", Thread.currentThread().getName(), e.getMessage());
       }
     }
   }

@@ -33,6 +33,22 @@ class VirtualThreadExecutorTest {
   }
 
   @Test
+  void aTaskThatFindsTheNodeHaltedIsNotAnUncaughtException() throws Exception {
+    var started = new CompletableFuture<Thread>();
+    var uncaught = new CompletableFuture<Throwable>();
+    try (var tasks = new VirtualThreadExecutor("test-")) {
+      tasks.execute(
+          () -> {
+            Thread.currentThread().setUncaughtExceptionHandler((_, e) -> uncaught.complete(e));
+            started.complete(Thread.currentThread());
+            throw RequestException.unavailable("this node has halted");
+          });
+      assertTrue(started.get(10, TimeUnit.SECONDS).join(Duration.ofSeconds(10)));
+    }
+    assertFalse(uncaught.isDone());
+  }
+
+  @Test
   void closeInterruptsRunningTasksAndRejectsNewOnes() throws Exception {
     var tasks = new VirtualThreadExecutor("test-");
     var running = new CountDownLatch(1);
