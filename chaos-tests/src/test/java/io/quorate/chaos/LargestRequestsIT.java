@@ -235,6 +235,8 @@ class LargestRequestsIT {
               .getValueBuilder()
               .setText(join(200_000, i -> Integer.toString(i, 36)).replace(',', ' '));
           grpc("put of long texts", OK, write(put(20, 22, text.build())));
+          // A search waits for the index, which may take longer than the timeout of read().
+          documents.withTimeout(Duration.ofMinutes(2)).search("abc", 1);
           grpc(
               "full-text search",
               OK,
