@@ -469,6 +469,18 @@ public interface DocumentCollection {
   SearchResult search(float[] vector, SearchOptions options);
 
   /**
+   * Runs a vector search whose hits may exceed the 3 MiB limit of a response. If they do, this
+   * method searches again for their IDs, and reads the documents and their vectors with {@link
+   * #getAll}. Documents that are changed or deleted in between are left out.
+   *
+   * @param vector the query vector, of the collection's dimension
+   * @param options the number of hits, the filter and the other search options
+   * @return the hits, best first
+   * @throws QuorateException if a request fails or times out
+   */
+  SearchResult searchAll(float[] vector, SearchOptions options);
+
+  /**
    * Finds the k documents whose vectors are nearest to a query vector.
    *
    * @param vector the query vector, of the collection's dimension

@@ -12,6 +12,7 @@ import io.quorate.client.DocumentCollection;
 import io.quorate.client.DocumentPage;
 import io.quorate.client.DocumentQuery;
 import io.quorate.client.Filter;
+import io.quorate.client.InvalidArgumentException;
 import io.quorate.client.Op;
 import io.quorate.client.Precondition;
 import io.quorate.client.ReadPreference;
@@ -23,6 +24,8 @@ import io.quorate.client.WriteDocumentsResult;
 import io.quorate.proto.v1.PutDocuments;
 import io.quorate.proto.v1.WatchRequest;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -150,6 +153,33 @@ record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions ca
     return run(
         (long) query.length() + text.length(),
         scope -> calls.searchSimilar(callOptions, query, text, options, scope));
+  }
+
+  @Override
+  public SearchResult searchAll(float[] vector, SearchOptions options) {
+    try {
+      return search(vector, options);
+    } catch (InvalidArgumentException e) {
+      // An oversized result has no error code of its own. Any other invalid search fails again.
+      var idsOnly = SearchOptions.nearest(options.k()).where(options.filter()).withIdsOnly();
+      return withDocuments(search(vector, options.exact() ? idsOnly.withExactSearch() : idsOnly));
+    }
+  }
+
+  /** Reads the documents of an IDs-only result, and drops the hits that are out of date. */
+  private SearchResult withDocuments(SearchResult ids) {
+    var documents = new HashMap<String, Document>();
+    getAll(ids.hits().stream().map(hit -> hit.document().id()).toList())
+        .documents()
+        .forEach(document -> documents.put(document.id(), document));
+    var hits = new ArrayList<SearchResult.Hit>();
+    for (var hit : ids.hits()) {
+      var document = documents.get(hit.document().id());
+      if (document != null && document.revision() == hit.document().revision()) {
+        hits.add(new SearchResult.Hit(document, hit.score(), hit.distance(), List.of()));
+      }
+    }
+    return new SearchResult(hits, ids.exact() && hits.size() == ids.hits().size(), ids.header());
   }
 
   @Override
