@@ -46,6 +46,7 @@ public final class QuorateClientBuilder {
   private @Nullable BearerToken token;
   private @Nullable Path tokenFile;
   private @Nullable OpenTelemetry openTelemetry;
+  private @Nullable RequestListener requestListener;
 
   QuorateClientBuilder() {}
 
@@ -359,6 +360,18 @@ public final class QuorateClientBuilder {
   }
 
   /**
+   * Sets the listener that is notified of every completed read and write, replacing any previous
+   * listener.
+   *
+   * @param listener the listener, which must not block
+   * @return this builder
+   */
+  public QuorateClientBuilder requestListener(RequestListener listener) {
+    requestListener = Objects.requireNonNull(listener);
+    return this;
+  }
+
+  /**
    * Records every operation on keys to a file. See {@link #recordHistory(HistoryRecording)} for
    * details.
    *
@@ -418,7 +431,8 @@ public final class QuorateClientBuilder {
       throw new IllegalArgumentException("no endpoints are set; specify at least one as HOST:PORT");
     }
     var security = ChannelSecurity.load(tls, token, tokenFile);
-    return new ClientImpl(settings(), security, callbackExecutor, recording, openTelemetry);
+    return new ClientImpl(
+        settings(), security, callbackExecutor, recording, openTelemetry, requestListener);
   }
 
   private static long parseLong(String option, String value) {

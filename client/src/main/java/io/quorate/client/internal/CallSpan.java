@@ -5,11 +5,15 @@ import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.StatusCode;
 import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
 import io.opentelemetry.context.Context;
+import io.quorate.client.ErrorCode;
 import io.quorate.client.QuorateException;
+import io.quorate.client.RequestListener;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.TraceContext;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Locale;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,13 +29,18 @@ final class CallSpan {
   private static final String ERROR_TYPE = "error.type";
 
   private final Span span;
+  private final String operation;
   private final boolean write;
+  private final @Nullable RequestListener listener;
+  private final long startNanos = System.nanoTime();
   private final @Nullable TraceContext context;
   private int attempts;
   private @Nullable Endpoint lastNode;
 
-  CallSpan(Span span, boolean write) {
+  CallSpan(Span span, String operation, boolean write, @Nullable RequestListener listener) {
     this.span = span;
+    this.operation = operation;
+    this.listener = listener;
     this.write = write;
     this.context = span.getSpanContext().isValid() ? encode(span) : null;
   }
@@ -83,6 +92,7 @@ final class CallSpan {
   void end(Response response) {
     lastNode = response.connection().node();
     end(response.reply().getWrite().getTentative() ? "tentative" : "applied");
+    notifyListener(Optional.empty());
   }
 
   void end(QuorateException failure) {
@@ -90,6 +100,20 @@ final class CallSpan {
         .setAttribute(ERROR_TYPE, failure.code().name())
         .setAttribute("db.response.status_code", failure.code().name());
     end(label(failure.outcome()));
+    notifyListener(Optional.of(failure.code()));
+  }
+
+  private void notifyListener(Optional<ErrorCode> error) {
+    if (listener == null) {
+      return;
+    }
+    var duration = Duration.ofNanos(System.nanoTime() - startNanos);
+    try {
+      listener.onCompleted(
+          new RequestListener.CompletedRequest(operation, duration, attempts, error));
+    } catch (RuntimeException e) {
+      log.warn("the request listener failed", e);
+    }
   }
 
   private void end(String outcome) {

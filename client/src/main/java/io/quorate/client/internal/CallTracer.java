@@ -4,6 +4,7 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.api.trace.SpanKind;
 import io.opentelemetry.api.trace.Tracer;
 import io.opentelemetry.context.Context;
+import io.quorate.client.RequestListener;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.ReadRequest;
 import java.util.Locale;
@@ -15,15 +16,22 @@ import org.jspecify.annotations.Nullable;
  *
  * @param parent the context in which the application made the API call. It is captured once,
  *     because later requests of the same call start on the event loop
+ * @param listener the listener to notify when a span ends, if any
  */
-record CallTracer(Tracer tracer, Context parent) {
-  static CallTracer of(OpenTelemetry openTelemetry) {
-    return new CallTracer(openTelemetry.getTracer("io.quorate.client"), Context.root());
+record CallTracer(Tracer tracer, Context parent, @Nullable RequestListener listener) {
+  /** Returns null if the application has asked for neither spans nor a listener. */
+  static @Nullable CallTracer of(
+      @Nullable OpenTelemetry openTelemetry, @Nullable RequestListener listener) {
+    if (openTelemetry == null && listener == null) {
+      return null;
+    }
+    var provider = openTelemetry == null ? OpenTelemetry.noop() : openTelemetry;
+    return new CallTracer(provider.getTracer("io.quorate.client"), Context.root(), listener);
   }
 
   /** Returns a tracer whose spans are children of the calling thread's current span. */
   CallTracer inCurrentContext() {
-    return new CallTracer(tracer, Context.current());
+    return new CallTracer(tracer, Context.current(), listener);
   }
 
   /** Starts the span of a request, or returns null if the request only selects a connection. */
@@ -50,7 +58,7 @@ record CallTracer(Tracer tracer, Context parent) {
     if (!collection.isEmpty()) {
       span.setAttribute("db.collection.name", collection);
     }
-    return new CallSpan(span.startSpan(), write);
+    return new CallSpan(span.startSpan(), operation, write, listener);
   }
 
   private static String collection(Operation operation) {

@@ -17,6 +17,7 @@ import io.quorate.client.OperationOutcome;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ReadPreference;
 import io.quorate.client.Replication;
+import io.quorate.client.RequestListener;
 import io.quorate.client.Topology;
 import java.time.Duration;
 import java.util.List;
@@ -50,8 +51,9 @@ public final class ClientImpl implements QuorateClient {
       ChannelSecurity security,
       @Nullable Executor callbacks,
       @Nullable HistoryRecording recording,
-      @Nullable OpenTelemetry openTelemetry) {
-    var tracer = openTelemetry == null ? null : CallTracer.of(openTelemetry);
+      @Nullable OpenTelemetry openTelemetry,
+      @Nullable RequestListener listener) {
+    var tracer = CallTracer.of(openTelemetry, listener);
     // Open the operation history file first, so that no threads are leaked if the file cannot be
     // opened.
     log = recording == null ? null : new OperationRecorder(recording, settings);
