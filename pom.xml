@@ -29,6 +29,7 @@
     <module>harness</module>
     <module>cli</module>
     <module>testkit</module>
+    <module>integrations</module>
     <module>bench</module>
     <module>chaos-tests</module>
   </modules>

@@ -13,14 +13,19 @@ class Format {
     var line = new ArrayList<>(List.of(apply ? "--replace" : "--dry-run"));
     if (!apply) line.add("--set-exit-if-changed");
     var options = line.size();
-    try (var modules = Files.newDirectoryStream(root)) {
-      for (var module : modules) {
-        // build/ contains sources directly. In a module, format only src/; target/ is generated.
-        var directory = module.equals(root.resolve("build")) ? module : module.resolve("src");
-        if (!Files.isDirectory(directory)) continue;
-        try (var files = Files.walk(directory)) {
-          files.map(Path::toString).filter(file -> file.endsWith(".java")).forEach(line::add);
-        }
+    // build/ contains sources directly. In a module, format only src/; target/ is generated.
+    var directories = new ArrayList<>(List.of(root.resolve("build")));
+    for (var parent : List.of(root, root.resolve("integrations"))) {
+      try (var modules = Files.list(parent)) {
+        modules
+            .map(module -> module.resolve("src"))
+            .filter(Files::isDirectory)
+            .forEach(directories::add);
+      }
+    }
+    for (var directory : directories) {
+      try (var files = Files.walk(directory)) {
+        files.map(Path::toString).filter(file -> file.endsWith(".java")).forEach(line::add);
       }
     }
     if (line.size() == options) return;

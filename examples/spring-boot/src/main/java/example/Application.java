@@ -1,36 +1,33 @@
 package example;
 
 import io.quorate.client.QuorateClient;
-import io.quorate.client.WriteConcern;
-import org.springframework.boot.CommandLineRunner;
 import org.springframework.boot.SpringApplication;
-import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
-import org.springframework.context.annotation.Bean;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PutMapping;
+import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RestController;
 
-/** Writes a key. Run with {@code --quorate.endpoints=HOST:PORT,HOST:PORT}. */
+/** Stores a greeting for each name, with the client that the Quorate starter configures. */
 @SpringBootApplication
+@RestController
 public class Application {
-  @Bean
-  QuorateClient quorate(
-      @org.springframework.beans.factory.annotation.Value(
-              "${quorate.endpoints:127.0.0.1:7400,127.0.0.1:7410}")
-          String[] endpoints) {
-    return QuorateClient.builder().endpoints(endpoints).build();
+  private final QuorateClient quorate;
+
+  Application(QuorateClient quorate) {
+    this.quorate = quorate;
   }
 
-  @Bean
-  CommandLineRunner put(QuorateClient quorate) {
-    return arguments ->
-        System.out.println(
-            "Spring Boot "
-                + SpringBootVersion.getVersion()
-                + ": version "
-                + quorate
-                    .kv()
-                    .withWriteConcern(WriteConcern.COMMITTED)
-                    .put("spring", "boot")
-                    .version());
+  @PutMapping("/greetings/{name}")
+  void put(@PathVariable String name, @RequestBody String greeting) {
+    quorate.kv().put("greeting/" + name, greeting);
+  }
+
+  @GetMapping(path = "/greetings/{name}", produces = "text/plain")
+  ResponseEntity<String> get(@PathVariable String name) {
+    return ResponseEntity.of(quorate.kv().get("greeting/" + name).valueString());
   }
 
   public static void main(String[] arguments) {

@@ -1,0 +1,186 @@
+package io.quorate.spring.ai;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.quorate.client.Embedder;
+import io.quorate.client.QuorateClient;
+import io.quorate.testkit.QuorateCluster;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.ai.document.Document;
+import org.springframework.ai.embedding.Embedding;
+import org.springframework.ai.embedding.EmbeddingModel;
+import org.springframework.ai.embedding.EmbeddingRequest;
+import org.springframework.ai.embedding.EmbeddingResponse;
+import org.springframework.ai.test.vectorstore.BaseVectorStoreTests;
+import org.springframework.ai.vectorstore.SearchRequest;
+import org.springframework.ai.vectorstore.SimpleVectorStore;
+import org.springframework.ai.vectorstore.VectorStore;
+import org.springframework.ai.vectorstore.filter.Filter;
+import org.springframework.ai.vectorstore.filter.FilterExpressionBuilder;
+import org.springframework.ai.vectorstore.filter.FilterExpressionBuilder.Op;
+import org.springframework.ai.vectorstore.filter.FilterExpressionTextParser;
+
+/** Runs Spring AI's tests for vector stores, which only delete, and tests searches and filters. */
+@Tag("integration")
+@QuorateCluster(nodes = 1, settings = "preset=ci")
+class QuorateVectorStoreTest extends BaseVectorStoreTests {
+  private static final FilterExpressionBuilder FILTERS = new FilterExpressionBuilder();
+  private static final List<String> KEYS = List.of("a", "b", "c");
+
+  private final EmbeddingModel model = new HashingModel();
+  private final QuorateClient client;
+  private final QuorateVectorStore store;
+
+  QuorateVectorStoreTest(QuorateClient client) {
+    this.client = client;
+    store =
+        QuorateVectorStore.builder(client.collection(UUID.randomUUID().toString()), model)
+            .initializeSchema(true)
+            .indexedKeys("a")
+            .build();
+    store.afterPropertiesSet();
+  }
+
+  @Override
+  protected void executeTest(Consumer<VectorStore> test) {
+    test.accept(store);
+  }
+
+  @Test
+  void randomFiltersMatchTheSameDocumentsAsSimpleVectorStore() {
+    String configured = System.getProperty("quorate.seed", "1");
+    long seed = configured.equals("random") ? new Random().nextLong() : Long.parseLong(configured);
+    System.out.println("seed " + seed);
+    var random = new Random(seed);
+    var documents = new ArrayList<Document>();
+    for (int i = 0; i < 40; i++) {
+      var metadata = new HashMap<String, Object>();
+      for (String key : KEYS) {
+        if (random.nextInt(4) > 0) {
+          metadata.put(key, random.nextInt(4));
+        }
+      }
+      documents.add(new Document("id" + i, "document " + i, metadata));
+    }
+    var reference = SimpleVectorStore.builder(model).build();
+    reference.add(documents);
+    store.add(documents);
+
+    for (int i = 0; i < 300; i++) {
+      Filter.Expression filter = randomFilter(random, 3).build();
+      assertThat(ids(store, filter))
+          .as("seed %d: %s", seed, filter)
+          .isEqualTo(ids(reference, filter));
+    }
+  }
+
+  /** Omits "less than", because SimpleVectorStore considers a missing key less than any value. */
+  private static Op randomFilter(Random random, int depth) {
+    String key = KEYS.get(random.nextInt(KEYS.size()));
+    int value = random.nextInt(4);
+    return switch (random.nextInt(depth == 0 ? 8 : 20)) {
+      case 0 -> FILTERS.eq(key, value);
+      case 1 -> FILTERS.ne(key, value);
+      case 2 -> FILTERS.gt(key, value);
+      case 3 -> FILTERS.gte(key, value);
+      case 4 -> FILTERS.in(key, value, random.nextInt(4));
+      case 5 -> FILTERS.nin(key, value, random.nextInt(4));
+      case 6 -> FILTERS.isNull(key);
+      case 7 -> FILTERS.isNotNull(key);
+      case 8, 9, 10, 11 -> FILTERS.not(FILTERS.group(randomFilter(random, depth - 1)));
+      case 12, 13, 14, 15 ->
+          FILTERS.group(
+              FILTERS.and(randomFilter(random, depth - 1), randomFilter(random, depth - 1)));
+      default ->
+          FILTERS.group(
+              FILTERS.or(randomFilter(random, depth - 1), randomFilter(random, depth - 1)));
+    };
+  }
+
+  @Test
+  void convertsComparisonsQuotedKeysAndCollections() {
+    store.add(
+        List.of(
+            new Document("one", "document", Map.of("a", 1, "file name", "x")),
+            new Document("two", "document", Map.of("a", 2)),
+            new Document("none", "document", Map.of())));
+    var parser = new FilterExpressionTextParser();
+    assertThat(ids(store, parser.parse("a < 2"))).containsExactly("one");
+    assertThat(ids(store, parser.parse("a <= 2"))).containsExactly("one", "two");
+    assertThat(ids(store, parser.parse("'file name' == 'x'"))).containsExactly("one");
+    assertThat(ids(store, FILTERS.in("a", Set.of(2, 3)).build())).containsExactly("two");
+  }
+
+  @Test
+  void returnsTheTextMetadataAndScoreAboveTheThreshold() {
+    store.add(
+        List.of(
+            new Document("near", "leader election", Map.of("tags", List.of("raft"))),
+            new Document("far", "banana smoothie", Map.of())));
+    var request = SearchRequest.builder().query("leader election").similarityThreshold(0.9).build();
+    assertThat(store.similaritySearch(request))
+        .singleElement()
+        .satisfies(
+            found -> {
+              assertThat(found.getText()).isEqualTo("leader election");
+              assertThat(found.getScore()).isGreaterThan(0.999);
+              assertThat(found.getMetadata())
+                  .containsOnlyKeys("tags", "distance")
+                  .containsEntry("tags", List.of("raft"));
+            });
+  }
+
+  @Test
+  void emptyBatchesChangeNothing() {
+    store.add(List.of(new Document("kept", "document", Map.of())));
+    store.add(List.of());
+    store.delete(List.of());
+    assertThat(store.similaritySearch("document")).hasSize(1);
+  }
+
+  @Test
+  void rejectsAMissingCollectionAndMetadataThatWouldOverwriteTheText() {
+    assertThatThrownBy(
+            QuorateVectorStore.builder(client.collection("missing"), model).build()
+                ::afterPropertiesSet)
+        .hasMessageContaining("initializeSchema");
+    assertThatThrownBy(() -> store.add(List.of(new Document("hello", Map.of("text", "other")))))
+        .hasMessageContaining("textField");
+  }
+
+  private static List<String> ids(VectorStore store, Filter.Expression filter) {
+    var request =
+        SearchRequest.builder().query("document").topK(100).filterExpression(filter).build();
+    return store.similaritySearch(request).stream().map(Document::getId).sorted().toList();
+  }
+
+  private static final class HashingModel implements EmbeddingModel {
+    private final Embedder embedder = Embedder.hashing(256);
+
+    @Override
+    public EmbeddingResponse call(EmbeddingRequest request) {
+      List<String> texts = request.getInstructions();
+      return new EmbeddingResponse(
+          IntStream.range(0, texts.size())
+              .mapToObj(i -> new Embedding(embedder.embed(texts.get(i)), i))
+              .toList());
+    }
+
+    @Override
+    public float[] embed(Document document) {
+      return embedder.embed(Objects.requireNonNull(document.getText()));
+    }
+  }
+}

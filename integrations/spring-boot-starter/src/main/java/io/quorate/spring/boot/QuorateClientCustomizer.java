@@ -1,0 +1,14 @@
+package io.quorate.spring.boot;
+
+import io.quorate.client.QuorateClientBuilder;
+
+/** Adjusts the auto-configured client. Beans of this type run in order, after the properties. */
+@FunctionalInterface
+public interface QuorateClientCustomizer {
+  /**
+   * Changes the client's settings.
+   *
+   * @param builder the builder of the client
+   */
+  void customize(QuorateClientBuilder builder);
+}
