@@ -58,6 +58,6 @@ jobs:
           name: test-output
           retention-days: 7
           path: |
-            */target/surefire-reports/
-            */target/failsafe-reports/
+            **/target/surefire-reports/
+            **/target/failsafe-reports/
             chaos-tests/target/chaos/**/*.log
