@@ -98,7 +98,6 @@ public final class Main {
       return 2;
     }
     ServerLogging.install(config.logFormat(), config.node().name());
-    SystemPropertyDefaults.setNativeLibraryDirectory(config.node().dataDir());
     config.memory().ifPresent(Main::monitorMemory);
     if (config.advertisesUnreachableAddress()) {
       LOG.warn(
