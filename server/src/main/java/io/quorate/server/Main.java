@@ -98,6 +98,7 @@ public final class Main {
       return 2;
     }
     ServerLogging.install(config.logFormat(), config.node().name());
+    SystemPropertyDefaults.setNativeLibraryDirectory(config.node().dataDir());
     config.memory().ifPresent(Main::monitorMemory);
     if (config.advertisesUnreachableAddress()) {
       LOG.warn(

@@ -54,6 +54,7 @@ import io.quorate.server.transport.peer.SnapshotService;
 import io.quorate.server.transport.rpc.Dialer;
 import io.quorate.server.transport.rpc.GroupScopedChannels;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
+import io.quorate.server.transport.rpc.NativeTransport;
 import io.quorate.server.transport.rpc.NodeChannels;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
@@ -206,6 +207,7 @@ public final class Node implements ServerNode {
    */
   @Override
   public void listen() throws IOException {
+    NativeTransport.warning().ifPresent(LOG::warn);
     RaftPortCheck.check(config.listen());
     NodeComponents.listen(grpc, config, security, resources);
   }

@@ -1,5 +1,9 @@
 package io.quorate.server.node;
 
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.Security;
 
 /**
@@ -36,6 +40,32 @@ public final class SystemPropertyDefaults {
     // Netty's Flight Recorder events are unused and cost a tenth of the startup time. The copy of
     // Netty in Ratis has no such events.
     setDefault(GRPC + "jfr.enabled", "false");
+  }
+
+  /**
+   * Makes Netty extract its native libraries to the data directory if the temporary directory is
+   * read-only or mounted with {@code noexec}. Netty deletes each file after loading it. Must be
+   * called before Netty loads a library.
+   */
+  public static void setNativeLibraryDirectory(Path dataDir) {
+    if (!canExecuteTemporaryFiles()) {
+      setDefault(GRPC + "native.workdir", dataDir.toString());
+      setDefault(RATIS + "native.workdir", dataDir.toString());
+    }
+  }
+
+  private static boolean canExecuteTemporaryFiles() {
+    // Files.createTempFile would initialize SecureRandom, which delays startup.
+    File probe =
+        new File(System.getProperty("java.io.tmpdir"), "quorate-probe-" + System.nanoTime());
+    try {
+      Files.createFile(probe.toPath());
+      boolean executable = probe.setExecutable(true) && probe.canExecute();
+      Files.delete(probe.toPath());
+      return executable;
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   private static void setDefault(String name, String value) {

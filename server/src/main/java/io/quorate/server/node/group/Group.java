@@ -31,6 +31,7 @@ import io.quorate.server.storage.state.AuthPolicyStore;
 import io.quorate.server.transport.peer.GrpcPeerAdminClient;
 import io.quorate.server.transport.peer.GrpcPeerStatusClient;
 import io.quorate.server.transport.peer.PeerRequestDispatcher;
+import io.quorate.server.transport.rpc.NativeTransport;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -91,6 +92,7 @@ public final class Group implements AutoCloseable {
         status -> {
           status.addAllSettingWarnings(settingWarnings.current());
           node.security().mirrorCertificateWarning().ifPresent(status::addSettingWarnings);
+          NativeTransport.warning().ifPresent(status::addSettingWarnings);
           status.addAllSettingWarnings(node.security().warnings(Instant.now()));
           status.setSecurity(
               node.security().status().setAuthEnforced(node.authorizer().isEnforced()));

@@ -58,6 +58,7 @@ import io.quorate.server.transport.peer.SnapshotService;
 import io.quorate.server.transport.rpc.AsyncCalls;
 import io.quorate.server.transport.rpc.Dialer;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
+import io.quorate.server.transport.rpc.NativeTransport;
 import io.quorate.server.transport.rpc.NodeChannels;
 import io.quorate.server.transport.rpc.NodeHandlers;
 import java.io.IOException;
@@ -395,6 +396,7 @@ public final class MirrorNode implements ServerNode {
         .node()
         .setMirrorBytesSent(bytesSent())
         .addAllSettingWarnings(security.warnings(Instant.now()))
+        .addAllSettingWarnings(NativeTransport.warning().stream().toList())
         .setSecurity(security.status().setAuthEnforced(authorizer.isEnforced()))
         .build();
   }
