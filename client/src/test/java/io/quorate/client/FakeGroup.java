@@ -24,7 +24,7 @@ final class FakeGroup implements ServerInterceptor {
 
   /**
    * The replication group ID that identifies the cluster. An empty ID simulates nodes older than
-   * Quorate 0.2.0, which neither send nor check the ID.
+   * Quorate 1.0.0, which neither send nor check the ID.
    */
   volatile String id = "first group";
 

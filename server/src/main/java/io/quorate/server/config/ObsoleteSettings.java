@@ -47,7 +47,7 @@ final class ObsoleteSettings {
   }
 
   static String warning(String key, SettingSource source) {
-    return "%s (%s) has no effect since 0.2.0 and may be removed: %s"
+    return "%s (%s) has no effect since 1.0.0 and may be removed: %s"
         .formatted(key, source, REASONS.get(key));
   }
 }

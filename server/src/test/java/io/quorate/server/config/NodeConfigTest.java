@@ -242,7 +242,7 @@ class NodeConfigTest {
   @ParameterizedTest
   @EnumSource(Preset.class)
   void everyPresetCanReadTheLargestLogEntry(Preset preset) {
-    // The entry size limit was configurable before version 0.2.0, so an existing log may contain
+    // The entry size limit was configurable before version 1.0.0, so an existing log may contain
     // entries of this size.
     int largestEntryBytes = 2 << 20;
     assertTrue(TuningConstants.of(preset).appenderBytes() >= 2L * largestEntryBytes);
@@ -257,13 +257,13 @@ class NodeConfigTest {
     NodeConfig config = NodeConfig.load(file, environment, with("raft.staging_timeout", "30s"));
     assertEquals(
         List.of(
-            "raft.staging_timeout (--set raft.staging_timeout) has no effect since 0.2.0 and may be"
+            "raft.staging_timeout (--set raft.staging_timeout) has no effect since 1.0.0 and may be"
                 + " removed: new members join as learners, which do not delay membership changes",
-            "transfer.chunk_bytes (QUORATE_TRANSFER_CHUNK_BYTES) has no effect since 0.2.0 and may"
+            "transfer.chunk_bytes (QUORATE_TRANSFER_CHUNK_BYTES) has no effect since 1.0.0 and may"
                 + " be removed: checkpoints are sent in chunks of 1 MiB",
             "raft.log_cache_bytes ("
                 + file
-                + ":2) has no effect since 0.2.0 and may be removed: the preset determines this"
+                + ":2) has no effect since 1.0.0 and may be removed: the preset determines this"
                 + " value"),
         config.warnings());
     assertTrue(
