@@ -67,10 +67,10 @@ class MainTest {
   @Test
   void printsTheVersion() {
     assertTrue(
-        CliResult.of("version").out().startsWith("quorate 0."),
+        CliResult.of("version").out().matches("(?s)quorate \\d+\\.\\d+\\.\\d+.*"),
         () -> CliResult.of("version").toString());
-    assertTrue(CliResult.of("--version").out().startsWith("quorate 0."));
-    assertTrue(CliResult.of("version", "-o", "json").out().contains("\"version\":\"0."));
+    assertTrue(CliResult.of("--version").out().matches("(?s)quorate \\d+\\.\\d+\\.\\d+.*"));
+    assertTrue(CliResult.of("version", "-o", "json").out().contains("\"version\":\"1."));
   }
 
   @Test
