@@ -10,7 +10,7 @@ import io.quorate.proto.v1.Outcome;
  * see error.proto. The exception has no stack trace, because it represents a response and not a
  * bug.
  */
-public final class RequestException extends RuntimeException {
+public class RequestException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   private final transient Error error;

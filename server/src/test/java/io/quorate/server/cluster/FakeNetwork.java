@@ -7,6 +7,7 @@ import io.quorate.proto.internal.v1.JoinReply;
 import io.quorate.proto.internal.v1.JoinRequest;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.UnresolvedHostException;
 import io.quorate.server.cluster.bootstrap.DiscoveryClient;
 import io.quorate.server.cluster.status.PeerStatusClient;
 import io.quorate.server.raft.PeerAddress;
@@ -41,6 +42,9 @@ public final class FakeNetwork implements DiscoveryClient, PeerStatusClient {
   public final Queue<Long> nextApplied = new ConcurrentLinkedQueue<>();
 
   public final List<String> joined = new CopyOnWriteArrayList<>();
+
+  /** The addresses whose host names do not resolve. */
+  public final List<String> unresolved = new CopyOnWriteArrayList<>();
 
   public FakeNetwork onHello(String address, Function<HelloRequest, HelloReply> node) {
     nodes.put(address, node);
@@ -87,6 +91,9 @@ public final class FakeNetwork implements DiscoveryClient, PeerStatusClient {
   @Override
   public CompletableFuture<HelloReply> hello(
       String address, HelloRequest request, Duration timeout) {
+    if (unresolved.contains(address)) {
+      return CompletableFuture.failedFuture(new UnresolvedHostException(address));
+    }
     Function<HelloRequest, HelloReply> node = nodes.get(address);
     return node == null
         ? noResponse(address)

@@ -8,6 +8,7 @@ import io.quorate.proto.internal.v1.JoinRequest;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
+import io.quorate.server.api.UnresolvedHostException;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.storage.datadir.NodeIdentity;
@@ -20,6 +21,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -63,6 +65,9 @@ public final class Bootstrap {
 
   /** The latest response from {@code replication.primary_address}, or null if there was none. */
   private volatile @Nullable HelloReply primaryAddressReply;
+
+  /** The addresses whose host names did not resolve when the members were last queried. */
+  private volatile List<String> unresolved = List.of();
 
   private long loggedAt = System.nanoTime() - LOG_INTERVAL.toNanos();
 
@@ -347,6 +352,12 @@ public final class Bootstrap {
                 .ifPresent(
                     helloReply ->
                         response.put(name, new BootstrapState.TimedReply(helloReply, sentAt))));
+    unresolved =
+        pending.entrySet().stream()
+            .filter(entry -> entry.getValue().state() == Future.State.FAILED)
+            .filter(entry -> entry.getValue().exceptionNow() instanceof UnresolvedHostException)
+            .map(entry -> addresses.get(entry.getKey()))
+            .toList();
     response.forEach(
         (name, timed) -> {
           if (profile.isNameless(name)) {
@@ -418,7 +429,12 @@ public final class Bootstrap {
    * Records why startup is still waiting, for status reports and the log. A new reason is logged at
    * most once per second, and an unchanged reason is repeated every five seconds.
    */
-  private void reportWaiting(String message) {
+  private void reportWaiting(String cause) {
+    String message =
+        unresolved.isEmpty()
+            ? cause
+            : "%s; cannot resolve the host name of %s; check its spelling and DNS"
+                .formatted(cause, String.join(", ", unresolved));
     Duration pause = message.equals(reason) ? LOG_INTERVAL : LOG_INTERVAL.dividedBy(5);
     long now = System.nanoTime();
     if (now - loggedAt >= pause.toNanos()) {

@@ -1,5 +1,6 @@
 package io.quorate.server.transport.peer;
 
+import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.ListenableFuture;
 import io.grpc.Channel;
 import io.quorate.proto.internal.v1.HelloReply;
@@ -7,8 +8,11 @@ import io.quorate.proto.internal.v1.HelloRequest;
 import io.quorate.proto.internal.v1.JoinReply;
 import io.quorate.proto.internal.v1.JoinRequest;
 import io.quorate.proto.internal.v1.NodeGrpc;
+import io.quorate.server.api.UnresolvedHostException;
 import io.quorate.server.cluster.bootstrap.DiscoveryClient;
+import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import io.quorate.server.transport.rpc.UnaryCall;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -50,6 +54,10 @@ public final class GrpcHelloClient implements DiscoveryClient {
         () ->
             method.apply(
                 NodeGrpc.newFutureStub(channels.apply(address))
-                    .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)));
+                    .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)),
+        failure ->
+            Throwables.getRootCause(failure) instanceof UnknownHostException
+                ? new UnresolvedHostException(address)
+                : GrpcErrorMapper.fromStatus(failure));
   }
 }

@@ -112,6 +112,22 @@ class BootstrapTest {
   }
 
   @Test
+  void namesTheMembersWhoseHostNamesDoNotResolve() {
+    Node n1 = new Node(BootstrapDecisionTest.profile("n1", "n1", "n2", "n3"), "id-n1");
+    network.unresolved.add("n3:0");
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      Future<GroupSpec> started = threads.submit(n1.bootstrap::run);
+      try {
+        await().until(() -> n1.bootstrap.reason().contains("resolve the host name of n3:0;"));
+        network.unresolved.clear();
+        await().until(() -> n1.bootstrap.reason().equals("waiting for n2 (n2:0), n3 (n3:0)"));
+      } finally {
+        started.cancel(true);
+      }
+    }
+  }
+
+  @Test
   void startupFailsOnConflictingMemberLists() {
     Node n1 = new Node(BootstrapDecisionTest.profile("n1", "n1", "n2"), "id-n1");
     new Node(BootstrapDecisionTest.profile("n2", "n2", "n3"), "id-n2");
