@@ -21,10 +21,7 @@ public final class RaftPortCheck {
       socket.setReuseAddress(true);
       socket.bind(new InetSocketAddress(host, port));
     } catch (IOException e) {
-      throw new StartupException(
-          "port %s:%d cannot be opened: %s. Either another process is using it or the address does not belong to this machine; check listen.raft_port"
-              .formatted(host, port, e.getMessage()),
-          e);
+      throw StartupException.port("Raft", host, port, "listen.raft_port", e);
     }
   }
 }
