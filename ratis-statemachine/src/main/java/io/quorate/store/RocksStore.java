@@ -619,7 +619,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
 
   private boolean hasRoomFor(long bytes) {
     try {
-      return Files.getFileStore(directory).getUsableSpace() > bytes;
+      return DiskSpace.usable(directory) > bytes;
     } catch (IOException e) {
       throw StorageErrors.of("measuring " + directory, e);
     }

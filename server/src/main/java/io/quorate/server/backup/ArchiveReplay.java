@@ -12,6 +12,7 @@ import io.quorate.server.shipping.LogReplayer;
 import io.quorate.server.shipping.ShippingException;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.CorruptStateException;
+import io.quorate.store.DiskSpace;
 import io.quorate.store.DurableFiles;
 import io.quorate.store.StateDirectory;
 import io.quorate.store.StorageException;
@@ -19,8 +20,6 @@ import io.quorate.store.StorageFullException;
 import io.quorate.store.StoreOptions;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -123,15 +122,14 @@ final class ArchiveReplay implements Closeable {
     List<SegmentInfo> segments = links.stream().map(ArchiveChain.Link::segment).toList();
     long total = segments.stream().mapToLong(SegmentInfo::sizeBytes).sum();
     long done = 0;
-    FileStore disk = Files.getFileStore(work);
     String verified = describePosition();
     try (var downloads = download(store, segments)) {
       for (ArchiveChain.Link link : links) {
         store.progress().onProgress("replaying", done, total);
-        if (disk.getUsableSpace() < reserveBytes + link.segment().sizeBytes()) {
+        if (DiskSpace.usable(work) < reserveBytes + link.segment().sizeBytes()) {
           throw new IOException(
               "not enough disk space to replay the archive in %s: %d bytes are available at index %d, and %d must remain free"
-                  .formatted(work, disk.getUsableSpace(), engine.applied().index(), reserveBytes));
+                  .formatted(work, DiskSpace.usable(work), engine.applied().index(), reserveBytes));
         }
         String name = link.segment().name();
         try {

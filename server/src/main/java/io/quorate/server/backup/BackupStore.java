@@ -5,6 +5,7 @@ import io.quorate.engine.StateVerification;
 import io.quorate.server.api.RequestException;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.CorruptStateException;
+import io.quorate.store.DiskSpace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -509,7 +510,7 @@ public final class BackupStore {
    * available.
    */
   static void requireSpace(Path directory, long bytes) throws IOException {
-    long usable = Files.getFileStore(directory).getUsableSpace();
+    long usable = DiskSpace.usable(directory);
     if (bytes > usable) {
       throw new IOException(
           "%s has only %d bytes available, but the backup needs %d"

@@ -8,6 +8,7 @@ import io.quorate.server.api.StartupException;
 import io.quorate.server.raft.Ballot;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
+import io.quorate.store.DiskSpace;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.io.Reader;
@@ -100,7 +101,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
       PrivateDirectory.warning(root).ifPresent(LOG::warn);
       DirectoryLock lock = DirectoryLock.acquire(root);
       try {
-        if (Files.getFileStore(root).getUsableSpace() < MIN_STARTUP_BYTES) {
+        if (DiskSpace.usable(root) < MIN_STARTUP_BYTES) {
           // The ballast file reserves space so that the node can still start on a full disk.
           Files.deleteIfExists(root.resolve("ballast"));
         }

@@ -1,7 +1,7 @@
 package io.quorate.server.storage.disk;
 
+import io.quorate.store.DiskSpace;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Reports how many bytes this process can still write to a file system. */
@@ -11,6 +11,6 @@ public interface UsableSpace {
 
   /** Returns an instance for the file system that contains the given path, which must exist. */
   static UsableSpace of(Path path) {
-    return () -> Files.getFileStore(path).getUsableSpace();
+    return () -> DiskSpace.usable(path);
   }
 }
