@@ -157,10 +157,10 @@ public final class NodeProcess {
   }
 
   /**
-   * Sends a signal such as STOP or CONT with the {@code kill} command, because Java can only
-   * terminate processes.
+   * Sends a signal such as STOP or CONT with the shell's built-in {@code kill}. Java can only
+   * terminate processes, and minimal systems have no {@code kill} program.
    */
   public static void signal(String name, ProcessHandle process) {
-    Shell.run("kill", "-" + name, Long.toString(process.pid()));
+    Shell.run("sh", "-c", "kill -s " + name + " " + process.pid());
   }
 }
