@@ -4,6 +4,7 @@ import io.quorate.cli.backup.BackupCommand;
 import io.quorate.cli.bench.BenchCommand;
 import io.quorate.cli.cluster.ElectionCommand;
 import io.quorate.cli.cluster.FailoverCommand;
+import io.quorate.cli.cluster.HealthCommand;
 import io.quorate.cli.cluster.LeaderCommand;
 import io.quorate.cli.cluster.MirrorCommand;
 import io.quorate.cli.cluster.NodeCommand;
@@ -71,6 +72,7 @@ final class SubcommandRegistry {
     ALL.put("txn", TxnCommand::new);
     ALL.put("resolve", ResolveCommand::new);
     ALL.put("status", StatusCommand::new);
+    ALL.put("health", HealthCommand::new);
     ALL.put("switchover", SwitchoverCommand::new);
     ALL.put("failover", FailoverCommand::new);
     ALL.put("leader", LeaderCommand::new);

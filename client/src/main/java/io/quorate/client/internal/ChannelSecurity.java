@@ -94,7 +94,7 @@ public final class ChannelSecurity {
    * Returns an UNAUTHENTICATED error if a connection attempt failed because one side rejected the
    * other's TLS configuration. Returns null for any other failure.
    */
-  @Nullable Error handshakeError(Status status) {
+  public @Nullable Error handshakeError(Status status) {
     var problem = tls == null ? explainPlaintext(status) : tls.explain(status.getCause());
     return problem == null
         ? null
@@ -111,7 +111,8 @@ public final class ChannelSecurity {
         : null;
   }
 
-  NettyChannelBuilder configure(NettyChannelBuilder channel) {
+  /** Applies the TLS options and the token to the builder, and returns it. */
+  public NettyChannelBuilder configure(NettyChannelBuilder channel) {
     if (tls == null) {
       return channel.usePlaintext();
     }
