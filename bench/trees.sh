@@ -95,7 +95,7 @@ production_environment() { # TREE
   options=$(sed -n 's/^QUORATE_JVM_OPTS=//p' <<<"$unit")
   # `quorate up` does not run the launcher, which derives further options from the memory budget, except in older versions.
   local sizing=io.quorate.server.LauncherOptions
-  if grep -qs "$sizing" "$1/deploy/quorate"; then
+  if grep -qs "$sizing" "$1/quorate"; then
     # The options depend only on the budget, but the configuration must be complete.
     options="$(QUORATE_JVM_OPTS="$options ${QUORATE_JVM_OPTS:-}" "$LAB_JAVA" -cp "$1/cli/target/quorate.jar" "$sizing" \
       --set node.name=n1 --set node.data_dir="$work/data/n1" --set members=n1=127.0.0.1:7400) $options"

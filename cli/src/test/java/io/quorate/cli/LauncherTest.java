@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the launcher scripts with stubs in place of Maven and Java. */
+/** Tests the launcher script with stubs in place of Maven and Java. */
 @EnabledOnOs(OS.LINUX) // needs flock
 class LauncherTest {
   @TempDir private Path root;
@@ -24,6 +24,7 @@ class LauncherTest {
   @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   void reportsThatItWaitsForAnotherBuild() throws Exception {
     var script = Files.copy(Path.of("..", "quorate"), root.resolve("quorate"));
+    Files.createFile(root.resolve("pom.xml"));
     var maven = Files.writeString(root.resolve("mvn"), "#!/bin/sh\nexit 1\n");
     Files.setPosixFilePermissions(maven, PosixFilePermissions.fromString("rwx------"));
     var builder = new ProcessBuilder("bash", script.toString(), "version");
@@ -43,17 +44,21 @@ class LauncherTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"quorate", "deploy/quorate"})
+  @ValueSource(booleans = {false, true})
   @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void passesAllJvmOptionsToTheServer(String launcher) throws Exception {
-    var script = Files.copy(Path.of("..", launcher), root.resolve("quorate"));
-    Files.createFile(root.resolve("pom.xml"));
-    Files.createFile(Files.createDirectories(root.resolve("cli/target")).resolve("quorate.jar"));
-    Files.writeString(root.resolve("release"), "JAVA_VERSION=25\n");
+  void passesAllJvmOptionsToTheServer(boolean installed) throws Exception {
+    var directory = Files.createDirectories(installed ? root.resolve("bin") : root);
+    var script = Files.copy(Path.of("..", "quorate"), directory.resolve("quorate"));
+    var runtime = Files.createDirectories(root.resolve(installed ? "lib/quorate/runtime" : "jdk"));
+    if (!installed) {
+      Files.createFile(root.resolve("pom.xml"));
+      Files.createFile(Files.createDirectories(root.resolve("cli/target")).resolve("quorate.jar"));
+      Files.writeString(runtime.resolve("release"), "JAVA_VERSION=25\n");
+    }
     // As the short-lived JVM, the stub prints an option if it receives _JAVA_OPTIONS only as input.
     var java =
         Files.writeString(
-            Files.createDirectory(root.resolve("bin")).resolve("java"),
+            Files.createDirectory(runtime.resolve("bin")).resolve("java"),
             """
             #!/bin/sh
             case "$*/$_JAVA_OPTIONS/$QUORATE_JVM_OPTS" in
@@ -64,8 +69,10 @@ class LauncherTest {
             """);
     Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwx------"));
     var builder = new ProcessBuilder("bash", script.toString(), "server");
-    builder.environment().put("JAVA_HOME", root.toString());
-    builder.environment().put("PATH", root.resolve("bin") + ":" + System.getenv("PATH"));
+    // An installation must use its own runtime.
+    builder
+        .environment()
+        .put("JAVA_HOME", installed ? System.getProperty("java.home") : runtime.toString());
     builder.environment().put("QUORATE_JVM_OPTS", "-Dfirst\n  -Dsecond\n");
     builder.environment().put("_JAVA_OPTIONS", "-Dlast");
 

@@ -10,24 +10,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class NodeJvmOptionsTest {
   private static final Path ROOT = Path.of("..");
 
   @Test
-  void productionOptionsAreThoseThatTheLaunchersRead() throws IOException {
+  void productionOptionsAreThoseThatTheLauncherReads() throws IOException {
     var lines = Files.readAllLines(ROOT.resolve("cli/server.options"));
     assertEquals(
         lines.stream().filter(line -> line.startsWith("-")).toList(),
         NodeJvmOptions.PRODUCTION.options());
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"quorate", "deploy/quorate"})
-  void launchersSetTheProductionEnvironment(String launcher) throws IOException {
-    var script = Files.readString(ROOT.resolve(launcher));
+  @Test
+  void launcherSetsTheProductionEnvironment() throws IOException {
+    var script = Files.readString(ROOT.resolve("quorate"));
     NodeJvmOptions.PRODUCTION
         .environment()
         .forEach((name, value) -> assertTrue(script.contains(name + ":-" + value + "}"), name));
