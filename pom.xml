@@ -13,8 +13,14 @@
   <licenses>
     <license>
       <name>Apache-2.0</name>
+      <url>https://www.apache.org/licenses/LICENSE-2.0</url>
     </license>
   </licenses>
+  <developers>
+    <developer>
+      <name>The Quorate authors</name>
+    </developer>
+  </developers>
 
   <modules>
     <module>bom</module>
@@ -651,7 +657,7 @@
     </plugins>
   </build>
 
-  <!-- The test tiers; see docs/testing.md. No test belongs to two of them. -->
+  <!-- Most profiles are test tiers; see docs/testing.md. No test belongs to two of them. -->
   <profiles>
     <profile>
       <id>integration</id>
@@ -683,6 +689,25 @@
         <it.tags>any() | none()</it.tags>
         <quorate.seed>random</quorate.seed>
       </properties>
+    </profile>
+    <!-- Used by release/build. Maven Central requires sources and Javadoc for every jar, including the internal modules. -->
+    <profile>
+      <id>release</id>
+      <modules>
+        <module>release</module>
+      </modules>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-source-plugin</artifactId>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <!-- A test that is named with -Dtest or -Dit.test runs whatever its tier. -->
     <profile>

@@ -64,7 +64,8 @@ public final class Main {
     return commandLine(terminal, args).execute(args);
   }
 
-  static CommandLine commandLine(Terminal terminal, String... args) {
+  /** Returns the parser for the arguments. Without arguments, it includes every subcommand. */
+  public static CommandLine commandLine(Terminal terminal, String... args) {
     var root = new QuorateCommand(terminal);
     var line = new CommandLine(root);
     SubcommandRegistry.addTo(line, args);

@@ -23,6 +23,9 @@ import org.rocksdb.util.Environment;
  * the file behind. To avoid this, a server uses the copy that the build placed next to the jar,
  * which all nodes on a machine share. If there is no such copy, the server keeps one in its data
  * directory.
+ *
+ * <p>In the release packages, the library is installed in the Java runtime instead of the jar, and
+ * nothing is extracted.
  */
 public final class RocksLibrary {
   /** Whether the native library has been loaded. Guarded by this class's monitor. */
@@ -53,8 +56,15 @@ public final class RocksLibrary {
 
   /** Extracts the library next to RocksDB's jar, where {@link #loadFrom} looks first. */
   public static void extractNextToJar() throws IOException {
-    PackagedLibrary library = PackagedLibrary.find();
-    library.extractTo(library.directoryNextToJar());
+    if (!isInstalledInRuntime()) {
+      PackagedLibrary library = PackagedLibrary.find();
+      library.extractTo(library.directoryNextToJar());
+    }
+  }
+
+  private static boolean isInstalledInRuntime() {
+    String name = Environment.getJniLibraryFileName("rocksdb");
+    return Files.exists(Path.of(System.getProperty("java.home"), "lib", name));
   }
 
   /**
@@ -66,7 +76,8 @@ public final class RocksLibrary {
    *     fallback
    */
   public static synchronized Optional<String> loadFrom(Path directory) {
-    if (loaded) {
+    if (loaded || isInstalledInRuntime()) {
+      load();
       return Optional.empty();
     }
     try {
