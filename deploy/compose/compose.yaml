@@ -1,30 +1,35 @@
 # A three-node cluster on one machine, for evaluation. It does not survive the loss of that machine.
-#   docker compose up --detach
+#   docker compose up --wait
 #   docker compose run --rm client status
 #   docker compose run --rm client kv put greeting hello
 #   docker compose kill n1        # kill any one node, then put and get again
 
-x-node: &node
+x-container: &container
   image: quorate
+  read_only: true
+  tmpfs: ["/tmp:noexec"]
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges"]
+
+x-node: &node
+  <<: *container
   command: ["server", "--config", "/etc/quorate/quorate.yaml"]
   depends_on:
     certs: {condition: service_completed_successfully}
   restart: unless-stopped
   stop_grace_period: 60s
-  ulimits:
-    nofile: 262144
   healthcheck:
-    # Uses openssl, because the image has no curl. The probe needs no credentials.
-    test: ["CMD-SHELL", "printf 'GET /readyz HTTP/1.0\\r\\n\\r\\n' | openssl s_client -quiet -connect 127.0.0.1:7402 2>/dev/null | head -n 1 | grep -q ' 200'"]
-    interval: 5s
-    timeout: 2s
-    retries: 6
+    test: ["CMD", "quorate", "health", "--cacert", "/etc/quorate/tls/ca.pem"]
+    interval: 10s
+    timeout: 10s
+    retries: 3
+    start_period: 60s
 
 services:
   # Creates a CA, the node certificates and the administrator's certificate at the first start.
   # All containers share these files. In production, give each node only its own key.
   certs:
-    image: quorate
+    <<: *container
     entrypoint: ["sh", "-c"]
     command:
       - >-
@@ -62,7 +67,7 @@ services:
 
   # The client runs inside the Compose network, where the nodes' addresses resolve.
   client:
-    image: quorate
+    <<: *container
     profiles: ["client"]
     environment:
       QUORATE_ENDPOINTS: n1:7400,n2:7400,n3:7400
