@@ -24,7 +24,7 @@ persistence:
 YAML
 
 # Replica Configuration (all on one machine, so each replica has its own ports)
-for replica in 1 2; do
+for replica in 1 2 3; do
   cat >replica$replica.yaml <<YAML
 server:
   host: "127.0.0.1"
@@ -48,7 +48,8 @@ done
 ./quorate-server --config master.yaml >master.log &
 QUORATE_LISTEN_BASE_PORT=15511 ./quorate-server --config replica1.yaml >replica1.log &
 QUORATE_LISTEN_BASE_PORT=15521 ./quorate-server --config replica2.yaml >replica2.log &
-eventually 'curl -sf http://127.0.0.1:15500/replication/status | grep "\"connected_replicas\":2"'
+QUORATE_LISTEN_BASE_PORT=15531 ./quorate-server --config replica3.yaml >replica3.log &
+eventually 'curl -sf http://127.0.0.1:15500/replication/status | grep "\"connected_replicas\":3"'
 
 # Write to Master
 eventually 'curl -sf -X POST http://127.0.0.1:15500/kv/set \
@@ -58,6 +59,7 @@ eventually 'curl -sf -X POST http://127.0.0.1:15500/kv/set \
 # Read from Replicas
 eventually 'curl -sf http://127.0.0.1:15510/kv/get/user:1 | grep "John Doe"'
 eventually 'curl -sf http://127.0.0.1:15520/kv/get/user:1 | grep "John Doe"'
+eventually 'curl -sf http://127.0.0.1:15530/kv/get/user:1 | grep "John Doe"'
 
 # Monitoring
 curl -sf http://127.0.0.1:15500/metrics | grep replication >/dev/null

@@ -8,7 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.Bytes;
+import io.quorate.client.CollectionOptions;
 import io.quorate.client.Consistency;
+import io.quorate.client.Document;
+import io.quorate.client.Filter;
 import io.quorate.client.InvalidArgumentException;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.Op;
@@ -25,6 +28,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -130,6 +134,53 @@ class EmbeddedNodeTest {
       assertEquals(replica.address(), replicaStatus.address());
       await().until(() -> replication.stats().bytesSent() > 0);
     }
+  }
+
+  @Test
+  void replicaServesFilteredQueries() {
+    try (var primary = Quorate.embedded().primary().start();
+        var replica = Quorate.embedded().replicaOf(primary.address()).start()) {
+      var users = primary.client().collection("users");
+      users.create(CollectionOptions.documents());
+      users.insert(Document.of("ada").with("status", "active"));
+      users.insert(Document.of("bob").with("status", "retired"));
+
+      var onReplica = replica.client().collection("users");
+      var active = Filter.eq("status", "active");
+      var page = onReplica.withReadPreference(ReadPreference.SECONDARY).query(active);
+      assertEquals(List.of("ada"), page.documents().stream().map(Document::id).toList());
+      assertEquals(replica.name(), page.header().node());
+    }
+  }
+
+  @Test
+  void replicaFindsThePrimaryByHostName() {
+    try (var primary = Quorate.embedded().primary().start()) {
+      var address = primary.address().replace("127.0.0.1", "localhost");
+      assertNotEquals(primary.address(), address);
+      try (var replica = Quorate.embedded().replicaOf(address).start()) {
+        assertEquals(Optional.of(primary.name()), replica.currentLeader());
+      }
+    }
+  }
+
+  @Test
+  void votersBootstrapFromAStaticListOfMembers() {
+    int port1 = ReplicatedNodes.freePortRange(18_600);
+    int port2 = ReplicatedNodes.freePortRange(port1 + 3);
+    String[] members = {"n1=127.0.0.1:" + port1, "n2=127.0.0.1:" + port2};
+    // Start n1 in the background, because its startup blocks until n2 is running.
+    var starting = CompletableFuture.supplyAsync(() -> startVoter("n1", port1, members));
+    try (var second = startVoter("n2", port2, members);
+        var first = starting.join()) {
+      first.client().kv().put(KEY, VALUE);
+      assertEquals(Optional.of(VALUE), second.client().kv().get(KEY).value());
+      assertEquals(2, first.clusterStatus().nodes().stream().filter(NodeStatus::voter).count());
+    }
+  }
+
+  private static EmbeddedNode startVoter(String name, int port, String[] members) {
+    return Quorate.embedded().name(name).listen("127.0.0.1", port).members(members).start();
   }
 
   /** Each node picks free ports at startup, so its address changes when it is restarted. */

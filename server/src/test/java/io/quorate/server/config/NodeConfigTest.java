@@ -33,6 +33,8 @@ class NodeConfigTest {
     assertEquals("127.0.0.1:7402", config.httpAddress());
     assertEquals(List.of(), config.members());
     assertEquals(Duration.ofMillis(150), config.raft().electionTimeoutMin());
+    assertEquals(Duration.ofMillis(300), config.raft().electionTimeoutMax());
+    assertEquals(Duration.ofMillis(50), config.raft().heartbeatInterval());
   }
 
   @Test

@@ -200,6 +200,17 @@ class ProposerTest {
   }
 
   @Test
+  void anEntryHoldsAtMostTheBatchSize() {
+    group.becomeLeader(2);
+    List<Proposer.Item> puts = Stream.generate(() -> put(Runnable::run)).limit(25).toList();
+    proposer.propose(puts);
+    Awaitility.await().until(() -> puts.stream().allMatch(item -> item.future.isDone()));
+    List<Integer> sizes = entries.stream().map(entry -> entry.commands().size()).toList();
+    assertEquals(25, sizes.stream().mapToInt(Integer::intValue).sum());
+    assertTrue(sizes.stream().allMatch(size -> size <= 10), sizes::toString);
+  }
+
+  @Test
   void batchedCommandsShareAnEntryAndOneCallbackPerExecutor() {
     group.becomeLeader(2);
     BlockingQueue<Runnable> callerTasks = new LinkedBlockingQueue<>();

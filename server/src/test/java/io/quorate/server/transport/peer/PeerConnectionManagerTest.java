@@ -335,6 +335,21 @@ class PeerConnectionManagerTest {
         .until(this::peerResponds);
   }
 
+  @Test
+  void anIdleConnectionReconnectsAfterTheConfiguredDelay() {
+    server.stop();
+    Duration delay = Duration.ofSeconds(1);
+    long startNanos = System.nanoTime();
+    try (var idle =
+        new PeerConnectionManager(local, Dialer.plaintext(), ticker, delay, NOPLogger.NOP_LOGGER)) {
+      var request = idle.request("b", TERM, Deadline.after(Duration.ofSeconds(20)));
+      assertFalse(connectionFailure(request).sent());
+      server.restart();
+      await().until(() -> idle.isUp("b"));
+      assertTrue(System.nanoTime() - startNanos >= delay.toNanos(), "reconnected too early");
+    }
+  }
+
   private boolean peerResponds() {
     try {
       return send(TERM).get(200, TimeUnit.MILLISECONDS).hasTerm();
