@@ -161,6 +161,16 @@ public final class ReleaseBuilder {
   private void writeSbomAndLicenses(List<Path> libraries) throws IOException {
     var json = new ObjectMapper();
     var sbom = json.readTree(target.resolve("bom.json").toFile());
+    // JLine's POM links to BSD-3-Clause. See findings/cyclonedx-reads-bsd-3-as-bsd-4.sh.
+    for (var component : sbom.path("components")) {
+      if (component.path("group").asText().equals("org.jline")) {
+        ((ObjectNode) component)
+            .putArray("licenses")
+            .addObject()
+            .putObject("license")
+            .put("id", "BSD-3-Clause");
+      }
+    }
     var purl = "pkg:generic/openjdk@" + Runtime.version().toString().replace("+", "%2B");
     var jdk =
         sbom.withArrayProperty("components")
@@ -251,7 +261,7 @@ public final class ReleaseBuilder {
 
          -- %s  %s
         """
-            .formatted(version.replace('-', '~'), maintainer, date),
+            .formatted(version.replace('-', '~').toLowerCase(Locale.ROOT), maintainer, date),
         target.resolve("changelog"));
   }
 
