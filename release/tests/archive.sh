@@ -24,7 +24,7 @@ prints 'requires TLS' inside env -C / quorate health --timeout 30s
 inside quorate kill "$(inside quorate leader show -o json | jq -r .leader)"
 prints '^hello$' inside quorate kv get greeting --timeout 30s
 
-step "search, backups and the console have the modules that they need"
+step "search and backups have the modules that they need"
 inside quorate collection create pages --dimension 3 --text body --timeout 30s
 inside quorate doc insert pages p1 --vector '[1, 0, 0]' --metadata '{"body": "Leader election"}' --timeout 30s
 prints p1 inside quorate doc search pages --text election --vector '[1, 0, 0]' --timeout 30s

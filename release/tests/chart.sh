@@ -159,7 +159,7 @@ for n in 2 1 0; do
   await probe $n readinessProbe
 done
 await quorate status --check
-await prints '^5$' eval 'quorate node list | grep -c voter'
+await prints '2 more voters may fail' quorate status
 prints '^hello$' quorate kv get greeting
 quorate status
 
