@@ -41,7 +41,7 @@ final class ServerCommand extends Subcommand {
                 + " node.region and node.data_dir");
       }
     }
-    // The launcher scripts apply the server's JVM options only if this command is the first word.
+    // The launcher script applies the server's JVM options only if this command is the first word.
     if (!spec().root().commandLine().getParseResult().originalArgs().getFirst().equals("server")) {
       throw usage("`server` must be the first argument; put all options after it");
     }

@@ -12,7 +12,7 @@ import java.util.Map;
 
 /**
  * Prints the JVM options that follow from a node's memory budget. A JVM cannot change its maximum
- * heap size, so the launcher scripts run this class in a short-lived JVM before they start the
+ * heap size, so the launcher script runs this class in a short-lived JVM before it starts the
  * server.
  */
 public final class LauncherOptions {

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 
 /**
  * The JVM options and environment with which a node is started. Both variants are based on the
- * resource {@code server.options}, which the launcher scripts read as {@code cli/server.options}.
+ * resource {@code server.options}, which the launcher script reads as {@code cli/server.options}.
  */
 public enum NodeJvmOptions {
   /** The options of {@code quorate server} and {@code deploy/}, which the benchmarks also use. */
@@ -102,7 +102,7 @@ public enum NodeJvmOptions {
    * Returns the default environment variables of a node, which apply unless the user has set them.
    */
   public Map<String, String> environment() {
-    // The launcher scripts set the same three variables. Without them, glibc keeps a malloc arena
+    // The launcher script sets the same three variables. Without them, glibc keeps a malloc arena
     // of up to 64 MiB for each of RocksDB's threads, and returns the memory of each write batch to
     // the kernel, which must zero the pages again for the next batch.
     var environment = new HashMap<String, String>();
