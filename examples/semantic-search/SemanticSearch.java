@@ -24,8 +24,6 @@ class SemanticSearch {
   private static final List<String> QUESTIONS =
       List.of(
           "I deleted something by accident, can I go back to yesterday?",
-          "How do I make sure that only one copy of my job runs?",
-          "Tell my program as soon as a setting is modified",
           "How much RAM does it need?");
 
   public static void main(String[] arguments) throws IOException {
