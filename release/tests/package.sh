@@ -13,7 +13,7 @@ boot() {
   local cgroup=/sys/fs/cgroup/systemd
   [ -d $cgroup ] || cgroup=/sys/fs/cgroup
   cp -a "$target/roots/systemd" "h$1"
-  cp -l "$deb" "h$1/root/quorate.deb"
+  cp -l "$deb" "h$1/srv/quorate.deb"
   rm -f "h$1/etc/machine-id"
   # Each systemd needs a control group of its own.
   mkdir -p "$cgroup/quorate-release-test-$1"
@@ -48,7 +48,7 @@ create_hosts 3
 for n in 1 2 3; do
   boot $n
   fails on $n sh -c 'command -v java'
-  on $n dpkg --install /root/quorate.deb
+  on $n dpkg --install /srv/quorate.deb
   prints '^inactive$' property $n ActiveState
 done
 prints 'quorate kv put user:1' on 1 man quorate-kv-put
@@ -70,9 +70,9 @@ step "three nodes form a cluster"
 quorate certs create --dir tls --node n1=10.0.0.1 --node n2=10.0.0.2 --node n3=10.0.0.3 >/dev/null
 use_administrator "$work/tls" 10.0.0.1:7400,10.0.0.2:7400,10.0.0.3:7400
 for n in 1 2 3; do
-  cp -r tls "h$n/root/quorate-tls"
+  cp -r tls "h$n/srv/quorate-tls"
   on $n install -m 644 "/usr/share/doc/quorate/deploy/three-nodes/n$n.yaml" /etc/quorate/node.yaml
-  on $n install -m 640 -g quorate /root/quorate-tls/{ca,"n$n","n$n-key"}.pem /etc/quorate/tls/
+  on $n install -m 640 -g quorate /srv/quorate-tls/{ca,"n$n","n$n-key"}.pem /etc/quorate/tls/
   on $n systemctl enable --now quorate
 done
 await quorate status --check
@@ -99,8 +99,8 @@ writer=$!
 for n in 1 2 3; do
   await quorate node ok-to-stop "n$n"
   before=$(property $n MainPID)
-  cp -l newer.deb "h$n/root/newer.deb"
-  on $n dpkg --install /root/newer.deb
+  cp -l newer.deb "h$n/srv/newer.deb"
+  on $n dpkg --install /srv/newer.deb
   await quorate health --endpoints "10.0.0.$n:7400"
   [ "$(property $n MainPID)" != "$before" ]
   cmp "h$n/etc/quorate/node.yaml" "$project/deploy/three-nodes/n$n.yaml"
@@ -113,7 +113,7 @@ quorate status
 step "a stopped node stays stopped during an upgrade"
 on 3 systemctl stop quorate
 prints '^success$' property 3 Result
-on 3 dpkg --install /root/newer.deb
+on 3 dpkg --install /srv/newer.deb
 prints '^inactive$' property 3 ActiveState
 
 step "purging the package stops the node and keeps its data"
@@ -124,11 +124,11 @@ fails on 1 systemctl is-active quorate
 
 step "the archive replaces the package, with the commands in deploy/README.md"
 on 1 userdel quorate
-cp -l "$target"/dist/quorate-*.tar.xz h1/root/
-sed -n '/^### Installing the archive/,/^### M/p' "$project/deploy/README.md" | sed -n '/^```sh/,/^```$/{/^```/!p}' >h1/root/install.sh
-on 1 env -C /root sh -e install.sh
+cp -l "$target"/dist/quorate-*.tar.xz h1/srv/
+sed -n '/^### Installing the archive/,/^### M/p' "$project/deploy/README.md" | sed -n '/^```sh/,/^```$/{/^```/!p}' >h1/srv/install.sh
+on 1 env -C /srv sh -e install.sh
 on 1 install -m 644 /usr/share/doc/quorate/deploy/three-nodes/n1.yaml /etc/quorate/node.yaml
-on 1 install -m 640 -g quorate /root/quorate-tls/{ca,n1,n1-key}.pem /etc/quorate/tls/
+on 1 install -m 640 -g quorate /srv/quorate-tls/{ca,n1,n1-key}.pem /etc/quorate/tls/
 on 1 systemctl enable --now quorate
 await quorate health --endpoints 10.0.0.1:7400
 prints '^hello$' quorate kv get greeting
