@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Tests compatibility with three other products (Nexus, Synap and Vectorizer) by starting a primary
  * and replicas with the commands and files from their guides. Only hosts, ports and the environment
- * variable prefix are changed.
+ * variable prefix are changed. Also tests the start without any configuration.
  */
 class StartCommandsIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
@@ -33,6 +33,19 @@ class StartCommandsIT {
   @AfterEach
   void stop() {
     servers.forEach(ServerProcess::close);
+  }
+
+  @Test
+  void aServerWithoutSettingsServesAPutAndKeepsItsData() {
+    var cli = new CliRunner(tempDir);
+    try (var _ = startDevelopmentNode()) {
+      assertTrue(log().contains("single development node"), this::log);
+      assertTrue(log().contains(tempDir.resolve("quorate-7400").toString()), this::log);
+      cli.run("kv", "put", "greeting", "hello", "--timeout", "60s").expect(0);
+    }
+    startDevelopmentNode();
+    assertEquals(
+        "hello", cli.run("kv", "get", "greeting", "--timeout", "60s").expect(0).out().strip());
   }
 
   @Test
@@ -136,6 +149,18 @@ class StartCommandsIT {
   private ServerProcess startServer(String line) {
     var server = new CliRunner(tempDir).runInShell(line, tempDir.resolve("log"));
     servers.add(server);
+    return server;
+  }
+
+  /** Waits for the node's own log, so that the test never writes to another server on its port. */
+  private ServerProcess startDevelopmentNode() {
+    var logged = log().lines().filter(line -> line.contains("n1 is up")).count();
+    var server = startServer("./quorate-server");
+    Await.until(
+        "a development node",
+        TIMEOUT,
+        () -> log().lines().filter(line -> line.contains("n1 is up")).count() > logged,
+        this::log);
     return server;
   }
 

@@ -45,7 +45,7 @@ public final class Main {
 
   /**
    * Runs a node like {@code quorate server}, but without the CLI's argument parser. The arguments
-   * are {@code --config FILE [--set key=value]…}.
+   * are {@code [--config FILE] [--set key=value]…}.
    */
   public static void main(String[] arguments) {
     System.exit(run(arguments, UnaryOperator.identity()));
@@ -98,6 +98,12 @@ public final class Main {
       return 2;
     }
     ServerLogging.install(config.logFormat(), config.node().name());
+    if (config.isDevelopment()) {
+      LOG.warn(
+          "no settings were given, so this is a single development node: its data is not"
+              + " replicated, and only this machine can reach it. The data directory is {}",
+          config.node().dataDir());
+    }
     SystemPropertyDefaults.setNativeLibraryDirectory(config.node().dataDir());
     config.memory().ifPresent(Main::monitorMemory);
     if (config.advertisesUnreachableAddress()) {

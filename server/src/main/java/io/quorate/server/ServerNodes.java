@@ -2,6 +2,7 @@ package io.quorate.server;
 
 import io.quorate.server.api.KvApi;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.node.DevelopmentDirectoryCheck;
 import io.quorate.server.node.Node;
 import io.quorate.server.node.ServerNode;
 import io.quorate.server.node.mirror.PromotableNode;
@@ -22,6 +23,9 @@ public final class ServerNodes {
    */
   public static ServerNode create(NodeConfig config, UnaryOperator<KvApi> kvDecorator)
       throws IOException {
+    if (config.isDevelopment()) {
+      DevelopmentDirectoryCheck.check(config.node().dataDir());
+    }
     return config.mirror().isEnabled() || MirrorPromotionFile.existsIn(config.node().dataDir())
         ? PromotableNode.create(config, kvDecorator)
         : new Node(config, kvDecorator);

@@ -17,6 +17,7 @@ public final class ConfigSources {
   private final Map<String, String> environment;
   private final Map<String, String> overrides;
   private final ProcessMemory process;
+  private final boolean development;
   private final @Nullable ResolvedSettings resolved;
 
   /**
@@ -37,7 +38,7 @@ public final class ConfigSources {
       Map<String, String> environment,
       Map<String, String> overrides,
       ProcessMemory process) {
-    this(file, environment, overrides, process, null);
+    this(file, environment, overrides, process, false, null);
   }
 
   private ConfigSources(
@@ -45,12 +46,23 @@ public final class ConfigSources {
       Map<String, String> environment,
       Map<String, String> overrides,
       ProcessMemory process,
+      boolean development,
       @Nullable ResolvedSettings resolved) {
+    this.development = development;
     this.process = process;
     this.resolved = resolved;
     this.file = file;
     this.environment = Map.copyOf(environment);
     this.overrides = Map.copyOf(overrides);
+  }
+
+  /** Returns the sources of a development node, whose settings take the place of the flags. */
+  static ConfigSources development(ProcessMemory process) {
+    return new ConfigSources(null, Map.of(), DevelopmentSettings.values(), process, true, null);
+  }
+
+  boolean isDevelopment() {
+    return development;
   }
 
   @Nullable Path file() {
@@ -74,7 +86,7 @@ public final class ConfigSources {
 
   /** Returns a copy that remembers the settings that these sources have yielded. */
   ConfigSources resolvedTo(ResolvedSettings settings) {
-    return new ConfigSources(file, environment, overrides, process, settings);
+    return new ConfigSources(file, environment, overrides, process, development, settings);
   }
 
   List<EffectiveSetting> effectiveSettings() {
@@ -90,7 +102,10 @@ public final class ConfigSources {
     return overrides.entrySet().stream()
         .map(
             set ->
-                new RawSettingValue(set.getKey(), set.getValue(), SettingSource.flag(set.getKey())))
+                new RawSettingValue(
+                    set.getKey(),
+                    set.getValue(),
+                    development ? SettingSource.DEVELOPMENT : SettingSource.flag(set.getKey())))
         .toList();
   }
 

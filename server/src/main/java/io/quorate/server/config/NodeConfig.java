@@ -302,12 +302,13 @@ public record NodeConfig(
    */
   public static NodeConfig load(
       @Nullable Path file, Map<String, String> environment, Map<String, String> overrides) {
-    return load(file, environment, overrides, ProcessMemory.UNKNOWN);
+    return load(new ConfigSources(file, environment, overrides));
   }
 
   /**
    * Loads the configuration of a node that owns its process, which provides the default memory
-   * budget and the heap size.
+   * budget and the heap size. Without any settings, the result is a {@linkplain #isDevelopment
+   * development node}.
    *
    * @throws ConfigException if the configuration is invalid; it lists all problems
    */
@@ -316,7 +317,13 @@ public record NodeConfig(
       Map<String, String> environment,
       Map<String, String> overrides,
       ProcessMemory process) {
-    ConfigSources sources = new ConfigSources(file, environment, overrides, process);
+    return load(
+        DevelopmentSettings.appliesTo(file, environment, overrides)
+            ? ConfigSources.development(process)
+            : new ConfigSources(file, environment, overrides, process));
+  }
+
+  private static NodeConfig load(ConfigSources sources) {
     return of(SettingResolver.resolve(sources), sources);
   }
 
@@ -372,6 +379,11 @@ public record NodeConfig(
   public long logCacheBytes() {
     long bytes = TuningConstants.of(preset).logCacheBytes();
     return memory.map(budget -> budget.logCacheBytes(bytes)).orElse(bytes);
+  }
+
+  /** Returns whether this is the single node that a server runs if it is given no settings. */
+  public boolean isDevelopment() {
+    return sources.isDevelopment();
   }
 
   /** Returns whether the node listens only on loopback, so that other machines cannot reach it. */

@@ -9,6 +9,7 @@ import java.util.Locale;
  */
 record SettingSource(String text) {
   static final SettingSource DEFAULT = new SettingSource("default");
+  static final SettingSource DEVELOPMENT = new SettingSource("development mode");
 
   static SettingSource flag(String key) {
     return new SettingSource("--set " + key);

@@ -310,6 +310,14 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     return Optional.ofNullable(record.formed());
   }
 
+  /** Returns the {@link #enteredGroup()} of a data directory that is not open and may not exist. */
+  public static Optional<GroupSpec> readEnteredGroup(Path root) throws IOException {
+    Path file = root.resolve("node.json");
+    return Files.exists(file)
+        ? Optional.ofNullable(NodeIdentityRecord.parse(Files.readAllBytes(file), file).formed())
+        : Optional.empty();
+  }
+
   @Override
   public synchronized boolean matchesInitialMembers(List<String> members) {
     Path file = members();
@@ -595,7 +603,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     return root.resolve("native");
   }
 
-  private static GroupDirectory groupDirectory(Path root, String groupId) {
+  /** Returns the {@link #groupDirectory(String)} of a data directory that is not open. */
+  public static GroupDirectory groupDirectory(Path root, String groupId) {
     return new GroupDirectory(root.resolve("groups").resolve(groupId));
   }
 

@@ -1,0 +1,39 @@
+package io.quorate.server.node;
+
+import io.quorate.server.api.StartupException;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.ratis.EpochLogMigration;
+import io.quorate.server.storage.datadir.DataDirectory;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Checks that a development node is not about to start on the data of a larger cluster. {@link
+ * DataDirectory#open} rejects another cluster's directory by its name, but other nodes may also
+ * have joined the development node's own cluster.
+ */
+public final class DevelopmentDirectoryCheck {
+  private DevelopmentDirectoryCheck() {}
+
+  /**
+   * Throws {@link StartupException} if the directory lists more than one member, including
+   * learners. Does not modify the directory.
+   */
+  public static void check(Path directory) throws IOException {
+    GroupSpec entered = DataDirectory.readEnteredGroup(directory).orElse(null);
+    if (entered == null) {
+      return;
+    }
+    Path log = DataDirectory.groupDirectory(directory, entered.groupId()).log();
+    List<String> members =
+        EpochLogMigration.withMembers(log, entered).peers().stream()
+            .map(GroupSpec.Member::grpc)
+            .toList();
+    if (members.size() > 1) {
+      throw StartupException.misconfigured(
+          "data directory %s belongs to a cluster of %d nodes (%s), but a server without settings runs as a single development node; start this node with its configuration, or run the development node in another working directory"
+              .formatted(directory, members.size(), String.join(", ", members)));
+    }
+  }
+}
