@@ -84,6 +84,22 @@ class DeployExamplesTest {
         .forEach(option -> assertTrue(unit.contains(option.group()), option.group()));
   }
 
+  /** A server without {@code --config} could start as a development node. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          Containerfile                           | CMD ["--help"]
+          compose/compose.yaml                    | command: ["server", "--config",
+          helm/quorate/templates/statefulset.yaml | args: [server, --config,
+          systemd/quorate.service                 | ExecStart=/usr/bin/quorate server --config
+          """)
+  void noDeploymentStartsAServerWithoutAConfigurationFile(String file, String command)
+      throws IOException {
+    assertTrue(Files.readString(Path.of("../deploy", file)).contains(command), command);
+  }
+
   private static void assertSecured(NodeConfig config) {
     assertEquals(TlsMode.REQUIRE, config.tls().mode());
     assertTrue(config.auth().required());
