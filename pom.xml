@@ -25,12 +25,12 @@
   <modules>
     <module>bom</module>
     <module>proto</module>
-    <module>history</module>
     <module>tls</module>
-    <module>client</module>
-    <module>checker</module>
     <module>ratis-statemachine</module>
     <module>server</module>
+    <module>history</module>
+    <module>client</module>
+    <module>checker</module>
     <module>embedded</module>
     <module>harness</module>
     <module>cli</module>
@@ -48,18 +48,23 @@
     <!-- JVM arguments for tests, in addition to the C1-only flag. The Java 17 modules clear this property, because JDK 17 does not
          know the second option. -->
     <test.jvm.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
+    <!-- The modules with a public API set this to all/protected, which requires complete Javadoc. -->
+    <javadoc.checks>none</javadoc.checks>
     <skipTests>false</skipTests>
     <!-- JUnit tag expressions that select the *Test and *IT classes of a tier. The profiles below override them. -->
     <unit.tags>none()</unit.tags>
     <it.tags>smoke</it.tags>
     <unit.skip>${skipTests}</unit.skip>
+    <japicmp.skip>${skipTests}</japicmp.skip>
     <!-- The seed of all randomized tests. -Dquorate.seed=random picks a new one, which the tests print. -->
     <quorate.seed>1</quorate.seed>
     <!-- Either check or apply. To reformat the sources, run: mvn -N process-sources -Dformat.mode=apply -->
     <format.mode>check</format.mode>
     <format.skip>false</format.skip>
-    <!-- If true, no AOT cache is built for quorate.jar, and nodes start more slowly unless the existing caches are still valid. -->
+    <!-- If true, no AOT cache is recorded, and programs start more slowly unless the existing caches are still valid. -->
     <quorate.aot.skip>false</quorate.aot.skip>
+    <!-- Recording the cache for nodes pays off only in the tiers that start hundreds of them. -->
+    <quorate.aot.nodes.skip>true</quorate.aot.nodes.skip>
 
     <!-- The newest versions with published executables: gRPC 1.84+ lacks protoc-gen-grpc-java, and protobuf 4.36.0 lacks protoc. -->
     <grpc.version>1.83.1</grpc.version>
@@ -515,120 +520,12 @@
 
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.3.0</version>
-        <executions>
-          <execution>
-            <id>jdk-25</id>
-            <goals>
-              <goal>select-jdk-toolchain</goal>
-            </goals>
-            <configuration>
-              <version>[25,26)</version>
-              <!-- By default, no toolchain is selected if Maven's own JDK matches, and the exec plugin then uses the java on the
-                   PATH. -->
-              <useJdk>Never</useJdk>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.16.0</version>
         <configuration>
           <parameters>true</parameters>
-          <showWarnings>true</showWarnings>
-          <compilerArgs>
-            <arg>-Werror</arg>
-            <!-- The classfile and path lints warn about third-party jars, and this-escape warns about every constructor that starts
-                 something. -->
-            <arg>-Xlint:all,-processing,-serial,-options,-exports,-requires-automatic,-classfile,-path,-this-escape</arg>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
-            <!-- javac finishes before C2 pays off. Using only C1 saves a quarter of the compile time across all modules. -->
-            <arg>-J-XX:TieredStopAtLevel=1</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
-          </compilerArgs>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>${errorprone.version}</version>
-            </path>
-            <path>
-              <groupId>com.uber.nullaway</groupId>
-              <artifactId>nullaway</artifactId>
-              <version>${nullaway.version}</version>
-            </path>
-          </annotationProcessorPaths>
         </configuration>
       </plugin>
-
-      <!-- Checks the format of all modules once, from the root. The jar is put on -cp explicitly, because includePluginDependencies
-           adds an old Guava. The formatter runs on the toolchain JDK, because it cannot parse Java 25 on Maven's JDK 17. -->
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <version>${exec-maven-plugin.version}</version>
-        <inherited>false</inherited>
-        <dependencies>
-          <dependency>
-            <groupId>com.google.googlejavaformat</groupId>
-            <artifactId>google-java-format</artifactId>
-            <version>${gjf.version}</version>
-            <classifier>all-deps</classifier>
-            <exclusions>
-              <exclusion>
-                <groupId>*</groupId>
-                <artifactId>*</artifactId>
-              </exclusion>
-            </exclusions>
-          </dependency>
-        </dependencies>
-        <executions>
-          <execution>
-            <id>format</id>
-            <phase>process-sources</phase>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <configuration>
-              <skip>${format.skip}</skip>
-              <executable>java</executable>
-              <arguments>
-                <!-- Use only C1, as for javac above: the formatter finishes before C2 pays off. -->
-                <argument>-XX:TieredStopAtLevel=1</argument>
-                <argument>-XX:+UseSerialGC</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</argument>
-                <argument>-cp</argument>
-                <argument>${settings.localRepository}/com/google/googlejavaformat/google-java-format/${gjf.version}/google-java-format-${gjf.version}-all-deps.jar</argument>
-                <argument>${project.basedir}/build/Format.java</argument>
-                <argument>${format.mode}</argument>
-                <argument>${project.basedir}</argument>
-              </arguments>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-resources-plugin</artifactId>
@@ -648,7 +545,7 @@
           <!-- Uses two forks, because the tests spend half of their time waiting for node timeouts. -->
           <forkCount>2</forkCount>
           <groups>${unit.tags}</groups>
-          <skip>${unit.skip}</skip>
+          <skipTests>${unit.skip}</skipTests>
           <systemPropertyVariables>
             <quorate.seed>${quorate.seed}</quorate.seed>
           </systemPropertyVariables>
@@ -657,13 +554,279 @@
     </plugins>
   </build>
 
-  <!-- Most profiles are test tiers; see docs/testing.md. No test belongs to two of them. -->
   <profiles>
+    <!-- The regular build, which selects JDK 25 and runs the static analysis. -->
+    <profile>
+      <id>analysis</id>
+      <activation>
+        <property>
+          <name>!quick</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-toolchains-plugin</artifactId>
+            <version>3.3.0</version>
+            <executions>
+              <execution>
+                <id>jdk-25</id>
+                <goals>
+                  <goal>select-jdk-toolchain</goal>
+                </goals>
+                <configuration>
+                  <version>[25,26)</version>
+                  <!-- By default, no toolchain is selected if Maven's own JDK matches, and the exec plugin then uses the java on the
+                       PATH. -->
+                  <useJdk>Never</useJdk>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <showWarnings>true</showWarnings>
+              <compilerArgs>
+                <arg>-Werror</arg>
+                <!-- The classfile and path lints warn about third-party jars, and this-escape warns about every constructor that starts
+                     something. -->
+                <arg>-Xlint:all,-processing,-serial,-options,-exports,-requires-automatic,-classfile,-path,-this-escape</arg>
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
+                <!-- javac finishes before C2 pays off. Using only C1 saves a quarter of the compile time across all modules. -->
+                <arg>-J-XX:TieredStopAtLevel=1</arg>
+                <arg>-J-XX:+UseSerialGC</arg>
+                <arg>-J-Xms1g</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <arg>-Xdoclint:${javadoc.checks}</arg>
+                    <arg>-Xdoclint/package:-io.quorate.client.internal</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+
+          <!-- Checks the format of all modules once, from the root. The jar is put on -cp explicitly, because includePluginDependencies
+               adds an old Guava. The formatter runs on the toolchain JDK, because it cannot parse Java 25 on Maven's JDK 17. -->
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <version>${exec-maven-plugin.version}</version>
+            <inherited>false</inherited>
+            <dependencies>
+              <dependency>
+                <groupId>com.google.googlejavaformat</groupId>
+                <artifactId>google-java-format</artifactId>
+                <version>${gjf.version}</version>
+                <classifier>all-deps</classifier>
+                <exclusions>
+                  <exclusion>
+                    <groupId>*</groupId>
+                    <artifactId>*</artifactId>
+                  </exclusion>
+                </exclusions>
+              </dependency>
+            </dependencies>
+            <executions>
+              <execution>
+                <id>format</id>
+                <phase>process-sources</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <skip>${format.skip}</skip>
+                  <executable>java</executable>
+                  <arguments>
+                    <!-- Use only C1, as for javac above: the formatter finishes before C2 pays off. -->
+                    <argument>-XX:TieredStopAtLevel=1</argument>
+                    <argument>-XX:+UseSerialGC</argument>
+                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</argument>
+                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</argument>
+                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</argument>
+                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</argument>
+                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</argument>
+                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</argument>
+                    <argument>-cp</argument>
+                    <argument>${settings.localRepository}/com/google/googlejavaformat/google-java-format/${gjf.version}/google-java-format-${gjf.version}-all-deps.jar</argument>
+                    <argument>${project.basedir}/build/Format.java</argument>
+                    <argument>${format.mode}</argument>
+                    <argument>${project.basedir}</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- Used by build/quick, which runs Maven on JDK 25, so that all modules share one compiler. -->
+    <profile>
+      <id>quick</id>
+      <activation>
+        <property>
+          <name>quick</name>
+        </property>
+      </activation>
+      <properties>
+        <enforcer.skip>true</enforcer.skip>
+        <japicmp.skip>true</japicmp.skip>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
+        <maven.source.skip>true</maven.source.skip>
+        <maven.compiler.showWarnings>false</maven.compiler.showWarnings>
+        <quorate.aot.skip>true</quorate.aot.skip>
+        <!-- The test sources to compile. javac adds the sources that they refer to. -->
+        <quick.sources>**/*.java</quick.sources>
+      </properties>
+      <build>
+        <plugins>
+          <!-- Marks the module for the reanalysis profile. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-resources-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>mark-unanalyzed</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>copy-resources</goal>
+                </goals>
+                <configuration>
+                  <resources>
+                    <resource>
+                      <directory>${maven.multiModuleProjectDirectory}/build</directory>
+                      <includes>
+                        <include>unanalyzed.txt</include>
+                      </includes>
+                    </resource>
+                  </resources>
+                  <outputDirectory>${project.build.directory}</outputDirectory>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <!-- Maven does not notice changes to the sources that javac adds, so the tests are always compiled again. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>delete-test-classes</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>clean</goal>
+                </goals>
+                <configuration>
+                  <skip>${maven.test.skip}</skip>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.testOutputDirectory}</directory>
+                    </fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <testIncludes>${quick.sources}</testIncludes>
+              <implicit>class</implicit>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- The static analysis runs only while classes are compiled, so a regular build first deletes the classes of a quick one. -->
+    <profile>
+      <id>reanalysis</id>
+      <activation>
+        <property>
+          <name>!quick</name>
+        </property>
+        <file>
+          <exists>target/unanalyzed.txt</exists>
+        </file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>delete-unanalyzed-classes</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>clean</goal>
+                </goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.outputDirectory}</directory>
+                    </fileset>
+                    <fileset>
+                      <directory>${project.build.testOutputDirectory}</directory>
+                    </fileset>
+                    <fileset>
+                      <directory>${project.build.directory}</directory>
+                      <includes>
+                        <include>unanalyzed.txt</include>
+                      </includes>
+                    </fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
+    <!-- The test tiers; see docs/testing.md. -->
     <profile>
       <id>integration</id>
       <properties>
         <unit.tags>integration</unit.tags>
         <it.tags>none()</it.tags>
+        <quorate.aot.nodes.skip>${quorate.aot.skip}</quorate.aot.nodes.skip>
       </properties>
     </profile>
     <profile>
@@ -673,6 +836,7 @@
         <part>consensus | primary | storage | nemesis</part>
         <unit.skip>true</unit.skip>
         <it.tags>${part}</it.tags>
+        <quorate.aot.nodes.skip>${quorate.aot.skip}</quorate.aot.nodes.skip>
       </properties>
     </profile>
     <!-- Every test of every tier at its full count, with a random seed. Takes hours. -->
@@ -687,8 +851,16 @@
       <properties>
         <unit.tags>any() | none()</unit.tags>
         <it.tags>any() | none()</it.tags>
+        <quorate.aot.nodes.skip>${quorate.aot.skip}</quorate.aot.nodes.skip>
         <quorate.seed>random</quorate.seed>
       </properties>
+    </profile>
+    <!-- The adapters for other stores, which only the benchmark scripts build. -->
+    <profile>
+      <id>stores</id>
+      <modules>
+        <module>bench/stores</module>
+      </modules>
     </profile>
     <!-- Used by release/build. Maven Central requires sources and Javadoc for every jar, including the internal modules. -->
     <profile>

@@ -75,41 +75,6 @@
 
   <build>
     <plugins>
-      <!-- Finds the JDK 25 for lab/bin/java in the list that the toolchains plugin discovered. -->
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>build-helper-maven-plugin</artifactId>
-        <version>3.6.1</version>
-        <executions>
-          <execution>
-            <id>find-jdk-25</id>
-            <phase>process-test-classes</phase>
-            <goals>
-              <goal>bsh-property</goal>
-            </goals>
-            <configuration>
-              <properties>
-                <property>labJava</property>
-              </properties>
-              <source><![CDATA[
-                cache = new File(System.getProperty("user.home"), ".m2/discovered-jdk-toolchains-cache.xml");
-                tags = java.util.regex.Pattern.compile("<jdkHome>(.*?)</jdkHome>").matcher(
-                    new String(java.nio.file.Files.readAllBytes(cache.toPath()), "UTF-8"));
-                labJava = null;
-                while (labJava == null && tags.find()) {
-                  home = tags.group(1);
-                  program = new File(home, "bin/java");
-                  release = new File(home, "release");
-                  if (!program.exists() || !release.exists()) continue;
-                  text = new String(java.nio.file.Files.readAllBytes(release.toPath()), "UTF-8");
-                  if (text.contains("JAVA_VERSION=\"25.") || text.contains("JAVA_VERSION=\"25\"")) labJava = program.getPath();
-                }
-                if (labJava == null) throw new IllegalStateException("no JDK 25 in " + cache);
-              ]]></source>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
@@ -130,7 +95,8 @@
           <failIfNoTests>true</failIfNoTests>
           <jvm>${project.basedir}/lab/bin/java</jvm>
           <environmentVariables>
-            <LAB_JAVA>${labJava}</LAB_JAVA>
+            <!-- lab/bin/java starts its search for a JDK here. Failsafe would set the variable to the lab directory. -->
+            <JAVA_HOME>${java.home}</JAVA_HOME>
           </environmentVariables>
           <systemPropertyVariables>
             <quorate.seed>${quorate.seed}</quorate.seed>

@@ -12,6 +12,10 @@
   <name>Quorate: cli</name>
   <description>The quorate command-line tool and the runnable jar</description>
 
+  <properties>
+    <maven.build.timestamp.format>yyyy-MM-dd'T'HH:mm:ss.SSS'Z'</maven.build.timestamp.format>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -79,8 +83,6 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <!-- Always rewrite the jar, because ./quorate compares its timestamp with the sources of all modules. -->
-          <forceCreation>true</forceCreation>
           <archive>
             <manifest>
               <mainClass>io.quorate.cli.Main</mainClass>
@@ -140,21 +142,20 @@
         </executions>
       </plugin>
       <!-- Builds target/quorate.aot, an AOT cache of the loaded and linked classes and lambdas that a local node needs. It halves the
-           cost of startup. Method profiles are omitted, because they keep the JIT compilers busy throughout startup. Skip this step with
-           -Dquorate.aot.skip=true. -->
+           cost of startup. Method profiles are omitted, because they keep the JIT compilers busy throughout startup. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <version>${exec-maven-plugin.version}</version>
         <executions>
           <execution>
-            <id>aot-cache</id>
+            <id>node-aot-cache</id>
             <phase>package</phase>
             <goals>
               <goal>exec</goal>
             </goals>
             <configuration>
-              <skip>${quorate.aot.skip}</skip>
+              <skip>${quorate.aot.nodes.skip}</skip>
               <executable>java</executable>
               <outputFile>${project.build.directory}/aot.log</outputFile>
               <environmentVariables>
@@ -179,37 +180,9 @@
               </arguments>
             </configuration>
           </execution>
-          <!-- Builds target/server.aot for production nodes. JDK 25 cannot cache linked classes together with the Vector API. Adapters
-               are omitted, because they contain machine code for this CPU. -->
-          <execution>
-            <id>server-aot-cache</id>
-            <phase>package</phase>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <configuration>
-              <skip>${quorate.aot.skip}</skip>
-              <executable>java</executable>
-              <outputFile>${project.build.directory}/server-aot.log</outputFile>
-              <arguments>
-                <argument>@${project.basedir}/server.options</argument>
-                <argument>-Xmx512m</argument>
-                <argument>-XX:TieredStopAtLevel=1</argument>
-                <argument>-XX:-AOTRecordTraining</argument>
-                <argument>-XX:-AOTClassLinking</argument>
-                <argument>-XX:-AOTAdapterCaching</argument>
-                <argument>-Xlog:aot=error</argument>
-                <argument>-XX:AOTCacheOutput=${project.build.directory}/server.aot</argument>
-                <argument>-cp</argument>
-                <argument>${project.build.directory}/quorate.jar</argument>
-                <argument>io.quorate.harness.local.AotTrainingRun</argument>
-                <argument>server.aot</argument>
-              </arguments>
-            </configuration>
-          </execution>
           <!-- Builds target/commands.aot, the AOT cache that ./quorate uses for short-lived commands. -->
           <execution>
-            <id>commands</id>
+            <id>command-aot-cache</id>
             <phase>package</phase>
             <goals>
               <goal>exec</goal>
@@ -228,6 +201,22 @@
                 <argument>-XX:-AOTAdapterCaching</argument>
                 <argument>-Xlog:aot=error</argument>
                 <argument>-XX:AOTCacheOutput=${project.build.directory}/commands.aot</argument>
+              </arguments>
+            </configuration>
+          </execution>
+          <!-- Records when the build started. ./quorate rebuilds if a source file is newer. -->
+          <execution>
+            <id>build-stamp</id>
+            <phase>package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>touch</executable>
+              <arguments>
+                <argument>-d</argument>
+                <argument>${maven.build.timestamp}</argument>
+                <argument>${project.build.directory}/build-stamp</argument>
               </arguments>
             </configuration>
           </execution>

@@ -13,6 +13,7 @@
   <description>The Java client</description>
 
   <properties>
+    <javadoc.checks>all/protected</javadoc.checks>
     <maven.compiler.release>17</maven.compiler.release>
     <test.jvm.args></test.jvm.args>
   </properties>
@@ -62,22 +63,6 @@
 
   <build>
     <plugins>
-      <!-- The build fails if the Javadoc of the public API is incomplete or malformed. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-compile</id>
-            <configuration>
-              <compilerArgs combine.children="append">
-                <arg>-Xdoclint:all/protected</arg>
-                <arg>-Xdoclint/package:-io.quorate.client.internal</arg>
-              </compilerArgs>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
@@ -145,7 +130,6 @@
           </execution>
         </executions>
         <configuration>
-          <skip>${skipTests}</skip>
           <oldVersion>
             <file>
               <path>${project.basedir}/../compatibility/quorate-client.jar</path>

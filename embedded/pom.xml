@@ -12,6 +12,10 @@
   <name>Quorate: embedded</name>
   <description>Runs a Quorate node inside an application, for tests and small services</description>
 
+  <properties>
+    <javadoc.checks>all/protected</javadoc.checks>
+  </properties>
+
   <dependencies>
     <!-- Must come first, because the server contains classes that shadow classes of Ratis. -->
     <dependency>
@@ -37,21 +41,6 @@
   </dependencies>
   <build>
     <plugins>
-      <!-- The build fails if the Javadoc of the public API is incomplete or malformed. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-compile</id>
-            <configuration>
-              <compilerArgs combine.children="append">
-                <arg>-Xdoclint:all/protected</arg>
-              </compilerArgs>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <!-- Uses a single JVM, because tests restart nodes on fixed ports that a parallel JVM could take in the meantime. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

@@ -21,6 +21,7 @@
   </modules>
 
   <properties>
+    <javadoc.checks>all/protected</javadoc.checks>
     <maven.compiler.release>17</maven.compiler.release>
     <!-- The test kit needs Java 25. -->
     <maven.compiler.testRelease>25</maven.compiler.testRelease>
@@ -51,21 +52,6 @@
       </testResource>
     </testResources>
     <plugins>
-      <!-- The build fails if the Javadoc of the public API is incomplete or malformed. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-compile</id>
-            <configuration>
-              <compilerArgs combine.children="append">
-                <arg>-Xdoclint:all/protected</arg>
-              </compilerArgs>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-source-plugin</artifactId>

@@ -12,6 +12,10 @@
   <name>Quorate: testkit</name>
   <description>Runs a real cluster and injects faults in the tests of applications that use Quorate</description>
 
+  <properties>
+    <javadoc.checks>all/protected</javadoc.checks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -29,21 +33,6 @@
   </dependencies>
   <build>
     <plugins>
-      <!-- The build fails if the Javadoc of the public API is incomplete or malformed. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-compile</id>
-            <configuration>
-              <compilerArgs combine.children="append">
-                <arg>-Xdoclint:all/protected</arg>
-              </compilerArgs>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-source-plugin</artifactId>

@@ -1,0 +1,51 @@
+# shellcheck shell=bash
+# Sourced by the scripts that need a JDK. Defines find_jdk.
+
+# Sets $version to the feature release of the JDK at $1, or to 0 if there is none. Reads the release file to avoid starting a JVM.
+version_of() {
+  version=0
+  local line
+  [ -x "$1/bin/javac" ] || return 0
+  if [ -r "$1/release" ]; then
+    while IFS= read -r line || [ -n "$line" ]; do
+      [[ $line =~ ^JAVA_VERSION=\"?([0-9]+) ]] && version=${BASH_REMATCH[1]} && return 0
+    done <"$1/release"
+  fi
+  line=$("$1/bin/java" -version 2>&1) || return 0
+  [[ $line =~ version\ \"([0-9]+) ]] && version=${BASH_REMATCH[1]}
+  return 0
+}
+
+old_jdks=""
+# Sets $java if it is still empty and the JDK at $1 is recent enough.
+try_jdk() {
+  [ -z "$java" ] && [ -n "$1" ] || return 0
+  version_of "$1"
+  if [ "$version" -ge 25 ]; then java=$1/bin/java; elif [ "$version" -gt 0 ]; then old_jdks="$old_jdks  Java $version in $1"$'\n'; fi
+}
+
+# Sets $java to the java executable of a JDK 25 or newer, or exits.
+find_jdk() {
+  local jdk on_path
+  java=""
+  try_jdk "${JAVA_HOME:-}"
+  if [ -z "$java" ] && on_path=$(command -v java); then
+    on_path=$(readlink -f "$on_path" 2>/dev/null || echo "$on_path")
+    try_jdk "${on_path%/bin/java}"
+  fi
+  if [ -z "$java" ]; then
+    for jdk in /usr/lib/jvm/* /opt/* "$HOME"/.sdkman/candidates/java/* "$HOME"/.jdks/*; do try_jdk "$jdk"; done
+  fi
+  if [ -z "$java" ] && [ -x /usr/libexec/java_home ]; then
+    try_jdk "$(/usr/libexec/java_home -v 25+ 2>/dev/null || true)"
+  fi
+  if [ -z "$java" ]; then
+    {
+      echo "${0##*/}: JDK 25 or newer is required, but none was found."
+      if [ -n "$old_jdks" ]; then printf 'These JDKs are too old:\n%s' "$old_jdks"; fi
+      echo "Searched JAVA_HOME, PATH, /usr/lib/jvm, /opt, ~/.sdkman, ~/.jdks and, on macOS, java_home."
+      echo "Install one (a package such as openjdk-25-jdk or temurin-25-jdk, or: sdk install java 25-tem), or set JAVA_HOME."
+    } >&2
+    exit 1
+  fi
+}
