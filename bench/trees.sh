@@ -44,17 +44,14 @@ run() {
   return "$code"
 }
 
-# Builds this tree if it has changed since this function last built it. The jar's timestamp cannot be used, because Maven does not
-# rewrite a jar whose contents would be unchanged.
-built=target/compare/built
+# Builds a module of a tree, or with an older tree, whatever its launcher builds. Deletes the AOT caches, so that neither side of a
+# comparison starts faster because of how it was built.
+build_tree() { # TREE MODULE
+  if [ -x "$1/build/quick" ]; then run "$1/build/quick" "$2" >&2; else run "$1/quorate" version >/dev/null; fi &&
+    rm -f "$1"/cli/target/*.aot
+}
 build_head() {
-  [ ! -e "$built" ] || [ ! -e "$jar" ] ||
-    [ -n "$(find ../pom.xml ../*/pom.xml ../*/src/main -newer "$built" -print -quit)" ] || return 0
-  echo "$script: building this tree ..." >&2
-  rm -f "$built"
-  mkdir -p target/compare && touch target/compare/began &&
-    run mvn -q -f ../pom.xml -pl bench -am -DskipTests -Dmaven.test.skip=true -Dformat.skip=true package >&2 &&
-    mv target/compare/began "$built" || die "failed to build this tree; see the output above"
+  build_tree "$root" bench || die "failed to build this tree; see the output above"
 }
 
 # Prints the short hash of this tree's commit, and whether anything but the results has changed since.
@@ -83,8 +80,7 @@ build_commit() { # COMMIT | DIRECTORY
         die "failed to check out $commit"
     fi
   fi
-  # The launcher builds its tree if the jar is missing or out of date.
-  run "$commit_tree/quorate" version >/dev/null || die "failed to build $commit; see the output above"
+  build_tree "$commit_tree" cli || die "failed to build $commit; see the output above"
 }
 
 # Prints the environment with which `quorate up` starts a tree's nodes as its systemd unit does, one variable per line. The caller's

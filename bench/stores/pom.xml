@@ -15,9 +15,6 @@
   <description>Adapters for the stores that bench/peers compares with Quorate; built only by the benchmark scripts</description>
 
   <modules>
-    <!-- Includes Quorate itself, so that one build provides the classes that the adapters compile against. The main build does not
-         depend on these modules. -->
-    <module>../..</module>
     <module>etcd-api</module>
     <module>etcd</module>
     <module>postgresql</module>
