@@ -13,16 +13,6 @@ import { promisify } from "node:util";
 export const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
 export const TIMEOUT_MS = Number(process.env.QUORATE_TEST_TIMEOUT_MS ?? 30_000);
 
-/** ConsoleIT names the JVM, so that the launcher script cannot start a build within the build. */
-const CLI = process.env.QUORATE_TEST_JAVA
-  ? [
-      process.env.QUORATE_TEST_JAVA,
-      `@${ROOT}cli/commands.options`,
-      "-jar",
-      `${ROOT}cli/target/quorate.jar`,
-    ]
-  : [`${ROOT}quorate`];
-
 /** The CLI rejects unknown QUORATE_ variables, and known ones could redirect it. */
 const ENVIRONMENT = Object.fromEntries(
   Object.entries(process.env).filter(([name]) => !name.startsWith("QUORATE_")),
@@ -71,8 +61,8 @@ export class Cluster {
 
   /** Runs a `quorate` command on this cluster and returns its output. Each call starts a JVM. */
   async cli(...args) {
-    const command = [...CLI.slice(1), ...args, "--data", this.directory];
-    return (await promisify(execFile)(CLI[0], command, { env: ENVIRONMENT })).stdout;
+    const command = [...args, "--data", this.directory];
+    return (await promisify(execFile)(`${ROOT}quorate`, command, { env: ENVIRONMENT })).stdout;
   }
 
   #nodes() {

@@ -20,7 +20,7 @@ class ConsoleIT {
         "%s",
         Shell.run(
             "env",
-            "QUORATE_TEST_JAVA=" + ProcessHandle.current().info().command().orElseThrow(),
+            "JAVA_HOME=" + System.getProperty("java.home"),
             "node",
             "--test-reporter=spec",
             TESTS.resolve("all.js").toString()));
