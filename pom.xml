@@ -541,7 +541,8 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
-          <argLine>-XX:TieredStopAtLevel=1 ${test.jvm.args}</argLine>
+          <!-- The server's limits derive from the heap size, which must therefore not depend on the machine. -->
+          <argLine>-XX:TieredStopAtLevel=1 -Xmx2g ${test.jvm.args}</argLine>
           <!-- Uses two forks, because the tests spend half of their time waiting for node timeouts. -->
           <forkCount>2</forkCount>
           <groups>${unit.tags}</groups>

@@ -557,7 +557,7 @@ final class SettingCatalog {
   static final Setting<Long> MIN_FREE_BYTES =
       preset(
           "disk.min_free_bytes",
-          bytes(0, 1024 * GIB),
+          bytes(0, 1024 * 1024 * GIB),
           256 * MIB,
           256 * MIB,
           16 * MIB,

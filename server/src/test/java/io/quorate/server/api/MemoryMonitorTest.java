@@ -7,9 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -26,7 +25,7 @@ class MemoryMonitorTest {
   }
 
   @Test
-  @EnabledOnOs(OS.LINUX)
+  @Tag("integration") // needs Linux
   void reportsPressureAboveTheResidentLimit() {
     monitor.enable(UNLIMITED, MemoryMonitor.residentBytes() / 2);
     assertTrue(monitor.isUnderPressure());

@@ -56,7 +56,6 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -392,10 +391,7 @@ class MirrorNodeTest {
     TestNode mirror = mirror("mirror", root);
     mirror.close();
     root.put("key", "second");
-    long usable = Files.getFileStore(directory).getUsableSpace();
-    Assumptions.assumeTrue(
-        usable < 1L << 40, "the free space exceeds the highest disk.min_free_bytes");
-    mirror.set("disk.min_free_bytes", "1TiB").start().awaitState("disk_full", "add space");
+    mirror.set("disk.min_free_bytes", "1024TiB").start().awaitState("disk_full", "add space");
     awaitListed(root, "disk_full", "add space");
     assertEquals("first", mirror.get("key", EVENTUAL));
   }

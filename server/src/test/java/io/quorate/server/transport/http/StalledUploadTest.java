@@ -6,7 +6,6 @@ import static io.quorate.server.transport.http.RawHttpClient.status;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
@@ -61,7 +60,7 @@ class StalledUploadTest {
   @Test
   void stalledUploadsAreEvictedWhenOthersNeedTheirMemory() throws IOException {
     long uploads = Runtime.getRuntime().maxMemory() / 16 / BODY_BYTES + 2;
-    assumeTrue(uploads < JettyListener.MAX_CONNECTIONS / 2, "the heap is too large to fill");
+    assertTrue(uploads < JettyListener.MAX_CONNECTIONS / 2, "run this test with -Xmx2g");
     String incomplete = putHeaders("k", BODY_BYTES) + "\r\n" + " ".repeat(BODY_BYTES - 1);
     Socket first = client.connect(incomplete);
     for (int i = 1; i < uploads; i++) {
