@@ -54,8 +54,12 @@
     <!-- JUnit tag expressions that select the *Test and *IT classes of a tier. The profiles below override them. -->
     <unit.tags>none()</unit.tags>
     <it.tags>smoke</it.tags>
+    <!-- How many *IT classes run at a time, unless they are tagged "serial". -->
+    <it.forks>2</it.forks>
     <unit.skip>${skipTests}</unit.skip>
     <japicmp.skip>${skipTests}</japicmp.skip>
+    <!-- The modules that support Java 17 set this to a phase, in which the integration profile repeats their tests on JDK 17. -->
+    <jdk17.tests.phase>none</jdk17.tests.phase>
     <!-- The seed of all randomized tests. -Dquorate.seed=random picks a new one, which the tests print. -->
     <quorate.seed>1</quorate.seed>
     <!-- Either check or apply. To reformat the sources, run: mvn -N process-sources -Dformat.mode=apply -->
@@ -825,10 +829,47 @@
     <profile>
       <id>integration</id>
       <properties>
-        <unit.tags>integration</unit.tags>
-        <it.tags>none()</it.tags>
+        <unit.tags>!soak</unit.tags>
+        <it.tags>!(consensus | primary | storage | nemesis)</it.tags>
         <quorate.aot.nodes.skip>${quorate.aot.skip}</quorate.aot.nodes.skip>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-toolchains-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>jdk-17</id>
+                <phase>${jdk17.tests.phase}</phase>
+                <goals>
+                  <goal>select-jdk-toolchain</goal>
+                </goals>
+                <configuration>
+                  <version>[17,18)</version>
+                  <useJdk>Never</useJdk>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>jdk-17</id>
+                <phase>${jdk17.tests.phase}</phase>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <reportNameSuffix>jdk17</reportNameSuffix>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <id>chaos</id>
@@ -837,6 +878,7 @@
         <part>consensus | primary | storage | nemesis</part>
         <unit.skip>true</unit.skip>
         <it.tags>${part}</it.tags>
+        <it.forks>1</it.forks>
         <quorate.aot.nodes.skip>${quorate.aot.skip}</quorate.aot.nodes.skip>
       </properties>
     </profile>
@@ -852,6 +894,7 @@
       <properties>
         <unit.tags>any() | none()</unit.tags>
         <it.tags>any() | none()</it.tags>
+        <it.forks>1</it.forks>
         <quorate.aot.nodes.skip>${quorate.aot.skip}</quorate.aot.nodes.skip>
         <quorate.seed>random</quorate.seed>
       </properties>
@@ -904,6 +947,7 @@
       <properties>
         <unit.skip>true</unit.skip>
         <it.tags>any() | none()</it.tags>
+        <it.forks>1</it.forks>
       </properties>
     </profile>
   </profiles>

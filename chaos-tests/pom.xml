@@ -80,16 +80,32 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <version>3.6.1</version>
         <executions>
+          <!-- Each fork has its own network namespace; see lab/bin/java. -->
           <execution>
+            <id>parallel</id>
+            <goals>
+              <goal>integration-test</goal>
+            </goals>
+            <configuration>
+              <groups>(${it.tags}) &amp; !serial</groups>
+              <forkCount>${it.forks}</forkCount>
+            </configuration>
+          </execution>
+          <!-- The verify goal checks the results of both executions. -->
+          <execution>
+            <id>serial</id>
             <goals>
               <goal>integration-test</goal>
               <goal>verify</goal>
             </goals>
+            <configuration>
+              <groups>(${it.tags}) &amp; serial</groups>
+            </configuration>
           </execution>
         </executions>
         <configuration>
           <argLine>-XX:TieredStopAtLevel=1 ${test.jvm.args}</argLine>
-          <groups>${it.tags}</groups>
+          <runOrder>alphabetical</runOrder>
           <skipITs>${skipTests}</skipITs>
           <!-- A misspelled -Dpart must not pass. -->
           <failIfNoTests>true</failIfNoTests>

@@ -15,6 +15,7 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <test.jvm.args></test.jvm.args>
+    <jdk17.tests.phase>integration-test</jdk17.tests.phase>
   </properties>
 
   <dependencies>
@@ -41,35 +42,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <!-- Repeats the unit tests on JDK 17, the oldest Java version that this module supports. -->
-    <profile>
-      <id>integration</id>
-      <properties>
-        <unit.tags>any() | none()</unit.tags>
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-toolchains-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>jdk-17</id>
-                <phase>process-test-classes</phase>
-                <goals>
-                  <goal>select-jdk-toolchain</goal>
-                </goals>
-                <configuration>
-                  <version>[17,18)</version>
-                  <useJdk>Never</useJdk>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * variables for later commands. The test prints a transcript, from which the pages' sample output
  * can be updated.
  */
+@Tag(Tier.SERIAL)
 class DocumentedCommandsIT {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
   private static final String PROMPT = "$ ";

@@ -8,10 +8,12 @@ import io.quorate.chaos.fault.Fault;
 import io.quorate.chaos.fault.RecurringFault;
 import io.quorate.chaos.load.CounterIncrementer;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests that every increment is applied exactly once while leaders are repeatedly killed. */
+@Tag(Tier.SERIAL)
 class ExactlyOnceIT {
   private static final int COUNT = TestScale.of(200, 10_000);
   private static final int THREADS = 8;

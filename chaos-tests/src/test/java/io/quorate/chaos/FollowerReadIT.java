@@ -17,12 +17,14 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests that a linearizable read on a follower sees every write that the leader has acknowledged,
  * even during faults.
  */
+@Tag(Tier.SERIAL)
 class FollowerReadIT {
   private static final int ATTEMPTS = TestScale.of(600, 10_000);
   private static final int THREADS = 4;

@@ -8,9 +8,11 @@ import io.quorate.chaos.load.FirstWriteTimer;
 import io.quorate.client.Election;
 import java.time.Duration;
 import java.util.ArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Repeatedly kills the leader under load and checks that no acknowledged write is lost. */
+@Tag(Tier.SERIAL)
 class LeaderKilledIT {
   private static final int KILLS = TestScale.of(4, 20);
   private static final int WRITERS = 8;

@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.load.BackgroundWriters;
 import java.util.ArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Gracefully restarts each node in turn under load, as a rolling upgrade does. */
+@Tag(Tier.SERIAL)
 class RollingStopIT {
   private static final int WRITERS = 4;
 

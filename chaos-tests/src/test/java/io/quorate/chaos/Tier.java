@@ -1,8 +1,8 @@
 package io.quorate.chaos;
 
 /**
- * The JUnit tags that assign a test to a tier. A test has at most one of them, and a test without a
- * tag runs with {@code -Pintegration}. See docs/testing.md.
+ * The JUnit tags that assign a test to a tier. A test has at most one of them, apart from {@link
+ * #SERIAL}, and a test without one runs with {@code -Pintegration}. See docs/testing.md.
  */
 final class Tier {
   /**
@@ -34,6 +34,12 @@ final class Tier {
    * {@code -Pchaos}.
    */
   static final String NEMESIS = "nemesis";
+
+  /**
+   * The tag of tests that must have the machine to themselves, because they use short election
+   * timeouts or check a time limit. Outside the chaos tier, all other classes run two at a time.
+   */
+  static final String SERIAL = "serial";
 
   private Tier() {}
 }
