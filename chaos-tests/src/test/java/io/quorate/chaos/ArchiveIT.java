@@ -28,7 +28,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,7 +35,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Archives to a real S3 server, and repeatedly kills all nodes at a random moment under load. A
  * restore from the bucket must contain every write up to the recovery point that was last reported.
  */
-@Tag(Tier.STORAGE)
 class ArchiveIT {
   private static final int ROUNDS = Integer.getInteger("quorate.rounds", TestScale.of(3, 20));
   private static final String REPOSITORY = "s3://backups/archive";

@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -26,7 +25,6 @@ import org.junit.jupiter.api.Timeout;
  * cluster is restored from backups that were created under load while their source nodes were being
  * killed.
  */
-@Tag(Tier.STORAGE)
 class BackupIT {
   private static final int ROUNDS = TestScale.of(1, 34);
   private static final int WRITERS = 4;

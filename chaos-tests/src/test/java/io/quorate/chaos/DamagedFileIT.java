@@ -19,14 +19,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests that a node never serves data from a corrupted file. The node must report which file is
  * corrupted and how to repair it, and the rest of the cluster must stay available.
  */
-@Tag(Tier.STORAGE)
 class DamagedFileIT {
   private static final int VALUE_BYTES = 16 << 10;
   private static final int WRITES = 600;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
  * Tests false failure detection. A firewall refuses the followers' connections to the leader's gRPC
  * port, so the leader's process appears dead although it is still running as the leader.
  */
-@Tag(Tier.CONSENSUS)
+@Tag(Tier.SERIAL)
 class FalseAlarmIT {
   private static final Duration FAULT_DURATION = Duration.ofSeconds(7);
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Pauses one node, so that its connections stay open but it never responds, and checks client
  * latency and thread usage.
  */
-@Tag(Tier.CONSENSUS)
+@Tag(Tier.SERIAL)
 class FrozenNodeIT {
   private static final int CALLS = TestScale.of(3_000, 20_000);
   private static final int THREADS = 4;

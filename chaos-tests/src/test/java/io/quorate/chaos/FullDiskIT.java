@@ -19,11 +19,9 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests how the cluster behaves when disks fill up, and that it recovers when space is freed. */
-@Tag(Tier.STORAGE)
 class FullDiskIT {
   /**
    * The errors that a node may log if its disk fills up before its periodic free-space check

@@ -14,7 +14,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests sending a snapshot that is large compared with the JVM heap or the log to a new node. */
-@Tag(Tier.STORAGE)
 class LargeTransferIT {
   private static final long STATE_BYTES = TestScale.of(64L << 20, 2L << 30);
   private static final int VALUE_BYTES = 64 << 10;
@@ -32,6 +31,7 @@ class LargeTransferIT {
   }
 
   @Test
+  @Tag(Tier.STORAGE)
   void oneFullSyncIsEnoughAlthoughTheWritesMeanwhileExceedTheLogSize() throws Exception {
     Cluster.named("slow-transfer")
         .laterNodes(1)

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
  * waiters acquire it in order. Otherwise, fencing tokens still increase, and a holder whose lock
  * was discarded is notified.
  */
-@Tag(Tier.NEMESIS)
+@Tag(Tier.SERIAL)
 class LockIT {
   private static final int ROUNDS = Integer.getInteger("quorate.rounds", TestScale.of(1, 20));
 
@@ -56,6 +56,7 @@ class LockIT {
   }
 
   @Test
+  @Tag(Tier.NEMESIS)
   void locksAreExclusiveAndFairAcrossLosslessPromotions() throws Exception {
     Cluster.named("locks-promotion")
         .primary("semi-sync")

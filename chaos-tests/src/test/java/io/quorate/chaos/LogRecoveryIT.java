@@ -26,7 +26,6 @@ import org.junit.jupiter.api.Test;
  * Tests that a node recovers when its Raft log has been damaged by a power cut, a bad disk or a
  * manual repair.
  */
-@Tag(Tier.STORAGE)
 class LogRecoveryIT {
   private static final Pattern OPEN_SEGMENT = Pattern.compile("log_inprogress_\\d+");
   private static final int KEYS = 30;
@@ -71,6 +70,7 @@ class LogRecoveryIT {
   }
 
   @Test
+  @Tag(Tier.STORAGE)
   void singleNodeWithALogHoleWaitsForTheOperator() throws Exception {
     Cluster.named("log-hole-single")
         .nodes(1)
@@ -85,6 +85,7 @@ class LogRecoveryIT {
   }
 
   @Test
+  @Tag(Tier.STORAGE)
   void primaryWithTheOnlyCopyWaitsForTheOperator() throws Exception {
     Cluster.named("log-hole-async")
         .nodes(1)
@@ -140,6 +141,7 @@ class LogRecoveryIT {
   }
 
   @Test
+  @Tag(Tier.STORAGE)
   void replicaAndPrimaryRecoverFromALogHoleAutomatically() throws Exception {
     Cluster.named("log-hole-primary")
         .primary("semi-sync")
@@ -159,6 +161,7 @@ class LogRecoveryIT {
   }
 
   @Test
+  @Tag(Tier.STORAGE)
   void nodesStartWithTheLostRenameThatAnEarlierVersionReportedAsDamage() throws Exception {
     Cluster.named("lost-rename")
         .run(
@@ -182,6 +185,7 @@ class LogRecoveryIT {
   }
 
   @Test
+  @Tag(Tier.STORAGE)
   void nodeWithDeletedStateReplicatesAgainAfterAFullSync() throws Exception {
     Cluster.named("state-deleted")
         .run(

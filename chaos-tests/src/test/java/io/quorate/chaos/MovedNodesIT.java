@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests nodes that restart with their data at a different address. */
-@Tag(Tier.CONSENSUS)
+@Tag(Tier.SERIAL)
 class MovedNodesIT {
   /**
    * How long the nodes may take to discover each other's new addresses. This takes about 5 s on an

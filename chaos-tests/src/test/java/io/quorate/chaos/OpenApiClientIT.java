@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -15,7 +14,6 @@ import org.junit.jupiter.api.io.TempDir;
  * every operation except the event streams with it. The generated models validate each request and
  * response. {@code lab/install-tools} installs the generator and Python.
  */
-@Tag(Tier.PRIMARY)
 class OpenApiClientIT {
   private static final Path TOOLS = Path.of("target", "openapi-client").toAbsolutePath();
   private static final Path GENERATOR = TOOLS.resolve("openapi-generator-cli.jar");

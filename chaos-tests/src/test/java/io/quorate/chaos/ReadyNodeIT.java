@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
  * Tests that once a restarted node reports that it is ready, an operator can stop a different node
  * without making the cluster unavailable.
  */
-@Tag(Tier.CONSENSUS)
+@Tag(Tier.SERIAL)
 class ReadyNodeIT {
   /**
    * The time limit for the first successful write after a node is killed. That write takes about 1

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.load.BackgroundWriters;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -15,7 +14,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Tests that a restarted follower catches up by the cheapest safe method: replicating the log,
  * receiving a snapshot, or rejoining as a new member.
  */
-@Tag(Tier.STORAGE)
 class ReturningNodeIT {
   private static final int VALUE_BYTES = 32 << 10;
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
  * Makes a directory temporarily unwritable on one node or on all nodes, and checks that the cluster
  * recovers without a restart.
  */
-@Tag(Tier.STORAGE)
+@Tag(Tier.SERIAL)
 class UnwritableDirectoryIT {
   private static final Duration FAULT_DURATION = Duration.ofSeconds(TestScale.of(3, 15));
 

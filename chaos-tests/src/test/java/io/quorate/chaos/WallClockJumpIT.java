@@ -13,14 +13,12 @@ import io.quorate.client.QuorateClient;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Moves the leader's wall clock two days ahead, past every TTL, and checks that no lease or session
  * expires.
  */
-@Tag(Tier.CONSENSUS)
 class WallClockJumpIT {
   private static final Duration JUMP = Duration.ofDays(2);
   private static final Duration TTL = Duration.ofMinutes(10);

@@ -40,7 +40,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests watches on real processes across failovers, cut connections and data loss. */
-@Tag(Tier.PRIMARY)
 class WatchIT {
   private static final int CHANGES = Integer.getInteger("quorate.changes", 200_000);
   private static final int WRITERS = 8;
@@ -60,6 +59,7 @@ class WatchIT {
   private volatile boolean watching = true;
 
   @Test
+  @Tag(Tier.PRIMARY)
   void everyWatcherSeesEveryChangeOnceAndInTheSameOrder() throws Exception {
     Cluster.named("watch")
         .primary("semi-sync")

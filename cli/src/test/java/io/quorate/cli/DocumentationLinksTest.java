@@ -71,7 +71,7 @@ class DocumentationLinksTest {
   }
 
   /** Returns the files with a matching name, outside the skipped directories. */
-  private static List<Path> files(String regex) throws IOException {
+  static List<Path> files(String regex) throws IOException {
     var files = new ArrayList<Path>();
     Files.walkFileTree(
         ROOT,

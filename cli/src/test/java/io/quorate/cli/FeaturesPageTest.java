@@ -21,7 +21,6 @@ class FeaturesPageTest {
   private static final List<String> SECTIONS =
       List.of("Overview", "Nexus", "Synap", "Vectorizer", "Platform", "Needle");
   private static final Pattern TEST_LINK = Pattern.compile("]\\(\\S+(Test\\.java|IT\\.java|\\.sh)");
-  private static final Pattern METHOD_LINK = Pattern.compile("\\[`(\\w+)#(\\w+)`]\\(([^)]+)\\)");
 
   @Test
   void everyRowNamesATestOrIsADeliberateDifference() throws IOException {
@@ -41,16 +40,9 @@ class FeaturesPageTest {
   }
 
   @Test
-  void linkedTestMethodsExist() throws IOException {
-    var broken = new ArrayList<String>();
-    for (var link : METHOD_LINK.matcher(Files.readString(PAGE)).results().toList()) {
-      Path source = PAGE.resolveSibling(link.group(3));
-      if (!source.endsWith(link.group(1) + ".java")
-          || !Files.readString(source).contains("void " + link.group(2) + "(")) {
-        broken.add(link.group());
-      }
-    }
-    assertEquals("", String.join("\n", broken), "links to missing methods");
+  void linkedTestsExist() throws IOException {
+    var links = TestLink.findAll(PAGE, Files.readString(PAGE));
+    assertEquals(List.of(), links.stream().filter(link -> !link.exists()).toList());
   }
 
   /** Returns the rows of the tables between a heading and the next one, without their headers. */
