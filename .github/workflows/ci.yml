@@ -23,25 +23,7 @@ jobs:
         with:
           persist-credentials: false
 
-      # The last version becomes JAVA_HOME.
-      - uses: actions/setup-java@dded0888837ed1f317902acf8a20df0ad188d165 # v5.0.0
-        with:
-          distribution: temurin
-          java-version: |
-            17
-            25
-
-      - name: Link the JDKs where .ci/run and Maven look for them
-        run: |
-          sudo mkdir -p /usr/lib/jvm
-          sudo ln -s "$JAVA_HOME_17_X64" /usr/lib/jvm/ci-17
-          sudo ln -s "$JAVA_HOME_25_X64" /usr/lib/jvm/ci-25
-
-      # chaos-tests/lab/install-tools installs the S3 servers with micromamba.
-      - uses: mamba-org/setup-micromamba@f457c30a868e4760d3a6fcea5f25dc655b8edf39 # v3
-        with:
-          micromamba-version: 2.3.2-0
-          init-shell: none
+      - uses: ./.github/actions/setup
 
       # The integration tier needs root for namespaces, packet filters and loop devices.
       - name: Build and test
