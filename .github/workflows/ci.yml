@@ -29,6 +29,13 @@ jobs:
       - name: Build and test
         run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" MAVEN_ARGS=--batch-mode .ci/run
 
+      - name: Upload the time of each test class
+        if: always()
+        uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+        with:
+          name: test-times
+          path: target/test-times.tsv
+
       - name: Make the test output readable
         if: failure()
         run: sudo chown -R "$(id -u):$(id -g)" .
