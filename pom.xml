@@ -38,6 +38,7 @@
     <module>integrations</module>
     <module>bench</module>
     <module>chaos-tests</module>
+    <module>fuzz</module>
   </modules>
 
   <properties>

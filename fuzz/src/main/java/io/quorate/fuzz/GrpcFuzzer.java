@@ -2,6 +2,7 @@ package io.quorate.fuzz;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
@@ -25,6 +26,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Fuzzes the gRPC services of a {@link FuzzedNode}. No call may fail with an internal error or
@@ -33,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
  * <p>The first three bytes of an input select the {@link Role}, the method, and the number of
  * changes that {@link MessageMutator} makes. The rest is the request, which need not be valid.
  */
+@SuppressWarnings("NullAway.Init") // fuzzerInitialize sets the fields.
 public final class GrpcFuzzer {
   private static final int HEADER_BYTES = 3;
   private static final int MAX_CHANGES = 3;
@@ -88,7 +91,7 @@ public final class GrpcFuzzer {
   }
 
   /** Returns the parsed request, or null if the bytes are not a valid message. */
-  private static Message parse(MethodDescriptor<?, ?> method, byte[] request) {
+  private static @Nullable Message parse(MethodDescriptor<?, ?> method, byte[] request) {
     try {
       return prototype(method).getParserForType().parseFrom(request);
     } catch (InvalidProtocolBufferException e) {
@@ -97,9 +100,8 @@ public final class GrpcFuzzer {
   }
 
   private static Message prototype(MethodDescriptor<?, ?> method) {
-    return (Message)
-        ((MethodDescriptor.PrototypeMarshaller<?>) method.getRequestMarshaller())
-            .getMessagePrototype();
+    var marshaller = (MethodDescriptor.PrototypeMarshaller<?>) method.getRequestMarshaller();
+    return (Message) requireNonNull(marshaller.getMessagePrototype());
   }
 
   private static <T> Response<T> send(Role role, MethodDescriptor<?, T> method, byte[] request) {

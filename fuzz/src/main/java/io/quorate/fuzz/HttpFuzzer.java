@@ -1,6 +1,7 @@
 package io.quorate.fuzz;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.util.Objects.requireNonNull;
 
 import com.google.common.primitives.Bytes;
 import java.io.IOException;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.eclipse.jetty.http.HttpTester;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Fuzzes the paths, Authorization headers and bodies of HTTP requests to a {@link FuzzedNode}. No
@@ -21,6 +23,7 @@ import org.eclipse.jetty.http.HttpTester;
  * the path, the Authorization header and the body, separated by line feeds. In the header, {@code
  * $TOKEN} stands for the restricted user's token and {@code $ID} for that token's public part.
  */
+@SuppressWarnings("NullAway.Init") // fuzzerInitialize sets the fields.
 public final class HttpFuzzer {
   private static final int HEADER_BYTES = 2;
   private static final List<String> METHODS = List.of("GET", "POST", "DELETE", "PUT");
@@ -76,7 +79,7 @@ public final class HttpFuzzer {
       for (var i = 0; i < 50 && response == null; i++) {
         response = send(Role.ANONYMOUS, "GET", probe, "", "");
       }
-      PROBE_BODIES.add(response.getContent());
+      PROBE_BODIES.add(requireNonNull(response).getContent());
     }
     for (var name : List.of("app", "secret")) {
       for (var line : SEEDS.replace("NAME", name).lines().toList()) {
@@ -128,7 +131,7 @@ public final class HttpFuzzer {
   }
 
   /** Returns the response, or null if the request timed out or the connection was closed. */
-  private static HttpTester.Response send(
+  private static HttpTester.@Nullable Response send(
       Role role, String method, String path, String authorization, String body) throws Exception {
     if (!CONNECTIONS.containsKey(role)) CONNECTIONS.put(role, node.connectHttp(role));
     var socket = CONNECTIONS.get(role);
@@ -151,7 +154,8 @@ public final class HttpFuzzer {
       response = null;
     }
     if (response == null || response.contains("Connection", "close")) {
-      CONNECTIONS.remove(role).close();
+      CONNECTIONS.remove(role);
+      socket.close();
     }
     return response;
   }

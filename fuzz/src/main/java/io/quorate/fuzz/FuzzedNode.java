@@ -1,6 +1,7 @@
 package io.quorate.fuzz;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.util.Objects.requireNonNull;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -37,6 +38,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.logging.LogManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -50,7 +52,7 @@ final class FuzzedNode {
   private static final int INPUTS_PER_HEALTH_CHECK = 100;
 
   private final String canary = UUID.randomUUID().toString().replace("-", "");
-  private final AtomicReference<AssertionError> failure = new AtomicReference<>();
+  private final AtomicReference<@Nullable AssertionError> failure = new AtomicReference<>();
   private final Multiset<String> results = TreeMultiset.create();
   private final Map<Role, ManagedChannel> channels = new EnumMap<>(Role.class);
   private final CertificateDirectory certificates = Workspace.createCertificates();
@@ -97,7 +99,7 @@ final class FuzzedNode {
     LogManager.getLogManager().reset();
   }
 
-  private void fail(String message, Throwable cause) {
+  private void fail(String message, @Nullable Throwable cause) {
     failure.compareAndSet(null, new AssertionError(message, cause));
   }
 
@@ -127,7 +129,7 @@ final class FuzzedNode {
   }
 
   ManagedChannel channel(Role role) {
-    return channels.get(role);
+    return requireNonNull(channels.get(role));
   }
 
   /** Opens a TLS connection to the HTTP port. */
@@ -164,7 +166,8 @@ final class FuzzedNode {
     results.add(role + " " + status + (revealed ? " with the canary" : ""));
     if (revealed && role != Role.ADMIN) fail("a response to " + role + " has the canary", null);
     node.retiredReason().ifPresent(reason -> fail("the node halted: " + reason, null));
-    if (failure.get() != null) throw failure.get();
+    var finding = failure.get();
+    if (finding != null) throw finding;
     if (results.size() % INPUTS_PER_HEALTH_CHECK == 0) checkHealth();
   }
 

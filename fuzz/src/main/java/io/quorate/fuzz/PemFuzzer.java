@@ -36,6 +36,7 @@ import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
  * <p>The first byte of an input selects a PEM block type, and the rest is the block's binary
  * content. For the empty type, the rest is the entire file.
  */
+@SuppressWarnings("NullAway.Init") // fuzzerInitialize sets the fields.
 public final class PemFuzzer {
   private static final List<String> TYPES =
       List.of("", "CERTIFICATE", "PRIVATE KEY", "RSA PRIVATE KEY", "EC PRIVATE KEY");

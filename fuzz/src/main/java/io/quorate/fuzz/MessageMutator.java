@@ -38,7 +38,7 @@ final class MessageMutator {
     var values = new ArrayList<Object>((List<?>) message.getField(field));
     if (values.isEmpty()) {
       var isMessage = field.getJavaType() == FieldDescriptor.JavaType.MESSAGE;
-      values.add(change(field, isMessage ? builder.newBuilderForField(field).build() : null));
+      values.add(change(field, isMessage ? builder.newBuilderForField(field).build() : ""));
     } else if (random.nextInt(4) == 0) {
       values.add(pick(values));
     } else {
