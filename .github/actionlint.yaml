@@ -1,0 +1,2 @@
+self-hosted-runner:
+  labels: [cgroup-v1, debian-12]
