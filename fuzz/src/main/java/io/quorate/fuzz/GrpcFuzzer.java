@@ -58,7 +58,7 @@ public final class GrpcFuzzer {
         var bytes = request.build().toByteArray();
         for (var role : Role.values()) {
           for (var changes = 0; changes <= 1; changes++) {
-            Workspace.addSeed(bytes, role.ordinal(), METHODS.indexOf(seeds.getKey()), changes);
+            Workspace.addSeed(bytes, role.selector(), METHODS.indexOf(seeds.getKey()), changes);
           }
         }
       }

@@ -94,7 +94,7 @@ public final class HttpFuzzer {
   private static void addSeed(Role role, String authorization, String line) throws IOException {
     var parts = (line + " ").split(" ", 3);
     var payload = String.join("\n", parts[1], authorization, parts[2]).getBytes(ISO_8859_1);
-    Workspace.addSeed(payload, role.ordinal(), METHODS.indexOf(parts[0]));
+    Workspace.addSeed(payload, role.selector(), METHODS.indexOf(parts[0]));
   }
 
   public static void fuzzerTearDown() {

@@ -17,8 +17,14 @@ enum Role {
     return values()[Math.floorMod(selector, values().length)];
   }
 
+  /** Returns the byte that selects this role. */
+  @SuppressWarnings("EnumOrdinal") // A saved input remains valid if it selects another role.
+  int selector() {
+    return ordinal();
+  }
+
   /** Returns the name of this role's user and certificate. */
   String user() {
-    return RESERVED_PREFIX + ordinal();
+    return RESERVED_PREFIX + selector();
   }
 }
