@@ -10,21 +10,18 @@ import java.io.IOException;
 
 /**
  * Converts the failures of snapshot transfer RPCs to and from gRPC statuses. A RequestException is
- * sent unchanged in the gRPC trailers. The receiver treats any other failure as a broken
- * connection.
+ * sent in the gRPC trailers. The receiver treats any other failure as a broken connection.
  */
 final class SnapshotRpcErrorCodec {
   private SnapshotRpcErrorCodec() {}
 
   static StatusException toWire(Exception e) {
     if (e instanceof RequestException rejection) {
-      Metadata trailers = new Metadata();
-      trailers.put(GrpcErrorMapper.TRAILER, rejection.error());
-      return Status.FAILED_PRECONDITION
-          .withDescription(rejection.getMessage())
-          .asException(trailers);
+      return GrpcErrorMapper.describe(
+              Status.FAILED_PRECONDITION, String.valueOf(rejection.getMessage()))
+          .asException(GrpcErrorMapper.trailersOf(rejection.error()));
     }
-    return Status.INTERNAL.withDescription(e.toString()).withCause(e).asException();
+    return GrpcErrorMapper.describe(Status.INTERNAL, e.toString()).withCause(e).asException();
   }
 
   /**

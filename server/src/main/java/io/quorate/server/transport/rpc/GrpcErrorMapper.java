@@ -95,6 +95,18 @@ public final class GrpcErrorMapper {
   }
 
   static StatusRuntimeException toStatus(Error error) {
+    return describe(
+            grpcCode(error.getCode()).toStatus(), error.getCode() + ": " + error.getMessage())
+        .asRuntimeException(trailersOf(error));
+  }
+
+  /** Returns the status with a description, which is shortened to fit in the trailers. */
+  public static Status describe(Status status, String description) {
+    return status.withDescription(abbreviate(description, MAX_DESCRIPTION_BYTES));
+  }
+
+  /** Returns trailers that carry the error, which is shortened to fit in them. */
+  public static Metadata trailersOf(Error error) {
     Metadata trailers = new Metadata();
     Error sent =
         error.toBuilder().setMessage(abbreviate(error.getMessage(), MAX_MESSAGE_BYTES)).build();
@@ -102,11 +114,7 @@ public final class GrpcErrorMapper {
         sent.getWrite().getSerializedSize() <= MAX_EMBEDDED_REPLY_BYTES
             && sent.getSerializedSize() <= MAX_ERROR_BYTES;
     trailers.put(TRAILER, fits ? sent : sent.toBuilder().clearWrite().build());
-    return grpcCode(error.getCode())
-        .toStatus()
-        .withDescription(
-            abbreviate(error.getCode() + ": " + error.getMessage(), MAX_DESCRIPTION_BYTES))
-        .asRuntimeException(trailers);
+    return trailers;
   }
 
   /** Shortens a text to about {@code maxBytes} of UTF-8 by omitting its middle. */
