@@ -19,23 +19,31 @@ import io.quorate.client.Grant;
 import io.quorate.client.Permission;
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.local.CertificateDirectory;
+import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.Node;
 import io.quorate.tls.TrustAnchors;
 import java.io.IOException;
 import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.logging.LogManager;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
@@ -43,13 +51,21 @@ import org.slf4j.LoggerFactory;
 
 /**
  * An in-process node with TLS and access control, and the checks that apply after every input. The
- * node stores a canary, a random string that only the administrator may see. Not thread-safe.
+ * node stores a canary, a random string that only the administrator and mirrors may see. Not
+ * thread-safe.
  */
 final class FuzzedNode {
   /** How long a target waits for a response. A valid request may wait longer, so this is no bug. */
   static final Duration TIMEOUT = Duration.ofMillis(300);
 
+  /** How long a target reads a stream that has no end, such as a watch. */
+  static final Duration STREAM_TIMEOUT = Duration.ofMillis(40);
+
   private static final int INPUTS_PER_HEALTH_CHECK = 100;
+
+  /** Matches the names of the targets' own users, and URLs that the node must not call. */
+  private static final Pattern RESERVED =
+      Pattern.compile(Role.RESERVED_PREFIX + "|://(?!127\\.0\\.0\\.1:1/)");
 
   private final String canary = UUID.randomUUID().toString().replace("-", "");
   private final AtomicReference<@Nullable AssertionError> failure = new AtomicReference<>();
@@ -68,7 +84,11 @@ final class FuzzedNode {
     for (var role : Role.values()) {
       var credentials = TlsChannelCredentials.newBuilder().trustManager(certificates.ca().toFile());
       if (role != Role.ANONYMOUS) {
-        var pair = certificates.authority().issueClient(role.user(), expires);
+        var authority = certificates.authority();
+        var pair =
+            role == Role.MIRROR
+                ? authority.issueMirror(role.user(), List.of(Workspace.HOST), expires)
+                : authority.issueClient(role.user(), expires);
         certificates.write(role.user(), pair);
         credentials.keyManager(pair.keyManager());
       }
@@ -144,6 +164,21 @@ final class FuzzedNode {
     return context.getSocketFactory().createSocket(Workspace.HOST, config.listen().httpPort());
   }
 
+  String openApiDocument() throws Exception {
+    var uri =
+        URI.create(
+            "https://%s:%d/openapi.json".formatted(Workspace.HOST, config.listen().httpPort()));
+    try (var http =
+        HttpClient.newBuilder().sslContext(certificates.sslContext(Role.ADMIN.user())).build()) {
+      return http.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString()).body();
+    }
+  }
+
+  String groupId() {
+    var cluster = ClusterGrpc.newBlockingStub(channel(Role.ADMIN));
+    return cluster.status(StatusRequest.getDefaultInstance()).getGroupId();
+  }
+
   String createToken(Role role) {
     return client.admin().auth().createToken(role.user(), canary).secret();
   }
@@ -156,6 +191,11 @@ final class FuzzedNode {
     return new String(bytes, ISO_8859_1).contains(canary);
   }
 
+  /** Returns whether a request could change the targets' users, or make the node call a host. */
+  static boolean isReserved(Role role, String request) {
+    return role == Role.ADMIN && RESERVED.matcher(request).find();
+  }
+
   /**
    * Checks the response to an input and the state of the node.
    *
@@ -164,7 +204,7 @@ final class FuzzedNode {
   void check(Role role, String status, byte[] response) {
     var revealed = containsCanary(response);
     results.add(role + " " + status + (revealed ? " with the canary" : ""));
-    if (revealed && role != Role.ADMIN) fail("a response to " + role + " has the canary", null);
+    if (revealed && !role.mayReadAllData()) fail("a response to " + role + " has the canary", null);
     node.retiredReason().ifPresent(reason -> fail("the node halted: " + reason, null));
     var finding = failure.get();
     if (finding != null) throw finding;
@@ -175,12 +215,18 @@ final class FuzzedNode {
   private void checkHealth() {
     client.kv().put("secret/" + canary, "1");
     client.kv().put("secret/a", canary);
+    client.kv().put("app/a", "1");
     client.kv().get("secret/a");
+    tryWrite(Role.RESTRICTED, "lease_grant {lease_id: 7 ttl_ms: 60000}");
+    tryWrite(Role.ADMIN, "lease_grant {lease_id: 8 ttl_ms: 60000}");
+    tryWrite(Role.ADMIN, "put {key: 'secret/.lock' value: '%s' lease_id: 8}".formatted(canary));
     for (var collection : List.of("app", "secret")) {
       tryWrite(
+          Role.ADMIN,
           "create_collection {collection {name: '%s' dimension: 2 indexes: 'n' text_fields: 't'}}"
               .formatted(collection));
       tryWrite(
+          Role.ADMIN,
           """
           put_documents {collection: '%s' documents {id: 'a' vector: [1, 0] metadata {
             fields {name: 'n' value {integer: 1}} fields {name: 't' value {text: 'word %s'}}}}}
@@ -189,20 +235,21 @@ final class FuzzedNode {
     }
   }
 
-  private void tryWrite(String operation) {
+  private void tryWrite(Role role, String operation) {
     try {
       var request =
           WriteRequest.newBuilder().setOperation(TextFormat.parse(operation, Operation.class));
-      KvGrpc.newBlockingStub(channel(Role.ADMIN)).write(request.build());
+      KvGrpc.newBlockingStub(channel(role)).write(request.build());
     } catch (StatusRuntimeException e) {
-      // The collection already exists, or an input has recreated it with other properties.
+      // The lease or collection already exists, or an input has recreated it with other properties.
     } catch (TextFormat.ParseException e) {
       throw new IllegalArgumentException(e);
     }
   }
 
   /** Prints how often each role received each status, which shows what the run has reached. */
-  void printSummary() {
+  void printSummary(Set<String> neverSucceeded) {
     results.forEachEntry((result, count) -> System.err.printf("%,9d %s%n", count, result));
+    System.err.println("Calls that never succeeded: " + String.join(", ", neverSucceeded));
   }
 }

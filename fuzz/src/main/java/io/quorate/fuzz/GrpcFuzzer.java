@@ -7,30 +7,42 @@ import static java.util.Objects.requireNonNull;
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
 import com.google.common.primitives.Bytes;
+import com.google.common.reflect.ClassPath;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
+import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
+import io.quorate.proto.internal.v1.LogShippingGrpc;
+import io.quorate.proto.internal.v1.NodeGrpc;
+import io.quorate.proto.internal.v1.TailRequest;
 import io.quorate.proto.v1.AuthGrpc;
+import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.KvGrpc;
+import io.quorate.proto.v1.LockGrpc;
 import io.quorate.proto.v1.ServerFrame;
+import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fuzzes the gRPC services of a {@link FuzzedNode}. No call may fail with an internal error or
- * succeed for a caller without the required privileges.
+ * Fuzzes all of Quorate's gRPC services on a {@link FuzzedNode}. No call may fail with an internal
+ * error or succeed for a caller without the required privileges.
  *
  * <p>The first three bytes of an input select the {@link Role}, the method, and the number of
  * changes that {@link MessageMutator} makes. The rest is the request, which need not be valid.
@@ -39,10 +51,20 @@ import org.jspecify.annotations.Nullable;
 public final class GrpcFuzzer {
   private static final int HEADER_BYTES = 3;
   private static final int MAX_CHANGES = 3;
-  private static final List<MethodDescriptor<?, ?>> METHODS =
-      List.copyOf(GrpcSeeds.byMethod().keySet());
+
+  /** The methods that would disable the node or make it call a host. Only other roles call them. */
+  private static final Set<MethodDescriptor<?, ?>> DESTRUCTIVE =
+      Set.of(
+          ClusterGrpc.getAddNodeMethod(),
+          ClusterGrpc.getResyncMethod(),
+          ClusterGrpc.getPromoteReplicaMethod(),
+          ClusterGrpc.getSetReplicationModeMethod());
+
+  private static final List<MethodDescriptor<?, ?>> METHODS = new ArrayList<>();
   private static final ListMultimap<MethodDescriptor<?, ?>, Message> SEEDS =
       ArrayListMultimap.create();
+
+  private static final Set<String> NEVER_SUCCEEDED = new TreeSet<>();
 
   private static FuzzedNode node;
 
@@ -50,23 +72,38 @@ public final class GrpcFuzzer {
 
   public static void fuzzerInitialize() throws Exception {
     node = new FuzzedNode();
-    for (var seeds : GrpcSeeds.byMethod().entrySet()) {
-      for (var text : seeds.getValue()) {
-        var request = prototype(seeds.getKey()).newBuilderForType();
+    findMethods();
+    var seeds = GrpcSeeds.byMethod(node.groupId());
+    for (var method : METHODS) {
+      NEVER_SUCCEEDED.add(method.getFullMethodName());
+      for (var text : seeds.getOrDefault(method, List.of(""))) {
+        var request = prototype(method).newBuilderForType();
         TextFormat.merge(text, request);
-        SEEDS.put(seeds.getKey(), request.build());
+        SEEDS.put(method, request.build());
         var bytes = request.build().toByteArray();
         for (var role : Role.values()) {
-          for (var changes = 0; changes <= 1; changes++) {
-            Workspace.addSeed(bytes, role.selector(), METHODS.indexOf(seeds.getKey()), changes);
+          for (var changes = 0; changes <= (mayCall(role, method) ? 1 : 0); changes++) {
+            Workspace.addSeed(bytes, role.selector(), METHODS.indexOf(method), changes);
           }
         }
       }
     }
   }
 
+  /** Lists the methods of all generated services, so that new ones are fuzzed automatically. */
+  private static void findMethods() throws IOException, ReflectiveOperationException {
+    var classPath = ClassPath.from(KvGrpc.class.getClassLoader());
+    for (var type : classPath.getTopLevelClassesRecursive("io.quorate.proto")) {
+      if (type.getName().endsWith("Grpc")) {
+        var service = type.load().getMethod("getServiceDescriptor").invoke(null);
+        METHODS.addAll(((ServiceDescriptor) service).getMethods());
+      }
+    }
+    METHODS.sort(Comparator.comparing(MethodDescriptor::getFullMethodName));
+  }
+
   public static void fuzzerTearDown() {
-    node.printSummary();
+    node.printSummary(NEVER_SUCCEEDED);
   }
 
   public static void fuzzerTestOneInput(byte[] input) {
@@ -83,11 +120,17 @@ public final class GrpcFuzzer {
       for (var i = 0; i < changes; i++) message = mutator.mutate(message);
       request = message.toByteArray();
     }
-    var changesFixture =
-        role == Role.ADMIN
-            && method == AuthGrpc.getChangePolicyMethod()
-            && new String(request, ISO_8859_1).contains(Role.RESERVED_PREFIX);
-    if (!changesFixture) check(role, method, message != null, send(role, method, request));
+    if ((role == Role.ADMIN && DESTRUCTIVE.contains(method))
+        || FuzzedNode.isReserved(role, new String(request, ISO_8859_1))
+        || node.containsCanary(request)) {
+      return;
+    }
+    var requests = new ArrayList<byte[]>();
+    if (message instanceof TailRequest tail && !tail.hasStart()) {
+      requests.add(SEEDS.get(method).getFirst().toByteArray());
+    }
+    requests.add(request);
+    check(role, method, message != null, send(role, method, requests));
   }
 
   /** Returns the parsed request, or null if the bytes are not a valid message. */
@@ -104,20 +147,27 @@ public final class GrpcFuzzer {
     return (Message) requireNonNull(marshaller.getMessagePrototype());
   }
 
-  private static <T> Response<T> send(Role role, MethodDescriptor<?, T> method, byte[] request) {
+  private static <T> Response<T> send(
+      Role role, MethodDescriptor<?, T> method, List<byte[]> requests) {
     var raw = method.toBuilder(new RawMarshaller(), method.getResponseMarshaller()).build();
-    var options = CallOptions.DEFAULT.withDeadlineAfter(FuzzedNode.TIMEOUT);
+    var isTail = method.equals(LogShippingGrpc.getTailMethod());
+    var endless = isTail || method.equals(WatchGrpc.getWatchMethod());
+    var options =
+        CallOptions.DEFAULT.withDeadlineAfter(
+            endless ? FuzzedNode.STREAM_TIMEOUT : FuzzedNode.TIMEOUT);
     var response = new Response<T>();
-    var requests =
+    var call =
         ClientCalls.asyncBidiStreamingCall(node.channel(role).newCall(raw, options), response);
-    requests.onNext(new ByteArrayInputStream(request));
-    requests.onCompleted();
+    requests.forEach(request -> call.onNext(new ByteArrayInputStream(request)));
+    // The node stops shipping its log as soon as the mirror closes its side of the stream.
+    if (!isTail) call.onCompleted();
     return response;
   }
 
   private static void check(
       Role role, MethodDescriptor<?, ?> method, boolean parsable, Response<?> response) {
     var status = response.status.join();
+    response.messages.forEach(MessageMutator::observe);
     var received = Bytes.concat(response.received.toArray(byte[][]::new));
     node.check(role, parsable ? status.getCode().name() : "unparsable", received);
     // gRPC itself answers an unparsable request with INTERNAL or UNKNOWN.
@@ -125,29 +175,35 @@ public final class GrpcFuzzer {
     if (response.internalError || (parsable && crashed)) {
       throw new AssertionError(method.getFullMethodName() + " had an internal error: " + status);
     }
-    if (status.isOk() && !mayCall(role, method)) {
+    if (!status.isOk() && response.messages.isEmpty()) return;
+    NEVER_SUCCEEDED.remove(method.getFullMethodName());
+    if (!mayCall(role, method)) {
       throw new AssertionError(method.getFullMethodName() + " succeeded for " + role);
     }
   }
 
   private static boolean mayCall(Role role, MethodDescriptor<?, ?> method) {
-    return switch (role) {
-      case ANONYMOUS -> false;
-      case RESTRICTED ->
-          KvGrpc.SERVICE_NAME.equals(method.getServiceName())
-              || method == AuthGrpc.getWhoAmIMethod();
-      case ADMIN -> true;
+    return switch (requireNonNull(method.getServiceName())) {
+      case NodeGrpc.SERVICE_NAME -> false;
+      case LogShippingGrpc.SERVICE_NAME -> role == Role.MIRROR;
+      case KvGrpc.SERVICE_NAME, WatchGrpc.SERVICE_NAME, LockGrpc.SERVICE_NAME ->
+          role == Role.ADMIN || role == Role.RESTRICTED;
+      default ->
+          role == Role.ADMIN
+              || (role == Role.RESTRICTED && method.equals(AuthGrpc.getWhoAmIMethod()));
     };
   }
 
   /** Collects the result of a call. The other fields may be read once the status is complete. */
   private static final class Response<T> implements StreamObserver<T> {
     final CompletableFuture<Status> status = new CompletableFuture<>();
+    final List<Message> messages = new ArrayList<>();
     final List<byte[]> received = new ArrayList<>();
     boolean internalError;
 
     @Override
     public void onNext(T message) {
+      messages.add((Message) message);
       received.add(((Message) message).toByteArray());
       if (message instanceof ServerFrame frame) {
         for (var reply : frame.getRepliesList()) {

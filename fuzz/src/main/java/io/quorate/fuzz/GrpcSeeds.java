@@ -1,18 +1,23 @@
 package io.quorate.fuzz;
 
 import io.grpc.MethodDescriptor;
+import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.v1.AuthGrpc;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.KvGrpc;
+import io.quorate.proto.v1.LockGrpc;
+import io.quorate.proto.v1.SnapshotsGrpc;
+import io.quorate.proto.v1.WatchGrpc;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The fuzzed gRPC methods, with valid requests in the protobuf text format. Each request that
- * contains {@code NAME} is used once for the restricted user's data and once for the secret data.
+ * Valid gRPC requests in the protobuf text format. A method that has none here starts from an empty
+ * message. Each request that contains {@code NAME} is used once for the restricted user's data and
+ * once for the secret data.
  */
 final class GrpcSeeds {
   private static final String FILTER =
@@ -28,6 +33,9 @@ final class GrpcSeeds {
         otherwise {put {key: 'app/a' value: 'v'}} otherwise {delete {key: 'app/b'}}}
       transaction {compares {key: 'a' document {collection: 'NAME' compare {version: 1}}} \
         then {put_documents {collection: 'app' documents {id: 'b' vector: [0, 1]}}}}
+      transaction {compares {key: 'NAME/a' revision: 1 relation: GREATER} \
+        compares {key: 'NAME/a' create_revision: 0 relation: NOT_EQUAL} \
+        then {update_documents {collection: 'NAME' ids: 'a' unset: 'q'}}}
       lease_grant {lease_id: 7 ttl_ms: 5000}
       lease_keep_alive {lease_id: 7}
       lease_revoke {lease_id: 7}
@@ -35,6 +43,15 @@ final class GrpcSeeds {
       close_session {session_id: 9}
       resolve {session_id: 9 sequence: 1}
       create_collection {collection {name: 'app2' dimension: 2 indexes: 'n' text_fields: 't'}}
+      create_collection {collection {name: 'app3' dimension: 2 \
+        embedder {url: 'URL' model: 'm' field: 't'}}}
+      put_documents {collection: 'app3' embed: true \
+        documents {id: 'a' metadata {fields {name: 't' value {text: 'word'}}}}}
+      alter_collection {name: 'NAME' add_indexes: 'o.p'}
+      alter_collection {name: 'NAME' drop_indexes: 'o.p'}
+      update_documents {collection: 'NAME' ids: 'a' unset: 'q' \
+        set {fields {name: 'o.p' value {integer: 2}}}}
+      update_documents {collection: 'NAME' ids: 'a' unset: 'o' precondition {revision: 1}}
       drop_collection {name: 'app2'}
       put_documents {collection: 'NAME' documents {id: 'b' vector: [0, 1] metadata { \
         fields {name: 'n' value {list {values {number: 2} values {boolean: true}}}} \
@@ -56,8 +73,27 @@ final class GrpcSeeds {
       query_documents {collection: 'NAME' order_by: 'n' limit: 1 FILTER}
       search_documents {collection: 'NAME' vector: [1, 0] k: 2 FILTER}
       search_documents {collection: 'NAME' text: 'word' text_fields: 't' k: 2}
+      search_documents {collection: 'app3' embed_text: 'word' k: 2}
+      count_documents {collection: 'NAME' FILTER}
+      get {key: 'NAME/a'} options {consistency: AT_LEAST token {term: 1 index: 1}} TRACE
       list_changes {after_term: 1 after_index: 1}
       """;
+
+  private static final String TRACE =
+      "trace {traceparent: '00-%s-%s-01' tracestate: 'a=b'}"
+          .formatted("1".repeat(32), "2".repeat(16));
+
+  private static final String WATCHES =
+      """
+      key: 'NAME/a' keys_only: true options {consistency: EVENTUAL}
+      prefix: 'NAME/' snapshot {}
+      prefix: 'NAME/' cursor: 'a'
+      collection: 'NAME' snapshot {}
+      collection: 'NAME' after {term: 1 index: 1}
+      """;
+
+  private static final String MIRROR =
+      "{name: 'm' node_id: 'm' address: '127.0.0.1:1' state: 'following' serves_reads: true}";
 
   private static final String POLICY_CHANGES =
       """
@@ -77,15 +113,20 @@ final class GrpcSeeds {
 
   private GrpcSeeds() {}
 
-  /** Returns the requests by method, in a stable order. */
-  static Map<MethodDescriptor<?, ?>, List<String>> byMethod() {
+  /** Returns the requests by method. The first request for Tail starts the stream. */
+  static Map<MethodDescriptor<?, ?>, List<String>> byMethod(String groupId) {
     var frames =
         new ArrayList<>(
             expand("requests {id: 1 write {session_id: 9 sequence: 1 operation {%s}}}", WRITES));
     frames.addAll(expand("requests {id: 1 read {%s}}", READS));
-    var seeds = new LinkedHashMap<MethodDescriptor<?, ?>, List<String>>();
+    var writes = new ArrayList<>(expand("operation {%s}", WRITES));
+    writes.addAll(
+        expand(
+            "operation {%s} idempotency_key {key: 'i' request_hash: 'h'} " + TRACE,
+            "put {key: 'NAME/a' value: 'v' return_previous: true}"));
+    var seeds = new HashMap<MethodDescriptor<?, ?>, List<String>>();
     seeds.put(KvGrpc.getStreamMethod(), frames);
-    seeds.put(KvGrpc.getWriteMethod(), expand("operation {%s}", WRITES));
+    seeds.put(KvGrpc.getWriteMethod(), writes);
     seeds.put(KvGrpc.getReadMethod(), expand("%s", READS));
     seeds.put(KvGrpc.getScanMethod(), expand("%s", SCAN));
     seeds.put(AuthGrpc.getWhoAmIMethod(), List.of(""));
@@ -96,6 +137,27 @@ final class GrpcSeeds {
     seeds.put(ClusterGrpc.getElectionsMethod(), List.of("limit: 1"));
     seeds.put(ClusterGrpc.getOkToStopMethod(), List.of("node: 'n1'"));
     seeds.put(ClusterGrpc.getRollbacksMethod(), List.of("", "name: 'a' from: 1"));
+    seeds.put(ClusterGrpc.getScrubMethod(), List.of("", "start: true node: 'n1'"));
+    seeds.put(WatchGrpc.getWatchMethod(), expand("%s", WATCHES));
+    seeds.put(
+        LockGrpc.getAcquireMethod(),
+        expand("name: 'NAME' %s value: 'v' wait_ms: 10", "lease_id: 7\nlease_id: 8"));
+    seeds.put(LockGrpc.getReleaseMethod(), expand("%s", "name: 'NAME' lease_id: 7"));
+    seeds.put(
+        LogShippingGrpc.getTailMethod(),
+        List.of(
+            "start {cluster: 'quorate' group_id: '%s' mirror %s}".formatted(groupId, MIRROR),
+            "progress {mirror %s descendants %1$s}".formatted(MIRROR),
+            "read_index {id: 1 timeout_ms: 200}"));
+    var open = List.of("group_id: '%s' reader_id: 'm'".formatted(groupId));
+    var read = List.of("checkpoint_id: 'a' file: 'CURRENT' offset: 1");
+    var close = List.of("checkpoint_id: 'a'");
+    seeds.put(SnapshotsGrpc.getOpenMethod(), open);
+    seeds.put(SnapshotsGrpc.getReadMethod(), read);
+    seeds.put(SnapshotsGrpc.getCloseMethod(), close);
+    seeds.put(LogShippingGrpc.getCheckpointOpenMethod(), open);
+    seeds.put(LogShippingGrpc.getCheckpointReadMethod(), read);
+    seeds.put(LogShippingGrpc.getCheckpointCloseMethod(), close);
     return seeds;
   }
 
@@ -103,6 +165,8 @@ final class GrpcSeeds {
     return lines
         .replace("FILTER", FILTER)
         .replace("SCAN", SCAN)
+        .replace("TRACE", TRACE)
+        .replace("URL", Workspace.CLOSED_URL)
         .lines()
         .flatMap(line -> Stream.of("app", "secret").map(name -> line.replace("NAME", name)))
         .distinct()

@@ -1,57 +1,72 @@
 package io.quorate.fuzz;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.joining;
 
-import com.google.common.primitives.Bytes;
+import io.quorate.fuzz.HttpConnection.Request;
+import io.quorate.fuzz.HttpRequestGenerator.Operation;
 import java.io.IOException;
-import java.net.Socket;
-import java.util.EnumMap;
-import java.util.HashSet;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import org.eclipse.jetty.http.HttpTester;
-import org.jspecify.annotations.Nullable;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
- * Fuzzes the paths, Authorization headers and bodies of HTTP requests to a {@link FuzzedNode}. No
- * response may have status 500, and only the probes may succeed without credentials. The framing of
- * requests is always valid, because the subject is Quorate's code and not the HTTP parser.
+ * Fuzzes the paths, headers and bodies of HTTP requests to a {@link FuzzedNode}. No request may
+ * fail with an internal error or succeed for a caller without the required privileges. The framing
+ * of requests is always valid, because the subject is Quorate's code and not the HTTP parser.
  *
- * <p>The first two bytes of an input select the {@link Role} and the method. They are followed by
- * the path, the Authorization header and the body, separated by line feeds. In the header, {@code
- * $TOKEN} stands for the restricted user's token and {@code $ID} for that token's public part.
+ * <p>The first byte of an input selects the {@link Role}, and the second the method. They are
+ * followed by the path, the header lines, an empty line and the body. In a header, {@code $TOKEN}
+ * stands for the restricted user's token and {@code $ID} for that token's public part. An input
+ * without an empty line is instead the random seed for {@link HttpRequestGenerator}, and its second
+ * byte selects the operation.
  */
 @SuppressWarnings("NullAway.Init") // fuzzerInitialize sets the fields.
 public final class HttpFuzzer {
   private static final int HEADER_BYTES = 2;
-  private static final List<String> METHODS = List.of("GET", "POST", "DELETE", "PUT");
-  private static final List<String> PROBES = List.of("/livez", "/readyz", "/writable");
+  private static final int TOKEN_SECRET_LENGTH = 43;
+  private static final List<String> METHODS =
+      List.of("GET", "POST", "DELETE", "PUT", "PATCH", "HEAD", "OPTIONS");
+  private static final Pattern PUBLIC_PATHS =
+      Pattern.compile("/(livez|readyz|health|writable)/?|/console(/.*)?");
+  private static final Pattern HEADER =
+      Pattern.compile("(?i)(?!content-length|transfer-encoding|expect|upgrade)[a-z-]+:\\P{Cntrl}*");
+  private static final Pattern INTERNAL_ERROR_EVENT =
+      Pattern.compile("\nevent: error\ndata: .*\"code\":\"INTERNAL\"");
 
-  /** Valid requests. {@code NAME} selects the restricted user's data or the secret data. */
+  /**
+   * The operations that would disable the node or make it call a host. Only other roles call them.
+   */
+  private static final Set<String> DESTRUCTIVE =
+      Set.of("addNode", "startResync", "stageBackup", "restoreCluster", "recoverCluster");
+
+  /**
+   * Valid requests that the generator produces rarely or never. {@code NAME} selects the restricted
+   * user's data or the secret data.
+   */
   private static final String SEEDS =
       """
       GET /
-      GET /livez
-      GET /status
-      GET /metrics
-      GET /openapi.json
-      GET /replication/status
-      GET /replication/stats
-      GET /replication/replicas
-      GET /admin/replication/status
-      POST /replication/promote {"node":"n1","plan":true,"accept_loss":false}
-      POST /replication/mode {"mode":"semi-sync","sync_quorum":1}
-      POST /replication/configure {"role":"replica","master_address":"127.0.0.1:1","log_size":1000}
+      GET /console
+      GET /console/vendor/htm.js
+      OPTIONS /readyz
+      HEAD /v1/watch?key=NAME/a
+      GET /v1/watch?prefix=NAME&snapshot=true
+      GET /v1/watch?collection=NAME&snapshot=true
+      GET /v1/keys?prefix=NAME&limit=1&snapshot=true
+      PUT /v1/keys/NAME/b {"value":"v","ttl_ms":5000,"return_previous":true}
+      PUT /v1/locks/NAME {"lease":"7","value":"v","wait_ms":10}
+      POST /v1/transactions {"compare":[{"key":"NAME/a","is":">","revision":"0"}],"then":[{"get":{"key":"NAME/a"}},{"update_documents":{"collection":"NAME","ids":["a"],"set":{"o.p":1}}}]}
+      POST /v1/collections/NAME/search {"vector":[1,0],"text":"word","filter":{"n":1}}
       GET /kv/get/NAME/a?consistency=eventual
       GET /kv/get/NAME%2Fa
       POST /kv/set {"key":"NAME/b","value":"v","ttl":5,"concern":"majority"}
       POST /kv/set {"key":"NAME/b","value":"AAE=","encoding":"base64"}
       DELETE /kv/del/NAME/b?concern=all
-      GET /collections/list?from=NAME
       POST /collections/create {"name":"app2","dimension":2,"metric":"dot","indexes":["n"],"texts":["t"]}
-      DELETE /collections/drop/app2
       GET /documents/get/a?collection=NAME&vectors=true
       POST /documents/put {"collection":"NAME","documents":[{"id":"b","vector":[0,1e0],"metadata":{"n":[2.5,true],"t":"\\u00e9"}}]}
       POST /documents/update {"collection":"NAME","id":"a","metadata":{"o":{"p":1}},"remove":["q"]}
@@ -62,10 +77,37 @@ public final class HttpFuzzer {
       POST /documents/search {"collection":"NAME","text":"word"}
       """;
 
-  private static final Map<Role, Socket> CONNECTIONS = new EnumMap<>(Role.class);
-  private static final Set<String> PROBE_BODIES = new HashSet<>();
+  /**
+   * The headers that the node reads, joined with | if they belong together. Each line is added to
+   * every request in {@link #HEADER_SEEDS}.
+   */
+  private static final String HEADERS =
+      """
+      Authorization: Bearer $TOKEN
+      Authorization: Bearer $IDAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA
+      Authorization: Basic dTpw
+      Idempotency-Key: a
+      If-Match: "1"
+      If-None-Match: W/"a"
+      Accept-Encoding: br, gzip;q=0.5
+      Last-Event-ID: AQ
+      Origin: https://127.0.0.1
+      Sec-Fetch-Site: cross-site
+      traceparent: 00-11111111111111111111111111111111-2222222222222222-01|tracestate: a=b
+      """;
+
+  private static final String HEADER_SEEDS =
+      """
+      GET /console/
+      GET /v1/watch?key=app/a
+      PUT /v1/keys/app/a {"value":"v"}
+      """;
+
+  private static final Set<String> NEVER_SUCCEEDED = new TreeSet<>();
 
   private static FuzzedNode node;
+  private static List<HttpConnection> connections;
+  private static HttpRequestGenerator generator;
   private static String token;
 
   private HttpFuzzer() {}
@@ -73,90 +115,98 @@ public final class HttpFuzzer {
   public static void fuzzerInitialize() throws Exception {
     node = new FuzzedNode();
     token = node.createToken(Role.RESTRICTED);
-    for (var probe : PROBES) {
-      HttpTester.Response response = null;
-      // The first requests may time out while classes are being instrumented.
-      for (var i = 0; i < 50 && response == null; i++) {
-        response = send(Role.ANONYMOUS, "GET", probe, "", "");
-      }
-      PROBE_BODIES.add(requireNonNull(response).getContent());
+    connections = Stream.of(Role.values()).map(role -> new HttpConnection(node, role)).toList();
+    generator = new HttpRequestGenerator(node.openApiDocument());
+    var operations = generator.operations();
+    operations.forEach(operation -> NEVER_SUCCEEDED.add(operation.id()));
+    if (!NEVER_SUCCEEDED.containsAll(DESTRUCTIVE)) {
+      throw new IllegalStateException("an operation in " + DESTRUCTIVE + " no longer exists");
     }
-    for (var name : List.of("app", "secret")) {
-      for (var line : SEEDS.replace("NAME", name).lines().toList()) {
-        for (var role : Role.values()) addSeed(role, "", line);
-        addSeed(Role.ANONYMOUS, "Bearer $TOKEN", line);
+    for (var role : Role.values()) {
+      for (var i = 0; i < operations.size(); i++) {
+        Workspace.addSeed(new byte[0], role.selector(), i);
+        if (role == Role.ADMIN) addSeed(role, generator.generate(operations.get(i), i));
       }
     }
-    addSeed(Role.ANONYMOUS, "Bearer $ID" + "A".repeat(43), "GET /kv/get/app/a");
-    addSeed(Role.RESTRICTED, "Basic dTpw", "GET /kv/get/app/a");
+    for (var role : List.of(Role.RESTRICTED, Role.ADMIN)) {
+      for (var name : List.of("app", "secret")) {
+        for (var line : SEEDS.replace("NAME", name).lines().toList()) addSeed(role, line, "");
+      }
+    }
+    for (var role : List.of(Role.ANONYMOUS, Role.RESTRICTED)) {
+      for (var line : HEADER_SEEDS.lines().toList()) {
+        for (var header : HEADERS.lines().toList())
+          addSeed(role, line, header.replace('|', '\n') + "\n");
+      }
+    }
   }
 
-  private static void addSeed(Role role, String authorization, String line) throws IOException {
+  private static void addSeed(Role role, String line, String headers) throws IOException {
     var parts = (line + " ").split(" ", 3);
-    var payload = String.join("\n", parts[1], authorization, parts[2]).getBytes(ISO_8859_1);
-    Workspace.addSeed(payload, role.selector(), METHODS.indexOf(parts[0]));
+    addSeed(
+        role,
+        new Request(
+            parts[0], parts[1], headers + "Content-Type: application/json\n", parts[2].strip()));
+  }
+
+  private static void addSeed(Role role, Request request) throws IOException {
+    var payload = String.join("\n", request.target(), request.headers(), request.body());
+    Workspace.addSeed(
+        payload.getBytes(ISO_8859_1), role.selector(), METHODS.indexOf(request.method()));
   }
 
   public static void fuzzerTearDown() {
-    node.printSummary();
+    node.printSummary(NEVER_SUCCEEDED);
   }
 
   public static void fuzzerTestOneInput(byte[] input) throws Exception {
     if (input.length < HEADER_BYTES || node.containsCanary(input)) return;
     var role = Role.of(input[0]);
-    var method = METHODS.get(Math.floorMod(input[1], METHODS.size()));
-    var parts =
-        new String(input, HEADER_BYTES, input.length - HEADER_BYTES, ISO_8859_1).split("\n", 3);
-    if (parts.length < 3) return;
-    var path = "/" + parts[0].replaceAll("^/|[^!-~]", "");
-    var authorization =
-        parts[1]
-            .replaceAll("\\p{Cntrl}", "")
-            .replace("$TOKEN", token)
-            .replace("$ID", token.substring(0, token.length() - 43));
-    var response = send(role, method, path, authorization, parts[2]);
-    if (response == null) {
-      node.check(role, "no response", new byte[0]);
+    var request = toRequest(input);
+    var operations = generator.operations().stream().filter(o -> o.matches(request)).toList();
+    if ((role == Role.ADMIN && operations.stream().anyMatch(o -> DESTRUCTIVE.contains(o.id())))
+        || FuzzedNode.isReserved(role, request.target() + request.body())) {
       return;
     }
-    var status = response.getStatus();
-    var received =
-        Bytes.concat(response.toString().getBytes(ISO_8859_1), response.getContentBytes());
-    node.check(role, Integer.toString(status), received);
-    if (status == 500) throw new AssertionError("internal error: " + response.getContent());
-    var anonymous = role == Role.ANONYMOUS && !authorization.contains(token);
-    if (anonymous && status / 100 == 2 && !PROBE_BODIES.contains(response.getContent())) {
-      throw new AssertionError(method + " " + path + " succeeded without credentials");
+    var response = connections.get(role.selector()).send(request);
+    var status = response.isEmpty() ? "no response" : response.split(" ", 3)[1];
+    node.check(role, status, response.getBytes(ISO_8859_1));
+    generator.observe(response);
+    if (status.equals("500") || INTERNAL_ERROR_EVENT.matcher(response).find()) {
+      throw new AssertionError(request + " had an internal error: " + response);
+    }
+    if (!status.startsWith("2")) return;
+    operations.forEach(operation -> NEVER_SUCCEEDED.remove(operation.id()));
+    if (!maySucceed(role, request, operations)) {
+      throw new AssertionError(request + " succeeded for " + role);
     }
   }
 
-  /** Returns the response, or null if the request timed out or the connection was closed. */
-  private static HttpTester.@Nullable Response send(
-      Role role, String method, String path, String authorization, String body) throws Exception {
-    if (!CONNECTIONS.containsKey(role)) CONNECTIONS.put(role, node.connectHttp(role));
-    var socket = CONNECTIONS.get(role);
-    var request =
-        String.join(
-            "\r\n",
-            method + " " + path + " HTTP/1.1",
-            "Host: " + Workspace.HOST,
-            "Content-Type: application/json",
-            "Content-Length: " + body.length(),
-            authorization.isEmpty() ? "" : "Authorization: " + authorization + "\r\n",
-            body);
-    HttpTester.Response response;
-    try {
-      socket.setSoTimeout((int) FuzzedNode.TIMEOUT.toMillis());
-      socket.setTcpNoDelay(true);
-      socket.getOutputStream().write(request.getBytes(ISO_8859_1));
-      response = HttpTester.parseResponse(socket.getInputStream());
-    } catch (IOException e) {
-      response = null;
+  private static Request toRequest(byte[] input) {
+    var selector = Byte.toUnsignedInt(input[1]);
+    var parts =
+        new String(input, HEADER_BYTES, input.length - HEADER_BYTES, ISO_8859_1).split("\n\n", 2);
+    if (parts.length < 2) {
+      var operations = generator.operations();
+      return generator.generate(
+          operations.get(selector % operations.size()), Arrays.hashCode(input));
     }
-    if (response == null || response.contains("Connection", "close")) {
-      CONNECTIONS.remove(role);
-      socket.close();
-    }
-    return response;
+    var lines = parts[0].split("\n", -1);
+    var headers =
+        Stream.of(lines)
+            .skip(1)
+            .filter(HEADER.asMatchPredicate())
+            .map(line -> line + "\n")
+            .collect(joining())
+            .replace("$TOKEN", token)
+            .replace("$ID", token.substring(0, token.length() - TOKEN_SECRET_LENGTH));
+    var target = "/" + lines[0].replaceAll("^/|[^!-~]", "");
+    return new Request(METHODS.get(selector % METHODS.size()), target, headers, parts[1]);
+  }
+
+  private static boolean maySucceed(Role role, Request request, List<Operation> operations) {
+    if (role == Role.ADMIN || PUBLIC_PATHS.matcher(request.path()).matches()) return true;
+    return (role == Role.RESTRICTED || request.headers().contains(token))
+        && operations.stream().noneMatch(Operation::requiresClusterPermission);
   }
 }

@@ -4,7 +4,9 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 
 /**
@@ -19,10 +21,43 @@ final class MessageMutator {
   private static final List<String> STRINGS =
       List.of("", "\0", "*", "a", "n", "t", "$in", "app", "apq", "secret", "secret/a", "\uffff");
 
+  /**
+   * Maps the request fields whose values cannot be guessed to the response fields that have them.
+   */
+  private static final Map<String, String> OPAQUE_FIELDS =
+      Map.of(
+          "cursor",
+          "cursor",
+          "page",
+          "next_page",
+          "token",
+          "token",
+          "after",
+          "token",
+          "checkpoint_id",
+          "checkpoint_id");
+
+  /** The latest value of each of those response fields, whichever role received it. */
+  private static final Map<String, Object> OBSERVED = new HashMap<>();
+
   private final Random random;
 
   MessageMutator(long seed) {
     random = new Random(seed);
+  }
+
+  /** Remembers the opaque values in a response, for use in later requests. */
+  static void observe(Message response) {
+    response
+        .getAllFields()
+        .forEach(
+            (field, value) -> {
+              if (OPAQUE_FIELDS.containsValue(field.getName())) {
+                OBSERVED.put(field.getName(), value);
+              } else if (value instanceof Message nested) {
+                observe(nested);
+              }
+            });
   }
 
   Message mutate(Message message) {
@@ -49,6 +84,10 @@ final class MessageMutator {
   }
 
   private Object change(FieldDescriptor field, Object value) {
+    var observed = OBSERVED.get(OPAQUE_FIELDS.getOrDefault(field.getName(), ""));
+    if (observed != null && observed.getClass() == value.getClass() && random.nextBoolean()) {
+      return observed;
+    }
     return switch (field.getJavaType()) {
       case MESSAGE -> mutate((Message) value);
       case BOOLEAN -> random.nextBoolean();

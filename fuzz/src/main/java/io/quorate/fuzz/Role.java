@@ -7,7 +7,10 @@ enum Role {
   /** Has all permissions on keys and collections whose names start with "app", and no others. */
   RESTRICTED,
 
-  ADMIN;
+  ADMIN,
+
+  /** Has a mirror's certificate, which is valid only for the LogShipping service. */
+  MIRROR;
 
   /** The prefix of the users and roles that the targets depend on, and that no input may change. */
   static final String RESERVED_PREFIX = "fixture-";
@@ -21,6 +24,10 @@ enum Role {
   @SuppressWarnings("EnumOrdinal") // A saved input remains valid if it selects another role.
   int selector() {
     return ordinal();
+  }
+
+  boolean mayReadAllData() {
+    return this == ADMIN || this == MIRROR;
   }
 
   /** Returns the name of this role's user and certificate. */

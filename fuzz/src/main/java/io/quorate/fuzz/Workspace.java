@@ -17,6 +17,9 @@ final class Workspace {
   static final String HOST = "127.0.0.1";
   static final String NODE = "n1";
 
+  /** A URL that refuses connections. */
+  static final String CLOSED_URL = "http://" + HOST + ":1/";
+
   private static final Path ROOT = Path.of(System.getProperty("fuzz.directory"));
 
   private Workspace() {}
@@ -53,6 +56,8 @@ final class Workspace {
     settings.put("election.warm_up", "false");
     settings.put("disk.ballast_bytes", "0");
     settings.put("auth.required", "true");
+    // Without an endpoint, the node ignores the trace context of a request.
+    settings.put("tracing.endpoint", CLOSED_URL);
     return NodeConfig.load(null, Map.of(), settings);
   }
 }
