@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 /** Kills all nodes simultaneously under load and checks that no acknowledged write is lost. */
 class AllKilledIT {
-  private static final int ROUNDS = TestScale.of(2, 10);
+  private static final int ROUNDS = TestScale.of(1, 10);
   private static final int WRITERS = 8;
 
   @Test

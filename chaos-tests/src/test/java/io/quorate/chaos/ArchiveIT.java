@@ -28,6 +28,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -51,6 +52,16 @@ class ArchiveIT {
 
   @Test
   void aRestoreContainsEveryWriteUpToTheReportedRecoveryPoint() throws Exception {
+    killAndRestore(1);
+  }
+
+  @Test
+  @Tag(Tier.STORAGE)
+  void theArchiveContinuesAcrossRepeatedOutages() throws Exception {
+    killAndRestore(ROUNDS);
+  }
+
+  private void killAndRestore(int rounds) throws Exception {
     try (var s3 = S3Server.garage(temp.resolve("garage"))) {
       var quorate = new CliRunner(temp, s3.environment());
       Cluster.named("archive")
@@ -61,11 +72,11 @@ class ArchiveIT {
           .set("backup.archive_interval", "200ms")
           .run(
               cluster -> {
-                for (var round = 1; round <= ROUNDS; round++) {
+                for (var round = 1; round <= rounds; round++) {
                   // Some rounds end while the new leader is still taking over the archive.
                   RecoveryPoint point = loadAndKill(cluster, round == 1 || random.nextInt(5) > 0);
                   verifyRestore(cluster, quorate, point, round);
-                  restart(cluster, round % 3 == 0 || round == ROUNDS);
+                  restart(cluster, round % 3 == 0 || round == rounds);
                 }
                 cluster.awaitAllServing();
               });
@@ -160,7 +171,7 @@ class ArchiveIT {
           "round %d: recovery point at index %d, restored to %d; %d of %d writes were promised",
           round, point.index(), index, promised.size(), acknowledged.size());
     }
-    assertFalse(round == ROUNDS && promised.isEmpty(), "no write was checked");
+    assertFalse(round == 1 && promised.isEmpty(), "no write was checked");
     DurableFiles.deleteTree(restored);
   }
 }

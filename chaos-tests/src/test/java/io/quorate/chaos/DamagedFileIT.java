@@ -10,6 +10,7 @@ import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.fault.FileCorruption;
 import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.client.NodeStatus;
+import io.quorate.client.WriteConcern;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -38,8 +39,8 @@ class DamagedFileIT {
   }
 
   private void damageLog(Cluster cluster) throws IOException {
-    try (var load = BackgroundWriters.start(cluster.client(), 4, VALUE_BYTES)) {
-      load.awaitAcknowledged(WRITES);
+    try (var data = fill(cluster);
+        var load = BackgroundWriters.start(cluster.client(), 2)) {
       var node = cluster.followers().getFirst();
       var oldId = cluster.status(node).id();
       node.terminate();
@@ -52,6 +53,7 @@ class DamagedFileIT {
       assertTrue(Files.exists(node.group().resolve("damaged-log").resolve(file.getFileName())));
       assertEquals(oldId, cluster.status(node).id());
       load.stop();
+      data.verify(cluster);
       load.verify(cluster);
     }
   }
@@ -65,8 +67,8 @@ class DamagedFileIT {
   }
 
   private void damageState(Cluster cluster) throws Exception {
-    try (var load = BackgroundWriters.start(cluster.client(), 4, VALUE_BYTES)) {
-      load.awaitAcknowledged(WRITES);
+    try (var data = fill(cluster);
+        var load = BackgroundWriters.start(cluster.client(), 2)) {
       var node = cluster.followers().getFirst();
       var oldId = cluster.status(node).id();
       node.terminate();
@@ -87,7 +89,17 @@ class DamagedFileIT {
           cluster.status(node).id(),
           "the node should keep its ID because its votes and log are intact");
       load.stop();
+      data.verify(cluster);
       load.verify(cluster);
+    }
+  }
+
+  /** Writes enough data to close a log segment and flush a table, and stops the writers. */
+  private static BackgroundWriters fill(Cluster cluster) {
+    try (var writers = BackgroundWriters.start(cluster.client(), 4, VALUE_BYTES)) {
+      writers.awaitAcknowledged(WRITES);
+      cluster.client().kv().withWriteConcern(WriteConcern.ALL).put("filled", "yes");
+      return writers;
     }
   }
 
