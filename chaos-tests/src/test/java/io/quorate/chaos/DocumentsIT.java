@@ -56,6 +56,7 @@ import org.junit.jupiter.api.function.Executable;
  * results for vector and full-text searches. The collection is large enough for each node to build
  * both kinds of index.
  */
+@Tag(Tier.SERIAL)
 class DocumentsIT {
   private static final int THREADS = 4;
   private static final int KILLS = TestScale.of(2, 30);

@@ -37,7 +37,8 @@ final class Tier {
 
   /**
    * The tag of tests that must have the machine to themselves, because they use short election
-   * timeouts or check a time limit. Outside the chaos tier, all other classes run two at a time.
+   * timeouts, check a time limit, or wait for a search index, which is built at a low priority.
+   * Outside the chaos tier, all other classes run two at a time.
    */
   static final String SERIAL = "serial";
 
