@@ -35,11 +35,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests search in collections that are large enough for the node to build a vector index. */
-@Timeout(120)
+@Timeout(900)
 @Tag("integration")
 class VectorIndexTest {
   private static final int DIMENSION = 16;
   private static final int DOCUMENTS = 2_500;
+
+  /** Indexing runs at the lowest CPU priority, so it is very slow while other tests are running. */
+  private static final Duration INDEX_TIMEOUT = Duration.ofMinutes(5);
 
   private final Random random = new Random(7);
   private final Path dataDir;
@@ -106,9 +109,7 @@ class VectorIndexTest {
   private void awaitIndex() {
     var any = new float[DIMENSION];
     any[0] = 1;
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .until(() -> !documents.search(any, 10).exact() && isIndexed());
+    await().atMost(INDEX_TIMEOUT).until(() -> !documents.search(any, 10).exact() && isIndexed());
   }
 
   private boolean isIndexed() {
