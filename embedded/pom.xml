@@ -41,12 +41,14 @@
   </dependencies>
   <build>
     <plugins>
-      <!-- Uses a single JVM, because tests restart nodes on fixed ports that a parallel JVM could take in the meantime. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <forkCount>1</forkCount>
+          <systemPropertyVariables>
+            <!-- Selects the port region in TestPorts. Without the leading zero, Maven would evaluate the placeholder to null before Surefire replaces it. -->
+            <quorate.test.fork>0${surefire.forkNumber}</quorate.test.fork>
+          </systemPropertyVariables>
         </configuration>
       </plugin>
       <plugin>

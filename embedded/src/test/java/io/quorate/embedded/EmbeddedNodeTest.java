@@ -166,8 +166,8 @@ class EmbeddedNodeTest {
 
   @Test
   void votersBootstrapFromAStaticListOfMembers() {
-    int port1 = ReplicatedNodes.freePortRange(18_600);
-    int port2 = ReplicatedNodes.freePortRange(port1 + 3);
+    int port1 = TestPorts.allocate();
+    int port2 = TestPorts.allocate();
     String[] members = {"n1=127.0.0.1:" + port1, "n2=127.0.0.1:" + port2};
     // Start n1 in the background, because its startup blocks until n2 is running.
     var starting = CompletableFuture.supplyAsync(() -> startVoter("n1", port1, members));

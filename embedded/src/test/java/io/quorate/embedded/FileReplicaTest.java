@@ -40,8 +40,8 @@ import org.junit.jupiter.api.io.TempDir;
 class FileReplicaTest {
   private final CloseableStack resources = new CloseableStack();
   private final HttpClient http = resources.add(HttpClient.newHttpClient());
-  private final int sourcePort = ReplicatedNodes.freePortRange(23_200);
-  private final int port = ReplicatedNodes.freePortRange(sourcePort + 3);
+  private final int sourcePort = TestPorts.allocate();
+  private final int port = TestPorts.allocate();
   @TempDir private Path directory;
 
   @AfterEach

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("integration")
 class MirrorPromotionTest {
   private final CloseableStack resources = new CloseableStack();
-  private final int mirrorPort = ReplicatedNodes.freePortRange(23_100);
+  private final int mirrorPort = TestPorts.allocate();
   private final String address = "127.0.0.1:" + mirrorPort;
   @TempDir private Path directory;
 

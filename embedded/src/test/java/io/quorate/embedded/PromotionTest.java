@@ -47,7 +47,6 @@ import org.junit.jupiter.api.io.TempDir;
 class PromotionTest {
   private final List<EmbeddedNode> nodes = new ArrayList<>();
   @TempDir private Path tempDir;
-  private int lastRange = 21_000;
 
   private EmbeddedNode start(String name, EmbeddedNodeBuilder builder) {
     var node = builder.name(name).dataDir(tempDir.resolve(name)).set("preset", "lan").start();
@@ -201,7 +200,7 @@ class PromotionTest {
 
   @Test
   void unreplicatedWritesGoToARollbackFileWhenAnAsyncPrimaryReturns() throws IOException {
-    var port = freePortRange();
+    var port = TestPorts.allocate();
     var n1 = primary("async");
     var hookOutput = tempDir.resolve("led");
     var builder =
@@ -265,7 +264,8 @@ class PromotionTest {
     var n1 = primary("semi-sync");
     replica("n2", n1);
     awaitReplicas(1);
-    var third = Quorate.embedded().replicaOf(n1.address()).listen("127.0.0.1", freePortRange());
+    var third =
+        Quorate.embedded().replicaOf(n1.address()).listen("127.0.0.1", TestPorts.allocate());
     start("n3", third);
     n1.client().kv().put("key/0", "v0");
     var wrongCommand =
@@ -361,7 +361,7 @@ class PromotionTest {
     n1.client().kv().put("key/0", "v0");
     n1.close();
     nodes.remove(n1);
-    var port = freePortRange();
+    var port = TestPorts.allocate();
     var late = Quorate.embedded().replicaOf(n2.address()).listen("127.0.0.1", port);
     // Start the node in the background, because its startup blocks until a primary is promoted.
     var starting =
@@ -405,12 +405,6 @@ class PromotionTest {
                         node -> node.name().equals(name) && node.raft().appliedIndex() >= written));
   }
 
-  /** Returns the first of three consecutive free ports. */
-  private int freePortRange() {
-    lastRange = ReplicatedNodes.freePortRange(lastRange + 3);
-    return lastRange;
-  }
-
   /** Stops the node and makes its data directory look as if the process had crashed. */
   private void kill(EmbeddedNode node) throws IOException {
     var data = tempDir.resolve(node.name());
@@ -430,7 +424,8 @@ class PromotionTest {
     var n1 = primary("semi-sync");
     var n2 = replica("n2", n1);
     replica("n3", n1);
-    var fourth = Quorate.embedded().replicaOf(n1.address()).listen("127.0.0.1", freePortRange());
+    var fourth =
+        Quorate.embedded().replicaOf(n1.address()).listen("127.0.0.1", TestPorts.allocate());
     var removed = start("n4", fourth);
     awaitReplicas(3);
     // Stop n4 before it is removed, so that its data directory still lists it as a member.

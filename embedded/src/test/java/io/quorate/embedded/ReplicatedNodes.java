@@ -8,7 +8,6 @@ import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.server.transport.rpc.NodeChannels;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -37,26 +36,8 @@ final class ReplicatedNodes implements AutoCloseable {
   ReplicatedNodes(Path directory, String mode, int count) {
     this.directory = directory;
     settings.put("replication.mode", mode);
-    for (var port = 22_000; ports.size() < count; port += 3) {
-      port = freePortRange(port);
-      ports.put("n" + (ports.size() + 1), port);
-    }
-  }
-
-  /** Returns the first of three consecutive free ports, searching upward in steps of three. */
-  static int freePortRange(int from) {
-    var port = from;
-    while (!isFree(port) || !isFree(port + 1) || !isFree(port + 2)) {
-      port += 3;
-    }
-    return port;
-  }
-
-  private static boolean isFree(int port) {
-    try (var _ = new ServerSocket(port)) {
-      return true;
-    } catch (IOException e) {
-      return false;
+    for (var i = 1; i <= count; i++) {
+      ports.put("n" + i, TestPorts.allocate());
     }
   }
 

@@ -30,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
 class WitnessTest {
   private final List<EmbeddedNode> nodes = new ArrayList<>();
   @TempDir private Path tempDir;
-  private int lastRange = 29_000;
 
   private EmbeddedNode start(String name, EmbeddedNodeBuilder builder) {
     var node =
@@ -60,11 +59,11 @@ class WitnessTest {
 
   @Test
   void witnessCannotRecoverAloneAndSavesRolledBackWrites() throws IOException {
-    var port = freePortRange();
+    var port = TestPorts.allocate();
     var n1 = start("n1", Quorate.embedded().primary());
     var second = Quorate.embedded().replicaOf(n1.address()).listen("127.0.0.1", port);
     var n2 = start("n2", second);
-    var witnessPort = freePortRange();
+    var witnessPort = TestPorts.allocate();
     var witness =
         start("w", Quorate.embedded().witnessOf(n1.address()).listen("127.0.0.1", witnessPort));
     soon().until(() -> n1.client().admin().status().health().failureTolerance() == 1);
@@ -117,11 +116,5 @@ class WitnessTest {
                   client.admin().status().nodes().stream()
                       .anyMatch(node -> node.role() == NodeStatus.Role.WITNESS));
     }
-  }
-
-  /** Returns the first of three consecutive free ports. */
-  private int freePortRange() {
-    lastRange = ReplicatedNodes.freePortRange(lastRange + 3);
-    return lastRange;
   }
 }
