@@ -68,6 +68,10 @@ class QuorateEmbeddingStoreTest {
     protected boolean supportsContains() {
       return true;
     }
+
+    /** Overrides a test for stores without that filter, which would otherwise skip itself. */
+    @Override
+    protected void should_throw_exception_when_contains_is_not_supported() {}
   }
 
   @Nested
