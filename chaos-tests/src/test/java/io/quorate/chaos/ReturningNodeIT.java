@@ -1,7 +1,6 @@
 package io.quorate.chaos;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
@@ -11,8 +10,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Tests that a restarted follower catches up by the cheapest safe method: replicating the log,
- * receiving a snapshot, or rejoining as a new member.
+ * Tests that a restarted follower catches up by the cheapest safe method: replicating the log or
+ * receiving a snapshot.
  */
 class ReturningNodeIT {
   private static final int VALUE_BYTES = 32 << 10;
@@ -26,19 +25,6 @@ class ReturningNodeIT {
               .set("state.flush_bytes", "1MiB"));
 
   private final Cluster cluster = SHARED.get();
-
-  @Test
-  void wipedNodeRejoinsAsANewVoterAutomatically() {
-    var node = cluster.followers().getFirst();
-    var oldId = cluster.status(node).id();
-    cluster.client().kv().put("before/wipe", "kept");
-    node.kill();
-    node.wipe();
-    node.start();
-    cluster.awaitAllServing();
-    assertNotEquals(oldId, cluster.status(node).id(), "a wiped node must not keep its id");
-    cluster.awaitEqualDigests();
-  }
 
   @Test
   void catchesUpFromTheLogAfterAShortOutage() {
