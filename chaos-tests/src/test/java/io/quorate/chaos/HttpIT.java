@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class HttpIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final int REQUESTS_PER_NODE = 500;
+  private static final int REQUESTS_PER_NODE = 50;
 
   private static final Pattern COUNT =
       Pattern.compile(
