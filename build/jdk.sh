@@ -29,7 +29,8 @@ find_jdk() {
   local jdk on_path
   java=""
   try_jdk "${JAVA_HOME:-}"
-  if [ -z "$java" ] && on_path=$(command -v java); then
+  # On macOS, /usr/bin/java is a stub that loops if JAVA_HOME is /usr.
+  if [ -z "$java" ] && on_path=$(command -v java) && ! [[ $on_path == /usr/bin/java && -x /usr/libexec/java_home ]]; then
     on_path=$(readlink -f "$on_path" 2>/dev/null || echo "$on_path")
     try_jdk "${on_path%/bin/java}"
   fi
@@ -41,7 +42,7 @@ find_jdk() {
   fi
   if [ -z "$java" ]; then
     {
-      echo "${0##*/}: JDK 25 or newer is required, but none was found."
+      echo "$0: JDK 25 or newer is required, but none was found."
       if [ -n "$old_jdks" ]; then printf 'These JDKs are too old:\n%s' "$old_jdks"; fi
       echo "Searched JAVA_HOME, PATH, /usr/lib/jvm, /opt, ~/.sdkman, ~/.jdks and, on macOS, java_home."
       echo "Install one (a package such as openjdk-25-jdk or temurin-25-jdk, or: sdk install java 25-tem), or set JAVA_HOME."
