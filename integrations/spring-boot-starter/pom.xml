@@ -125,11 +125,6 @@
     <!-- BootVersionsIT builds a separate project, which finds the starter in the local repository. -->
     <profile>
       <id>integration</id>
-      <activation>
-        <property>
-          <name>it.test</name>
-        </property>
-      </activation>
       <build>
         <plugins>
           <plugin>
