@@ -13,7 +13,7 @@
   <description>The quorate command-line tool and the runnable jar</description>
 
   <properties>
-    <maven.build.timestamp.format>yyyy-MM-dd'T'HH:mm:ss.SSS'Z'</maven.build.timestamp.format>
+    <maven.build.timestamp.format>yyyy-MM-dd'T'HH:mm:ss.SSSXXX</maven.build.timestamp.format>
   </properties>
 
   <dependencies>
@@ -83,6 +83,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
+          <!-- Otherwise, the manifest would keep naming a runtime library whose version has changed. -->
+          <forceCreation>true</forceCreation>
           <archive>
             <manifest>
               <mainClass>io.quorate.cli.Main</mainClass>
@@ -204,20 +206,25 @@
               </arguments>
             </configuration>
           </execution>
-          <!-- Records when the build started. ./quorate rebuilds if a source file is newer. -->
+        </executions>
+      </plugin>
+      <!-- Records when the build started. ./quorate rebuilds if a source file is newer. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <version>3.2.0</version>
+        <executions>
           <execution>
             <id>build-stamp</id>
             <phase>package</phase>
             <goals>
-              <goal>exec</goal>
+              <goal>run</goal>
             </goals>
             <configuration>
-              <executable>touch</executable>
-              <arguments>
-                <argument>-d</argument>
-                <argument>${maven.build.timestamp}</argument>
-                <argument>${project.build.directory}/build-stamp</argument>
-              </arguments>
+              <target>
+                <touch file="${project.build.directory}/build-stamp" datetime="${maven.build.timestamp}"
+                       pattern="${maven.build.timestamp.format}"/>
+              </target>
             </configuration>
           </execution>
         </executions>
