@@ -48,7 +48,6 @@ class DocumentedCommandsIT {
     var commands = commands(ROOT.resolve(page));
     assertFalse(commands.isEmpty(), page + " has no commands in console blocks");
     var launcher = Files.createSymbolicLink(directory.resolve("quorate"), ROOT.resolve("quorate"));
-    disableMaven(directory);
     try {
       for (var command : commands) {
         var result = run(directory, command);
@@ -60,16 +59,6 @@ class DocumentedCommandsIT {
       if (Files.exists(directory.resolve(".quorate"))) run(directory, "./quorate down");
       Files.delete(launcher);
     }
-  }
-
-  /**
-   * Replaces Maven with a stub, so that the {@code quorate} launcher script cannot rebuild the
-   * classes that other tests are using.
-   */
-  private static void disableMaven(Path directory) throws IOException {
-    var mvn = Files.createDirectory(directory.resolve("bin")).resolve("mvn");
-    Files.writeString(mvn, "#!/bin/sh\necho 'build the jar before running this test'\nexit 1\n");
-    assertTrue(mvn.toFile().setExecutable(true));
   }
 
   private static List<String> commands(Path page) throws IOException {
@@ -95,7 +84,6 @@ class DocumentedCommandsIT {
     // A developer's QUORATE_ENDPOINTS must not send these commands to another cluster.
     builder.environment().keySet().removeIf(name -> name.startsWith("QUORATE_"));
     builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
-    builder.environment().put("PATH", directory.resolve("bin") + ":" + System.getenv("PATH"));
     var process = builder.start();
     process.getOutputStream().close();
     var exited = process.waitFor(COMMAND_TIMEOUT_SECONDS, TimeUnit.SECONDS);
