@@ -571,6 +571,8 @@
       </activation>
       <build>
         <plugins>
+          <!-- This plugin is not marked as thread-safe, but the root module fills its cache before any other module starts.
+               .mvn/jvm.config therefore hides Maven's warning. -->
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-toolchains-plugin</artifactId>
