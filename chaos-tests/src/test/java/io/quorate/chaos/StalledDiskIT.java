@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Stalls a node's disk, so that writes and fsyncs never return while the process keeps running. */
-@Tag(Tier.STORAGE)
+@Tag(Tier.SERIAL)
 class StalledDiskIT {
   private static final int MEGABYTES = 256;
 
@@ -47,6 +47,7 @@ class StalledDiskIT {
   }
 
   @Test
+  @Tag(Tier.STORAGE)
   void extremelySlowDiskIsTreatedAsStalled() throws Exception {
     Privileged.require("a slow disk", FaultInjectionPrivileges.missingForSlowDisks());
     Cluster.named("slow-disk")

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
  * unconditional put as soon as the put is on its own disk. Such a put is called tentative, because
  * it is not committed yet.
  */
-@Tag(Tier.PRIMARY)
+@Tag(Tier.SERIAL)
 class TentativePutsIT {
   private static final int MAX_UNCOMMITTED_ENTRIES = 128;
 
