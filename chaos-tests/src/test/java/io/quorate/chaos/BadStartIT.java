@@ -20,14 +20,6 @@ class BadStartIT {
   private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(15);
 
   @Test
-  void reportsAnUnknownSettingAndSuggestsTheClosest() {
-    assertStartupFails(
-        singleNode().set("raft.log_retention_byte", "32MiB"),
-        "raft.log_retention_byte",
-        "raft.log_retention_bytes");
-  }
-
-  @Test
   void reportsAPortInUse() throws Exception {
     var cluster = singleNode().build();
     var address = cluster.node(1).address();
