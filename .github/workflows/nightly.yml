@@ -27,7 +27,8 @@ jobs:
           - { job: primary, runner: ubuntu-24.04 }
           - { job: storage, runner: [self-hosted, linux, x64, cgroup-v1] }
           - { job: nemesis, runner: [self-hosted, linux, x64, cgroup-v1] }
-          - { job: fuzz, runner: ubuntu-24.04 }
+          # The fuzzers' output is not published, because it quotes inputs that may exploit a bug in a library.
+          - { job: fuzz, runner: ubuntu-24.04, output: /dev/null }
           - { job: packages, runner: [self-hosted, linux, x64, debian-12] }
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 120
@@ -39,14 +40,15 @@ jobs:
       - uses: ./.github/actions/setup
 
       - name: Run the job
-        run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" "GITHUB_STEP_SUMMARY=$GITHUB_STEP_SUMMARY" .ci/nightly ${{ matrix.job }}
+        run: >-
+          sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" "GITHUB_STEP_SUMMARY=$GITHUB_STEP_SUMMARY"
+          .ci/nightly ${{ matrix.job }} >${{ matrix.output || '&1' }}
 
       # Otherwise, the next checkout on a self-hosted runner could not delete the files.
       - name: Return the files to the runner's user
         if: always()
         run: sudo chown -R "$(id -u):$(id -g)" .
 
-      # The fuzzers' failing inputs are not uploaded, because they may exploit a bug in a library.
       - name: Upload the logs and test reports
         if: always()
         uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
@@ -55,6 +57,7 @@ jobs:
           retention-days: 14
           path: |
             target/nightly/
+            !target/nightly/fuzz.log
             chaos-tests/target/failsafe-reports/
             chaos-tests/target/chaos/**/*.log
             release/target/tests/*/*.log
