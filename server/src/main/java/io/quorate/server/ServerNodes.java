@@ -24,7 +24,7 @@ public final class ServerNodes {
   public static ServerNode create(NodeConfig config, UnaryOperator<KvApi> kvDecorator)
       throws IOException {
     if (config.isDevelopment()) {
-      DevelopmentDirectoryCheck.check(config.node().dataDir());
+      DevelopmentDirectoryCheck.check(config.node().dataDir(), config.cluster());
     }
     return config.mirror().isEnabled() || MirrorPromotionFile.existsIn(config.node().dataDir())
         ? PromotableNode.create(config, kvDecorator)

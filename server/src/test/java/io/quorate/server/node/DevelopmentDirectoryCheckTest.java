@@ -26,14 +26,23 @@ class DevelopmentDirectoryCheckTest {
 
   @Test
   void acceptsAMissingDirectoryWithoutCreatingIt() throws IOException {
-    DevelopmentDirectoryCheck.check(directory.resolve("new"));
+    DevelopmentDirectoryCheck.check(directory.resolve("new"), "development");
     assertFalse(Files.exists(directory.resolve("new")));
   }
 
   @Test
   void acceptsASingleNodeCluster() throws IOException {
     storeConfiguration(enter(group -> group));
-    DevelopmentDirectoryCheck.check(directory);
+    DevelopmentDirectoryCheck.check(directory, "development");
+  }
+
+  @Test
+  void rejectsASingleNodeOfAnotherCluster() {
+    enter(group -> group);
+    var e =
+        assertThrows(
+            StartupException.class, () -> DevelopmentDirectoryCheck.check(directory, "other"));
+    assertTrue(String.valueOf(e.getMessage()).contains("with its configuration"), e::toString);
   }
 
   @Test
@@ -63,7 +72,10 @@ class DevelopmentDirectoryCheckTest {
   }
 
   private void assertRejected() {
-    var e = assertThrows(StartupException.class, () -> DevelopmentDirectoryCheck.check(directory));
+    var e =
+        assertThrows(
+            StartupException.class,
+            () -> DevelopmentDirectoryCheck.check(directory, "development"));
     assertTrue(e.isMisconfigured());
     assertTrue(String.valueOf(e.getMessage()).contains("2 nodes (a:1, b:1)"), e::toString);
   }

@@ -312,9 +312,18 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
 
   /** Returns the {@link #enteredGroup()} of a data directory that is not open and may not exist. */
   public static Optional<GroupSpec> readEnteredGroup(Path root) throws IOException {
+    return readRecord(root).map(NodeIdentityRecord::formed);
+  }
+
+  /** Returns the cluster name in a data directory that is not open and may not exist. */
+  public static Optional<String> readClusterName(Path root) throws IOException {
+    return readRecord(root).map(NodeIdentityRecord::cluster);
+  }
+
+  private static Optional<NodeIdentityRecord> readRecord(Path root) throws IOException {
     Path file = root.resolve("node.json");
     return Files.exists(file)
-        ? Optional.ofNullable(NodeIdentityRecord.parse(Files.readAllBytes(file), file).formed())
+        ? Optional.of(NodeIdentityRecord.parse(Files.readAllBytes(file), file))
         : Optional.empty();
   }
 
