@@ -118,21 +118,10 @@ public final class ChangeLogReader {
   private static <T> List<Change> parse(
       Bytes key, Bytes stored, Parser<T> parser, Function<T, List<Change>> unpack) {
     try {
-      return isSingle(stored)
-          ? List.of(Change.parseFrom(stored.array()))
-          : unpack.apply(parser.parseFrom(stored.array()));
+      return unpack.apply(parser.parseFrom(stored.array()));
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptStateException(
           "change " + Keyspace.changeCounter(key) + " cannot be read: " + e.getMessage());
     }
-  }
-
-  /**
-   * Returns whether a stored value is a single change (disk format 1) rather than a list of
-   * changes. A single change always starts with its log index field, because protobuf omits only
-   * fields that are 0.
-   */
-  private static boolean isSingle(Bytes stored) {
-    return !stored.isEmpty() && stored.array()[0] == Change.INDEX_FIELD_NUMBER << 3;
   }
 }

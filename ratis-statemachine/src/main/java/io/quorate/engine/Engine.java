@@ -150,8 +150,7 @@ public final class Engine implements AutoCloseable {
   /**
    * Opens the state in the given directory, creating an empty state if there is none.
    *
-   * @throws StorageException if the state is corrupt, was written by a newer version, or cannot be
-   *     read
+   * @throws StorageException if the state is corrupt, has another format, or cannot be read
    */
   public static Engine open(Path stateDirectory, StoreOptions options) {
     return open(stateDirectory, options, Set.of());

@@ -25,7 +25,7 @@ import java.nio.charset.StandardCharsets;
  *          'x' expires:8 key of a 'k' record → (empty)       idempotency keys by expiration time
  *          'u' user                       → bytes:8 used by the user's idempotency keys
  *          't'                            → bytes:8 firstExpiry:8 of all idempotency keys
- * change   counter:8                      → Changes (log.proto), keyed by the last change's counter; a single Change in format 1
+ * change   counter:8                      → Changes (log.proto), keyed by the last change's counter
  * digest   row:1                          → 16 buckets of 16 bytes, for rows 0 to 15
  * cluster  'n' node id                    → RegisterNode (log.proto)
  *          'r' node id                    → index:8 at which the node was removed
@@ -55,10 +55,10 @@ import java.nio.charset.StandardCharsets;
  */
 public final class Keyspace {
   /**
-   * The version of the on-disk format. Increment it for every change that an older release cannot
-   * read, and migrate the data when the database is opened.
+   * The version of the state and of a data directory as a whole, including its log. Data in any
+   * other format is refused. Increment it for every change that an older release cannot read.
    */
-  public static final int FORMAT = 5;
+  public static final int FORMAT = 6;
 
   public static final Bytes FORMAT_KEY = Bytes.utf8("f");
   public static final Bytes APPLIED_KEY = Bytes.utf8("a");

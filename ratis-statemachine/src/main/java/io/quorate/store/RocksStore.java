@@ -4,7 +4,6 @@ import io.quorate.command.Bytes;
 import io.quorate.command.Limits;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -12,7 +11,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumMap;
-import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +18,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyDescriptor;
@@ -140,17 +137,10 @@ public final class RocksStore implements StateReader, AutoCloseable {
    * Opens an existing database.
    *
    * @throws CorruptStateException if files are missing or corrupt
-   * @throws UnknownFormatException if the database was written by a newer version
+   * @throws UnknownFormatException if the database was written in another format
    */
   public static RocksStore open(Path directory, StoreOptions options) {
-    RocksStore store = checkFormat(open(directory, options, Mode.WRITE));
-    try {
-      store.upgradeFormat();
-      return store;
-    } catch (RuntimeException e) {
-      store.close();
-      throw e;
-    }
+    return checkFormat(open(directory, options, Mode.WRITE));
   }
 
   /** Opens an existing database without modifying its files. */
@@ -171,13 +161,10 @@ public final class RocksStore implements StateReader, AutoCloseable {
       options
           .db()
           .setCreateIfMissing(create)
-          // A database in an older disk format lacks some of the column families.
-          .setCreateMissingColumnFamilies(mode != Mode.READ)
+          .setCreateMissingColumnFamilies(create)
           .setErrorIfExists(create);
       var descriptors = new ArrayList<ColumnFamilyDescriptor>();
-      Set<ColumnFamily> existing =
-          mode == Mode.READ ? listColumnFamilies(directory) : EnumSet.allOf(ColumnFamily.class);
-      for (ColumnFamily columnFamily : existing) {
+      for (ColumnFamily columnFamily : ColumnFamily.values()) {
         descriptors.add(
             new ColumnFamilyDescriptor(columnFamily.familyName(), options.family(columnFamily)));
       }
@@ -188,12 +175,8 @@ public final class RocksStore implements StateReader, AutoCloseable {
               : RocksDB.open(options.db(), directory.toString(), descriptors, handles);
       var families = new EnumMap<ColumnFamily, ColumnFamilyHandle>(ColumnFamily.class);
       var opened = handles.iterator();
-      existing.forEach(columnFamily -> families.put(columnFamily, opened.next()));
-      // A database that lacks a column family predates the header index. Map the missing family to
-      // the index, so that it appears empty.
-      ColumnFamilyHandle empty = Objects.requireNonNull(families.get(ColumnFamily.HEADER));
       for (ColumnFamily columnFamily : ColumnFamily.values()) {
-        families.putIfAbsent(columnFamily, empty);
+        families.put(columnFamily, opened.next());
       }
       return new RocksStore(directory, options, db, families);
     } catch (RocksDBException e) {
@@ -202,41 +185,16 @@ public final class RocksStore implements StateReader, AutoCloseable {
     }
   }
 
-  private static Set<ColumnFamily> listColumnFamilies(Path directory) throws RocksDBException {
-    try (var options = new Options()) {
-      var names =
-          RocksDB.listColumnFamilies(options, directory.toString()).stream()
-              .map(name -> new String(name, StandardCharsets.US_ASCII))
-              .toList();
-      return Arrays.stream(ColumnFamily.values())
-          .filter(
-              columnFamily ->
-                  names.contains(new String(columnFamily.familyName(), StandardCharsets.US_ASCII)))
-          .collect(Collectors.toCollection(() -> EnumSet.noneOf(ColumnFamily.class)));
-    }
-  }
-
   private static RocksStore checkFormat(RocksStore store) {
     try {
       int found = store.format();
-      if (found > Keyspace.FORMAT) {
+      if (found != Keyspace.FORMAT) {
         throw new UnknownFormatException(store.directory.toString(), found, Keyspace.FORMAT);
       }
       return store;
     } catch (RuntimeException e) {
       store.close();
       throw e;
-    }
-  }
-
-  /**
-   * Records the current format version before any data is written in that format, so that an older
-   * release refuses to open the database. Data in older formats is read as is and needs no
-   * migration.
-   */
-  private void upgradeFormat() {
-    if (format() < Keyspace.FORMAT) {
-      writeFormat();
     }
   }
 

@@ -15,6 +15,8 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class StateDirectoryTest {
   private static final Bytes KEY = Bytes.utf8("key");
@@ -112,27 +114,15 @@ class StateDirectoryTest {
     assertEquals(Bytes.utf8("1"), read());
   }
 
-  @Test
-  void rejectsANewerFormat() {
-    writeFormat(Keyspace.FORMAT + 1);
+  @ParameterizedTest
+  @ValueSource(ints = {Keyspace.FORMAT - 1, Keyspace.FORMAT + 1})
+  void rejectsAnotherFormatAndDoesNotRelabelIt(int format) {
+    writeFormat(format);
     var error = assertThrows(UnknownFormatException.class, this::read);
-    String expected =
-        "format "
-            + (Keyspace.FORMAT + 1)
-            + ", but this version supports formats up to "
-            + Keyspace.FORMAT;
-    assertTrue(error.toString().contains(expected), error.toString());
-  }
-
-  @Test
-  void upgradesAnOlderFormatBeforeWriting() {
-    writeFormat(1);
-    new StateDirectory(stateDirectory).open(StoreOptions.SMALL).close();
-    // Closing discards unflushed writes, so finding the new format version after reopening proves
-    // that it was flushed.
-    try (RocksStore store = RocksStore.openReadOnly(stateDirectory.resolve("gen-1"))) {
-      assertEquals(format(Keyspace.FORMAT), store.get(ColumnFamily.META, Keyspace.FORMAT_KEY));
-    }
+    assertTrue(error.toString().contains("has format " + format), error.toString());
+    assertThrows(
+        UnknownFormatException.class,
+        () -> RocksStore.openReadOnly(stateDirectory.resolve("gen-1")));
   }
 
   private void writeFormat(int version) {

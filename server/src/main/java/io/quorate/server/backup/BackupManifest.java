@@ -8,7 +8,11 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.quorate.command.Entry;
+import io.quorate.server.api.RequestException;
 import io.quorate.server.replication.snapshot.ManifestFile;
+import io.quorate.store.Keyspace;
+import io.quorate.store.UnknownFormatException;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -104,6 +108,19 @@ public record BackupManifest(
   @JsonIgnore
   public long sizeBytes() {
     return files.stream().mapToLong(Content::sizeBytes).sum();
+  }
+
+  /** Refuses a backup whose data this version cannot read. */
+  void requireSupportedVersion() {
+    if (stateFormat != Keyspace.FORMAT) {
+      throw RequestException.refused(
+          UnknownFormatException.describe("backup " + id, stateFormat, Keyspace.FORMAT));
+    }
+    if (entryVersion > Entry.VERSION) {
+      throw RequestException.refused(
+          "backup %s was created by a newer version of Quorate; use that version to restore it"
+              .formatted(id));
+    }
   }
 
   byte[] toJson() {

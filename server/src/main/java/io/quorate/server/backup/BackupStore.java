@@ -496,6 +496,7 @@ public final class BackupStore {
    * @throws RequestException DATA_CORRUPT, with a message that names the corrupt or missing file
    */
   public void verify(BackupManifest backup) throws IOException {
+    backup.requireSupportedVersion();
     try (var scratch = new ScratchDirectory()) {
       if (repository.file(BackupManifest.OBJECTS).isEmpty()) {
         requireSpace(scratch.directory(), backup.sizeBytes());

@@ -1,7 +1,6 @@
 package io.quorate.server.backup;
 
 import io.quorate.command.Bytes;
-import io.quorate.command.Entry;
 import io.quorate.engine.ClusterStateReset;
 import io.quorate.engine.StateVerification;
 import io.quorate.server.api.RequestException;
@@ -13,7 +12,6 @@ import io.quorate.server.storage.datadir.GroupDirectory;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.DurableFiles;
-import io.quorate.store.Keyspace;
 import io.quorate.store.StateDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -77,10 +75,10 @@ public final class RestoreJob {
    * @param voters the initial nodes: either all voters, or one voter that the others will join
    * @return the UUID of the new group
    * @throws RequestException DATA_CORRUPT if the backup is corrupt; REFUSED if a directory is not
-   *     empty or the backup requires a newer version
+   *     empty or the backup requires another version
    */
   public String into(List<NodeConfig> voters) throws IOException {
-    requireSupportedVersion();
+    backup.requireSupportedVersion();
     List<DataDirectoryBuilder> directories = new ArrayList<>();
     try {
       for (NodeConfig voter : voters) {
@@ -103,7 +101,7 @@ public final class RestoreJob {
    * @throws RequestException if {@link #into} would fail for this node
    */
   public void dryRun(NodeConfig voter) throws IOException {
-    requireSupportedVersion();
+    backup.requireSupportedVersion();
     Path path = voter.node().dataDir().toAbsolutePath();
     if (Files.exists(path)) {
       DataDirectoryBuilder.requireEmpty(path);
@@ -185,14 +183,6 @@ public final class RestoreJob {
         .orElseGet(() -> CatalogEntry.derive(backup, "", store.keyId()));
   }
 
-  private void requireSupportedVersion() {
-    if (backup.stateFormat() > Keyspace.FORMAT || backup.entryVersion() > Entry.VERSION) {
-      throw RequestException.refused(
-          "backup %s was created by a newer version of Quorate; use that version to restore it"
-              .formatted(backup.id()));
-    }
-  }
-
   /**
    * Builds the plan's state as a checkpoint in a directory, replacing any existing content. The
    * directory does not appear until the copy is complete and verified.
@@ -201,7 +191,7 @@ public final class RestoreJob {
    * @throws RequestException for the same reasons as {@link #into}
    */
   public void copyTo(Path target, long reserveBytes) throws IOException {
-    requireSupportedVersion();
+    backup.requireSupportedVersion();
     DurableFiles.deleteTree(target);
     Path copy = target.resolveSibling(target.getFileName() + ".new");
     DurableFiles.deleteTree(copy);

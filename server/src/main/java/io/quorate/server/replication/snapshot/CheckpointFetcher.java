@@ -329,10 +329,10 @@ public final class CheckpointFetcher implements AutoCloseable {
           "the sender offered a checkpoint at %s, but %s or later is required"
               .formatted(manifest.position(), requirement.description()));
     }
-    if (manifest.format() > Keyspace.FORMAT) {
+    if (manifest.format() != Keyspace.FORMAT) {
       source.close(address, manifest.id());
       throw new IOException(
-          "the sender offered a checkpoint in format %d, but this version supports only formats up to %d"
+          "the sender offered a checkpoint in format %d, but this version supports only format %d"
               .formatted(manifest.format(), Keyspace.FORMAT));
     }
   }

@@ -51,20 +51,9 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
    */
   private static final long MIN_STARTUP_BYTES = 1 << 20;
 
-  /**
-   * The names of the files and directories that are moved aside when the node gets a new ID, in
-   * both the current and the legacy layout.
-   */
+  /** The names of the files and directories that are moved aside when the node gets a new ID. */
   private static final List<String> IDENTITY_ENTRIES =
-      List.of(
-          "groups",
-          "raft",
-          "state",
-          "transfer",
-          "installed-checkpoint",
-          "members",
-          REMOVED,
-          HALTED);
+      List.of("groups", "members", REMOVED, HALTED);
 
   private final Path root;
   private final DirectoryLock lock;
@@ -92,13 +81,15 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
    * Creates or opens the data directory, locks it and loads the node identity. Creates a new
    * identity if the directory is empty or its Raft log is missing.
    *
-   * @throws StartupException if the directory is in use, belongs to another node or cluster, or was
-   *     written by a newer version
+   * @throws StartupException if the directory is in use, belongs to another node or cluster, or has
+   *     another format
    */
   public static DataDirectory open(Path root, String cluster, String name) {
     try {
       PrivateDirectory.create(root);
       PrivateDirectory.warning(root).ifPresent(LOG::warn);
+      // Refuse another format before anything is written, even the lock file.
+      var _ = readRecord(root);
       DirectoryLock lock = DirectoryLock.acquire(root);
       try {
         if (DiskSpace.usable(root) < MIN_STARTUP_BYTES) {
@@ -125,7 +116,6 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     NodeIdentityRecord stored = NodeIdentityRecord.parse(Files.readAllBytes(file), file);
     rejectMismatch(root, "cluster", "cluster", stored.cluster(), cluster);
     rejectMismatch(root, "node", "node.name", stored.name(), name);
-    stored = upgradeLayout(root, restorePreviousIdentity(root, stored));
     Optional<String> lossReason = identityLossReason(root, stored);
     if (lossReason.isEmpty()) {
       return stored;
@@ -142,57 +132,6 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     return create(root, cluster, name, stored.nodeId());
   }
 
-  /**
-   * Restores the previous node ID and its Raft log if an earlier Quorate version moved them aside
-   * as damaged. That log may be the only remaining copy of some writes. Does nothing if the node
-   * has already joined a cluster under its new ID.
-   */
-  private static NodeIdentityRecord restorePreviousIdentity(Path root, NodeIdentityRecord stored)
-      throws IOException {
-    if (stored.formed() != null || stored.previous() == null) {
-      return stored;
-    }
-    Path old = FormerIdentityArchive.of(root, stored.previous());
-    Path file = old.resolve("node.json");
-    if (!Files.exists(file)) {
-      return stored;
-    }
-    NodeIdentityRecord previous = NodeIdentityRecord.parse(Files.readAllBytes(file), file);
-    GroupSpec group = previous.formed();
-    if (group == null) {
-      return stored;
-    }
-    if (Files.exists(groupDirectory(old, group.groupId()).damagedMarker())
-        && !holdsData(root.resolve("groups"))) {
-      DurableFiles.deleteTree(root.resolve("groups"));
-      DurableFiles.rename(old.resolve("groups"), root.resolve("groups"));
-    }
-    if (!Files.exists(groupDirectory(root, group.groupId()).damagedMarker())) {
-      return stored;
-    }
-    LOG.warn("Restoring the identity {} and its log from {}", previous.nodeId(), old);
-    DurableFiles.moveIfPresent(old.resolve("members"), root.resolve("members"));
-    DurableFiles.rename(file, root.resolve("node.json"));
-    return previous;
-  }
-
-  /**
-   * Upgrades a data directory written by an older Quorate version, including its identity file
-   * {@code node.json}, to the current format.
-   */
-  private static NodeIdentityRecord upgradeLayout(Path root, NodeIdentityRecord stored)
-      throws IOException {
-    NodeIdentityRecord record = stored.withFormat(NodeIdentityRecord.FORMAT);
-    if (!record.equals(stored)) {
-      DurableFiles.replace(root.resolve("node.json"), record.toJson());
-    }
-    GroupSpec entered = record.formed();
-    if (entered != null && LegacyLayoutMigrator.isUsedIn(root)) {
-      LegacyLayoutMigrator.migrate(root, groupDirectory(root, entered.groupId()));
-    }
-    return record;
-  }
-
   private static NodeIdentityRecord create(
       Path root, String cluster, String name, @Nullable String previous) throws IOException {
     NodeIdentityRecord created = NodeIdentityRecord.create(cluster, name, previous);
@@ -207,17 +146,13 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
    * use because the node that wrote it is unknown.
    */
   private static void rejectOrphanedData(Path root) throws IOException {
-    for (String part : List.of("groups", "raft", "state")) {
-      if (!isEmpty(root.resolve(part))) {
-        throw new StartupException(
-            "data directory "
-                + root
-                + " has "
-                + part
-                + "/ but no node.json: the owner of this data is unknown;"
-                + " restore node.json"
-                + NodeIdentityRecord.REJOIN_ADVICE);
-      }
+    if (!isEmpty(root.resolve("groups"))) {
+      throw new StartupException(
+          "data directory "
+              + root
+              + " has groups/ but no node.json: the owner of this data is unknown;"
+              + " restore node.json"
+              + NodeIdentityRecord.REJOIN_ADVICE);
     }
   }
 
@@ -246,9 +181,6 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
       return Optional.empty();
     }
     GroupDirectory group = groupDirectory(root, entered.groupId());
-    // Earlier Quorate versions created this marker file to discard a damaged Raft log at the next
-    // startup. This version verifies and repairs the log instead, so the marker is obsolete.
-    DurableFiles.delete(group.damagedMarker());
     return Files.exists(group.raftMeta()) || group.hasSegments()
         ? Optional.empty()
         : Optional.of("its Raft log is missing (no " + group.raftMeta() + ")");
@@ -271,15 +203,12 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
       removalReason = Files.readString(root.resolve(REMOVED)).strip();
     }
     if (enteredGroup().isEmpty()) {
-      List<Path> directories = List.of(groups(), root.resolve("raft"), root.resolve("state"));
       // This node has never joined a cluster, so an operator must have copied in any data found
       // here.
-      if (directories.stream().anyMatch(DataDirectory::holdsData)) {
+      if (holdsData(groups())) {
         moveAside(root, FormerIdentityArchive.of(root, nodeId()));
       }
-      for (Path directory : directories) {
-        DurableFiles.deleteTree(directory);
-      }
+      DurableFiles.deleteTree(groups());
     }
     DurableFiles.createDirectories(groups());
     FormerIdentityArchive.prune(root);

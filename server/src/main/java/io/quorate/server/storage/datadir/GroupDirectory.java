@@ -125,12 +125,4 @@ public record GroupDirectory(Path root) {
   Path raftMeta() {
     return log().resolve("raft-meta");
   }
-
-  /**
-   * Returns the marker file that earlier Quorate versions created when they considered the Raft log
-   * damaged.
-   */
-  Path damagedMarker() {
-    return root.resolve("DAMAGED");
-  }
 }

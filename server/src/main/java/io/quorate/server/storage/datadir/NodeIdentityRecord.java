@@ -11,6 +11,8 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.raft.Ballot;
 import io.quorate.server.raft.GroupSpec;
+import io.quorate.store.Keyspace;
+import io.quorate.store.UnknownFormatException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.UUID;
@@ -19,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The contents of {@code node.json}. The component names determine the stored JSON field names.
  *
+ * @param format the format of the whole data directory, so that a node can refuse it before it
+ *     opens or repairs any other file
  * @param nodeId the node's UUID, which is also its Raft peer ID
  * @param created the wall-clock creation time, in ISO 8601 format
  * @param previous the ID of the earlier identity whose log this directory lost, or null
@@ -37,12 +41,6 @@ record NodeIdentityRecord(
     @Nullable GroupSpec formed,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable GroupSpec former,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Ballot promised) {
-  /**
-   * The current format version of {@code node.json}. Version 2 introduced a separate directory for
-   * each Raft group.
-   */
-  static final int FORMAT = 2;
-
   static final String REJOIN_ADVICE =
       ", or move the data directory aside to rejoin as a new node. Keep it until the node has"
           + " caught up: it may be the last copy";
@@ -57,7 +55,7 @@ record NodeIdentityRecord(
   /** Creates the record of a new node, which has a random ID and has not joined a cluster yet. */
   static NodeIdentityRecord create(String cluster, String name, @Nullable String previous) {
     return new NodeIdentityRecord(
-        FORMAT,
+        Keyspace.FORMAT,
         UUID.randomUUID().toString(),
         cluster,
         name,
@@ -66,11 +64,6 @@ record NodeIdentityRecord(
         null,
         null,
         null);
-  }
-
-  NodeIdentityRecord withFormat(int newFormat) {
-    return new NodeIdentityRecord(
-        newFormat, nodeId, cluster, name, created, previous, formed, former, promised);
   }
 
   NodeIdentityRecord withFormed(GroupSpec group) {
@@ -104,14 +97,9 @@ record NodeIdentityRecord(
     try {
       JsonNode tree = JSON.readTree(new String(json, StandardCharsets.UTF_8));
       int format = tree.path("format").asInt(0);
-      if (format > FORMAT) {
+      if (format > 0 && format != Keyspace.FORMAT) {
         throw new StartupException(
-            location
-                + " has format "
-                + format
-                + ", but this version supports formats up to "
-                + FORMAT
-                + ": it was written by a newer Quorate; start that version or newer");
+            UnknownFormatException.describe(location, format, Keyspace.FORMAT));
       }
       NodeIdentityRecord record = JSON.treeToValue(tree, NodeIdentityRecord.class);
       if (format < 1 || record.nodeId == null || record.cluster == null || record.name == null) {

@@ -1,6 +1,7 @@
 package io.quorate.server.replication.snapshot;
 
 import io.quorate.command.TermIndex;
+import io.quorate.store.Keyspace;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -51,7 +52,7 @@ final class SampleState implements CheckpointFactory {
     files.add(write(directory, "000002.sst", 100_000));
     files.add(write(directory, "empty", 0));
     created.incrementAndGet();
-    return new Contents(1, position, files);
+    return new Contents(Keyspace.FORMAT, position, files);
   }
 
   @Override

@@ -14,6 +14,7 @@ import io.quorate.server.raft.Ballot;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
+import io.quorate.store.Keyspace;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -156,33 +157,6 @@ class DataDirectoryTest {
   }
 
   @Test
-  void aLogThatAnEarlierVersionMarkedAsDamagedIsKept() throws IOException {
-    String id = createInGroup();
-    Files.writeString(temp.resolve("data/groups").resolve(GROUP).resolve("DAMAGED"), "a reason");
-    try (DataDirectory directory = open()) {
-      assertEquals(id, directory.nodeId());
-    }
-  }
-
-  @Test
-  void restoresALogThatAnEarlierVersionMovedAside() throws IOException {
-    String id = createInGroup();
-    Path data = temp.resolve("data");
-    Path meta = Path.of("groups", GROUP, "current", "raft-meta");
-    Files.delete(data.resolve(meta));
-    open().close();
-    Path old = data.resolve("old-" + id);
-    Files.writeString(old.resolve(meta), "term=3\nvotedFor=\n");
-    Files.writeString(old.resolve("groups").resolve(GROUP).resolve("DAMAGED"), "a reason");
-
-    try (DataDirectory directory = open()) {
-      assertEquals(id, directory.nodeId());
-      assertTrue(directory.enteredGroup().isPresent());
-      assertTrue(Files.exists(data.resolve(meta)));
-    }
-  }
-
-  @Test
   void segmentsWithoutRaftMetaAreNotSetAside() throws IOException {
     String id = createInGroup();
     Path log = temp.resolve("data/groups").resolve(GROUP).resolve("current");
@@ -228,71 +202,6 @@ class DataDirectoryTest {
     }
   }
 
-  /**
-   * Creates a data directory like {@link #createInGroup}, but in the single-group layout of version
-   * 0.1.0.
-   */
-  private String createInLegacyLayout() throws IOException {
-    String id = createInGroup();
-    Path data = temp.resolve("data");
-    Files.writeString(state(data).resolve("file"), "kept");
-    Path group = data.resolve("groups").resolve(GROUP);
-    Files.move(group.resolve("state"), data.resolve("state"));
-    Files.writeString(data.resolve("installed-checkpoint"), "17");
-    Files.createDirectories(data.resolve("transfer/part"));
-    Files.move(data.resolve("groups"), data.resolve("raft"));
-    Path record = data.resolve("node.json");
-    String json = Files.readString(record);
-    assertTrue(json.contains("\"format\" : 2"), json);
-    Files.writeString(record, json.replace("\"format\" : 2", "\"format\" : 1"));
-    return id;
-  }
-
-  private void assertMoved(String id) throws IOException {
-    Path data = temp.resolve("data");
-    try (DataDirectory directory = open()) {
-      GroupDirectory group = directory.groupDirectory(GROUP);
-      assertEquals(id, directory.nodeId());
-      assertEquals("kept", Files.readString(group.state().resolve("file")));
-      assertEquals("17", Files.readString(group.installedCheckpoint()));
-      assertTrue(Files.exists(group.root().resolve("transfer/part")));
-      assertTrue(Files.exists(group.raftMeta()));
-      for (String old : List.of("raft", "state", "transfer", "installed-checkpoint")) {
-        assertFalse(Files.exists(data.resolve(old)), old);
-      }
-      assertTrue(
-          Files.readString(data.resolve("node.json")).contains("\"format\" : 2"),
-          "the format must be upgraded, or an older version would consider the log lost");
-    }
-  }
-
-  @Test
-  void migratesTheLegacyLayoutAndKeepsTheIdentity() throws IOException {
-    String id = createInLegacyLayout();
-    assertMoved(id);
-    assertMoved(id);
-  }
-
-  @Test
-  void resumesAnInterruptedLayoutMigration() throws IOException {
-    String id = createInLegacyLayout();
-    Path data = temp.resolve("data");
-    Files.createDirectories(data.resolve("groups"));
-    Files.move(data.resolve("raft").resolve(GROUP), data.resolve("groups").resolve(GROUP));
-    assertMoved(id);
-  }
-
-  @Test
-  void retiresTheIdentityWhenALegacyLogIsWiped() throws IOException {
-    String id = createInLegacyLayout();
-    delete(temp.resolve("data/raft"));
-    try (DataDirectory directory = open()) {
-      assertNotEquals(id, directory.nodeId());
-      Path old = temp.resolve("data").resolve("old-" + id);
-      assertEquals("kept", Files.readString(state(old).resolve("file")));
-    }
-  }
-
   @Test
   void keepsDataCopiedIntoANewDirectory() throws IOException {
     String id;
@@ -303,33 +212,6 @@ class DataDirectoryTest {
     open().close();
     Path old = temp.resolve("data").resolve("old-" + id);
     assertEquals("kept", Files.readString(state(old).resolve("file")));
-  }
-
-  @Test
-  void keepsRetiredDataWhenRemovingEmptyLegacyDirectories() throws IOException {
-    open().close();
-    Path kept = createRetiredDirectory(UUID.randomUUID().toString(), 10);
-    Files.createDirectories(temp.resolve("data/raft"));
-    Files.createDirectories(temp.resolve("data/state"));
-    open().close();
-    assertTrue(Files.exists(kept.resolve("state/gen-1/file")));
-    assertFalse(Files.exists(temp.resolve("data/raft")));
-  }
-
-  @Test
-  void preservesSymlinkTargetsDuringMigration() throws IOException {
-    String id = createInLegacyLayout();
-    Path elsewhere = temp.resolve("elsewhere");
-    Files.move(temp.resolve("data/state"), elsewhere);
-    Files.createSymbolicLink(temp.resolve("data/state"), Path.of("../elsewhere"));
-    assertMoved(id);
-  }
-
-  @Test
-  void rejectsMigrationWhenTheTargetExists() throws IOException {
-    createInLegacyLayout();
-    Files.createDirectories(temp.resolve("data/groups").resolve(GROUP));
-    assertTrue(startupError(this::open).contains("not finished"));
   }
 
   @Test
@@ -346,15 +228,15 @@ class DataDirectoryTest {
   @Test
   void rejectsANewerFormat() throws IOException {
     Path data = Files.createDirectories(temp.resolve("data"));
-    Files.writeString(data.resolve("node.json"), "{\"format\":3,\"something\":\"new\"}");
+    Files.writeString(data.resolve("node.json"), "{\"format\":99,\"something\":\"new\"}");
     String message = startupError(this::open);
-    assertTrue(message.contains("format 3") && message.contains("newer"), message);
+    assertTrue(message.contains("format 99") && message.contains("newer"), message);
   }
 
   @Test
   void rejectsAnUnreadableRecordWithoutReplacingIt() throws IOException {
     Path data = Files.createDirectories(temp.resolve("data"));
-    for (String text : List.of("", "{\"format\":1", "{\"format\":1}", "[]")) {
+    for (String text : List.of("", "{\"format\":1", "{\"format\":" + Keyspace.FORMAT + "}", "[]")) {
       Files.writeString(data.resolve("node.json"), text);
       assertThrows(StartupException.class, this::open, text);
       assertEquals(text, Files.readString(data.resolve("node.json")));
