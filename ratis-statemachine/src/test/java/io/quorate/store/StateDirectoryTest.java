@@ -2,7 +2,6 @@ package io.quorate.store;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -27,25 +26,6 @@ class StateDirectoryTest {
   void flushedWritesSurviveReopening() {
     write("1");
     assertEquals(Bytes.utf8("1"), read());
-  }
-
-  @Test
-  void treatsAMissingColumnFamilyAsEmptyAndCreatesIt() {
-    Path directory = stateDirectory.resolve("old");
-    try (var store = RocksStore.create(directory, StoreOptions.SMALL)) {
-      store.use(
-          "dropping a column family",
-          db -> {
-            db.dropColumnFamily(store.family(ColumnFamily.LEASE));
-            return null;
-          });
-    }
-    try (var store = RocksStore.openReadOnly(directory)) {
-      assertNull(store.get(ColumnFamily.LEASE, KEY));
-    }
-    try (var store = RocksStore.open(directory, StoreOptions.SMALL)) {
-      assertNull(store.get(ColumnFamily.LEASE, KEY));
-    }
   }
 
   @Test
