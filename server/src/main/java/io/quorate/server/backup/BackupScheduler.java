@@ -1,5 +1,6 @@
 package io.quorate.server.backup;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.BackupStatus;
@@ -48,6 +49,7 @@ public final class BackupScheduler implements AutoCloseable {
   private static final Duration REQUESTED_POLL_INTERVAL = Duration.ofSeconds(1);
   private static final Duration MAX_REQUESTED_RETRY_INTERVAL = Duration.ofMinutes(5);
   private static final Duration MAX_DELAY_PER_RANK = Duration.ofMinutes(10);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(10);
 
   /**
@@ -479,8 +481,12 @@ public final class BackupScheduler implements AutoCloseable {
     }
   }
 
+  /** Aborts a running backup, and waits for it to release the repository's lock. */
   @Override
   public void close() {
     thread.interrupt();
+    if (thread.isAlive()) {
+      Uninterruptibles.joinUninterruptibly(thread, CLOSE_TIMEOUT);
+    }
   }
 }

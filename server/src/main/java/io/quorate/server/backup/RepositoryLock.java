@@ -1,13 +1,17 @@
 package io.quorate.server.backup;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.quorate.server.backup.Repository.Operation;
 import io.quorate.server.concurrent.NodeThreads;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,12 +39,14 @@ final class RepositoryLock implements Closeable {
    */
   private static final Duration OWNER_TTL = Duration.ofMinutes(10);
 
-  private static final Duration RENEWAL_INTERVAL = Duration.ofMinutes(1);
+  static final Duration RENEWAL_INTERVAL = Duration.ofMinutes(1);
   private static final byte[] LOCKED_CONTENT = {'\n'};
 
   private final S3Repository bucket;
   private final String name;
+  private final Duration renewalInterval;
   private final LongSupplier nanoTime;
+  private final CountDownLatch released = new CountDownLatch(1);
   private final Thread renewer =
       NodeThreads.platform().name("quorate-backup-marker").unstarted(this::renew);
 
@@ -50,9 +56,11 @@ final class RepositoryLock implements Closeable {
    */
   private volatile long writtenNanos;
 
-  private RepositoryLock(S3Repository bucket, String name, LongSupplier nanoTime) {
+  private RepositoryLock(
+      S3Repository bucket, String name, Duration renewalInterval, LongSupplier nanoTime) {
     this.bucket = bucket;
     this.name = name;
+    this.renewalInterval = renewalInterval;
     this.nanoTime = nanoTime;
     this.writtenNanos = nanoTime.getAsLong();
   }
@@ -62,10 +70,19 @@ final class RepositoryLock implements Closeable {
    *
    * @throws RepositoryLockedException if an operation of the other kind is in progress
    */
-  static RepositoryLock acquire(S3Repository bucket, Operation operation, LongSupplier nanoTime)
+  static RepositoryLock acquire(
+      S3Repository bucket, Operation operation, Duration renewalInterval, LongSupplier nanoTime)
       throws IOException {
-    var lock = new RepositoryLock(bucket, namePrefix(operation) + UUID.randomUUID(), nanoTime);
-    bucket.write(lock.name, LOCKED_CONTENT);
+    var lock =
+        new RepositoryLock(
+            bucket, namePrefix(operation) + UUID.randomUUID(), renewalInterval, nanoTime);
+    try {
+      bucket.write(lock.name, LOCKED_CONTENT);
+    } catch (InterruptedIOException e) {
+      // The SDK also reports an interrupt that arrives after the object was stored.
+      lock.close();
+      throw e;
+    }
     try {
       lock.requireNoConflict(operation);
     } catch (IOException | RuntimeException e) {
@@ -109,8 +126,7 @@ final class RepositoryLock implements Closeable {
 
   private void renew() {
     try {
-      while (isAlive()) {
-        Thread.sleep(RENEWAL_INTERVAL);
+      while (isAlive() && !released.await(renewalInterval.toNanos(), TimeUnit.NANOSECONDS)) {
         long began = nanoTime.getAsLong();
         try {
           bucket.write(name, LOCKED_CONTENT);
@@ -144,9 +160,13 @@ final class RepositoryLock implements Closeable {
     }
   }
 
+  /** Releases the lock, even if the calling thread has been interrupted. */
   @Override
   public void close() {
-    renewer.interrupt();
+    // A renewal in flight would recreate the object, and an interrupt cannot recall its request.
+    released.countDown();
+    Uninterruptibles.joinUninterruptibly(renewer);
+    boolean interrupted = Thread.interrupted();
     try {
       try {
         bucket.delete(name);
@@ -159,6 +179,10 @@ final class RepositoryLock implements Closeable {
           name,
           bucket,
           e.getMessage());
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
     }
   }
 }

@@ -353,7 +353,8 @@ final class S3Repository implements Repository {
    */
   @Override
   public Closeable lock(Operation operation) throws IOException {
-    RepositoryLock acquired = RepositoryLock.acquire(this, operation, System::nanoTime);
+    RepositoryLock acquired =
+        RepositoryLock.acquire(this, operation, RepositoryLock.RENEWAL_INTERVAL, System::nanoTime);
     heldLock = acquired;
     return () -> {
       heldLock = null;

@@ -1,6 +1,7 @@
 package io.quorate.server.backup;
 
 import static java.util.stream.Collectors.toSet;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -31,9 +32,12 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -95,6 +99,10 @@ class S3RepositoryTest {
    */
   private volatile String denied = "";
 
+  /** Receives the next request instead of the fake server, so that a test can handle it later. */
+  private final AtomicReference<@Nullable CompletableFuture<HttpExchange>> delayed =
+      new AtomicReference<>();
+
   @TempDir Path temp;
   private HttpServer server;
   private S3Repository repository;
@@ -125,6 +133,11 @@ class S3RepositoryTest {
   }
 
   private void handle(HttpExchange exchange) throws IOException {
+    CompletableFuture<HttpExchange> receiver = delayed.getAndSet(null);
+    if (receiver != null) {
+      receiver.complete(exchange);
+      return;
+    }
     if (unanswered.getAndUpdate(remaining -> Math.max(0, remaining - 1)) > 0) {
       return;
     }
@@ -506,11 +519,37 @@ class S3RepositoryTest {
   @Test
   void theOwnerStopsOnceItsLockMayHaveExpired() throws Exception {
     var nanos = new AtomicLong();
-    try (var lock = RepositoryLock.acquire(repository, Repository.Operation.PRUNE, nanos::get)) {
+    try (var lock =
+        RepositoryLock.acquire(
+            repository, Repository.Operation.PRUNE, RepositoryLock.RENEWAL_INTERVAL, nanos::get)) {
       lock.requireAlive();
       nanos.set(RepositoryLock.TTL.toNanos() / 2);
       assertThrows(IOException.class, lock::requireAlive);
     }
+  }
+
+  @Test
+  void aRenewalInFlightDoesNotRecreateAReleasedLock() throws Exception {
+    var lock =
+        RepositoryLock.acquire(
+            repository, Repository.Operation.PRUNE, Duration.ofMillis(1), System::nanoTime);
+    var renewal = new CompletableFuture<HttpExchange>();
+    delayed.set(renewal);
+    HttpExchange inFlight = renewal.get();
+    Thread closer = Thread.ofPlatform().start(lock::close);
+    await().until(() -> !closer.isAlive() || closer.getState() == Thread.State.WAITING);
+    handle(inFlight);
+    closer.join();
+    assertEquals(Set.of(), objects.keySet());
+  }
+
+  @Test
+  void anInterruptedOperationReleasesItsLock() throws Exception {
+    try (var _ = repository.lock(Repository.Operation.BACKUP)) {
+      Thread.currentThread().interrupt();
+    }
+    assertTrue(Thread.interrupted());
+    assertEquals(Set.of(), objects.keySet());
   }
 
   /** Backs up both nodes, so that the backup of n3 is the newer one. */
