@@ -16,6 +16,7 @@ import java.util.Optional;
  * @param dataLossPossible whether acknowledged writes may be lost or, if {@code done}, may have
  *     been lost; such a change requires {@link DataLoss#ACCEPT}. Tentative writes are not
  *     considered
+ * @param lostEntries the number of log entries that a restore has discarded; 0 for other changes
  * @param message a human-readable summary, including any lost writes
  * @param uncommittedWrites the uncommitted writes that a recovery would commit; present only in the
  *     plan of a recovery
@@ -27,5 +28,6 @@ public record PromotionResult(
     long epoch,
     Duration unavailable,
     boolean dataLossPossible,
+    long lostEntries,
     String message,
     Optional<UncommittedWrites> uncommittedWrites) {}

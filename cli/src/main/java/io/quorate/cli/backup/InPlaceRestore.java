@@ -87,7 +87,9 @@ record InPlaceRestore(
     report(plan, job, lost, false, Optional.empty());
   }
 
-  /** Prints the effect of the restore and returns the number of log entries that would be lost. */
+  /**
+   * Prints the effect of the restore and returns the number of log entries that it would lose now.
+   */
   private long describe(RestorePlan plan, RestoreJob job) {
     var status = admin.status();
     var retainedIndex = admin.planRestore(point(plan));
@@ -105,7 +107,7 @@ record InPlaceRestore(
             : RestoreText.target(plan)
                 + (job.contents().isPresent() ? ": " + RestoreText.contents(job) : "");
     output.note(
-        "%s will be rolled back to %s. %,d later log entries will be lost; the nodes save the rolled-back writes (see quorate rollback list)."
+        "%s will be rolled back to %s. Every write from that point until the nodes switch over will be lost: %,d log entries so far."
             .formatted(status.cluster(), target, lost));
     if (retainedIndex < plan.target().index()) {
       output.note(
@@ -117,7 +119,7 @@ record InPlaceRestore(
 
   void run(BackupStore backups, RestorePlan plan, boolean acceptLoss) {
     var job = new RestoreJob(backups, plan);
-    var lost = describe(plan, job);
+    var _ = describe(plan, job);
     if (!acceptLoss) {
       throw CommandFailure.refused(
           "nothing was changed; to restore and lose the later writes, add --accept-loss");
@@ -125,7 +127,11 @@ record InPlaceRestore(
     try {
       var restored = admin.restore(point(plan), this::showProgress);
       progress.clear();
+      var lost = restored.lostEntries();
       output.note(restored.message() + ".");
+      output.note(
+          "%,d log entries were discarded; the nodes have saved their writes (see quorate rollback list)."
+              .formatted(lost));
       try {
         job.recordInPlace(restored.epoch());
       } catch (IOException e) {

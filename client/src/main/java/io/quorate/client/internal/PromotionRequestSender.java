@@ -121,6 +121,7 @@ record PromotionRequestSender(
         reply.getEpoch(),
         Duration.ofMillis(reply.getUnavailableMs()),
         reply.getDataLossPossible(),
+        reply.getLostEntries(),
         reply.getMessage(),
         reply.hasUncommitted() ? Optional.of(decode(reply.getUncommitted())) : Optional.empty());
   }

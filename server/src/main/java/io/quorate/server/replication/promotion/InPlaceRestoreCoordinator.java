@@ -73,18 +73,11 @@ final class InPlaceRestoreCoordinator {
     }
     states.checkConflicts();
     Ballot ballot = EpochPlanner.nextBallot(states);
-    long keptIndex =
-        Objects.requireNonNull(EpochPlanner.fromBackup(states, ballot, leader, backupEnd).lineage())
-            .forkPoint(GroupSpec.of(states.best().getGroup()))
-            .orElseThrow()
-            .index();
     PromotionReply.Builder reply =
-        PromotionReply.newBuilder()
-            .setFrom(states.name(leader))
-            .setKeptIndex(keptIndex)
-            .setDataLossPossible(true);
+        reply(states, EpochPlanner.fromBackup(states, ballot, leader, backupEnd), leader);
     String lost =
-        "%,d log entries will be lost".formatted(states.best().getLastIndex() - keptIndex);
+        "%,d log entries will be lost, and so will any that are written before the restore"
+            .formatted(reply.getLostEntries());
     if (request.getDryRun()) {
       return reply.setEpoch(states.group().epoch()).setMessage(lost).build();
     }
@@ -141,8 +134,23 @@ final class InPlaceRestoreCoordinator {
     if (!after.acceptsWrites(after.leader()) || history == null || !history.includes(ballot.id())) {
       throw unknownOutcome();
     }
+    // Clients kept writing until the logs were sealed, so only those show what was lost.
     return PromotionExecutor.done(
-        reply, after, Duration.ofNanos(System.nanoTime() - startNanos), true);
+        reply(sealed, next, leader), after, Duration.ofNanos(System.nanoTime() - startNanos), true);
+  }
+
+  /** Describes the part of the members' logs that the next epoch discards. */
+  private static PromotionReply.Builder reply(MemberStates states, GroupSpec next, String leader) {
+    long keptIndex =
+        Objects.requireNonNull(next.lineage())
+            .forkPoint(GroupSpec.of(states.best().getGroup()))
+            .orElseThrow()
+            .index();
+    return PromotionReply.newBuilder()
+        .setFrom(states.name(leader))
+        .setKeptIndex(keptIndex)
+        .setLostEntries(Math.max(0, states.best().getLastIndex() - keptIndex))
+        .setDataLossPossible(true);
   }
 
   private static RequestException unknownOutcome() {
