@@ -381,6 +381,22 @@ tests:
       - {eval_time: 50m, alertname: QuorateBackupOverdue}
       - {eval_time: 140m, alertname: QuorateBackupFailing}
 
+  - name: c is reinstalled on the repository of its predecessor, and then gets its own
+    interval: 1m
+    input_series:
+      - series: 'quorate_backup_refused{cluster="c", node="n1"}'
+        values: '1x5 0x5'
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: QuorateBackupRefused
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: c}
+            exp_annotations:
+              summary: The backup repository of c belongs to another cluster
+              description: Nothing is backed up or archived. The cluster may have been reinstalled without its data.
+              runbook_url: docs/guides/runbooks.md#repository-belongs-to-another-cluster
+      - {eval_time: 8m, alertname: QuorateBackupRefused}
+
   - name: the repository of c fails and leaves a gap; cluster d finds a gap before its first scrape
     interval: 1m
     input_series:

@@ -164,6 +164,13 @@ groups:
           summary: "A scheduled backup failed on {{ $labels.node }}"
           description: "See quorate status or the node's log for the error."
           runbook_url: docs/guides/runbooks.md#backups-are-overdue-or-failing
+      - alert: QuorateBackupRefused
+        expr: max by (cluster) (quorate_backup_refused) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The backup repository of {{ $labels.cluster }} belongs to another cluster"
+          description: "Nothing is backed up or archived. The cluster may have been reinstalled without its data."
+          runbook_url: docs/guides/runbooks.md#repository-belongs-to-another-cluster
       - alert: QuorateRecoveryPointStale
         # Only nodes with backup.archive report these metrics. The age is +Inf until a recovery point is known.
         expr: min by (cluster) (quorate_archive_recovery_point_age_seconds) > 60 + 2 * max by (cluster) (quorate_archive_interval_seconds)

@@ -63,8 +63,12 @@ class FileReplicaTest {
   }
 
   private EmbeddedNode startReplica() {
+    return startReplica(Quorate.embedded());
+  }
+
+  private EmbeddedNode startReplica(EmbeddedNodeBuilder builder) {
     return resources.add(
-        Quorate.embedded()
+        builder
             .dataDir(directory.resolve("replica"))
             .listen("127.0.0.1", port)
             .set("mirror.repository", copy().toString())
@@ -236,6 +240,17 @@ class FileReplicaTest {
     assertReload("200 ", "\"changed\":true", "\"latest\":true");
     assertServes("three");
     assertEquals(1, fullCopies(replica));
+
+    archive(source, "four");
+    try (var other = Quorate.embedded().start()) {
+      TestBackups.create(other.client(), copy());
+    }
+    var clusterId = BackupStore.shortId(source.clusterStatus().groupId());
+    assertReload("409 ", "mirror.cluster_id: " + clusterId);
+    replica.close();
+    startReplica(Quorate.embedded().set("mirror.cluster_id", clusterId));
+    assertReload("200 ", "\"latest\":true");
+    assertServes("four");
   }
 
   private void archive(EmbeddedNode source, String value) throws IOException {

@@ -41,9 +41,11 @@ import io.quorate.proto.v1.SearchResult;
 import io.quorate.session.SessionInfo;
 import io.quorate.session.SessionQuery;
 import io.quorate.store.ColumnFamily;
+import io.quorate.store.Keyspace;
 import io.quorate.store.Snapshot;
 import io.quorate.store.StateReader;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
@@ -234,6 +236,12 @@ public final class StateView implements AutoCloseable {
    */
   public boolean onHistory(long epoch, long term, long index) {
     return head.history().mayContain(epoch, term, index, head.applied().index());
+  }
+
+  /** Returns the value passed to {@link ClusterStateReset#begin}, or empty if there was none. */
+  public Bytes origin() {
+    return Objects.requireNonNullElse(
+        state.get(ColumnFamily.META, Keyspace.ORIGIN_KEY), Bytes.EMPTY);
   }
 
   /** Returns an upper bound on the last index that this history shares with another position's. */

@@ -16,6 +16,7 @@ final class BackupJson {
         .add("id", backup.id())
         .add("created", backup.created())
         .add("cluster", backup.cluster())
+        .add("group_id", backup.groupId())
         .add("node", backup.node())
         .add("term", backup.term())
         .add("index", backup.index())

@@ -42,10 +42,20 @@ final class BackupListCommand extends Subcommand {
       output().note("No backups found in " + repository + ".");
     } else {
       var table =
-          new Table("ID", "CREATED", "BY", "INDEX", "KEYS", "DOCUMENTS", "SIZE", "FROM", "STATE");
+          new Table(
+              "ID",
+              "CLUSTER",
+              "CREATED",
+              "BY",
+              "INDEX",
+              "KEYS",
+              "DOCUMENTS",
+              "SIZE",
+              "FROM",
+              "STATE");
       all.forEach(each -> addRow(table, each));
       output().text(table.toString());
-      if (!ranges.isEmpty()) output().text("\n" + rangeTable(ranges));
+      if (!ranges.isEmpty()) output().text("\n" + rangeTable(ranges, all));
     }
     var healthy = all.stream().allMatch(each -> each.isRestorable() || each.formerKey());
     return healthy ? ExitCode.OK : ExitCode.UNHEALTHY;
@@ -59,11 +69,12 @@ final class BackupListCommand extends Subcommand {
     var problem = listed.formerKey() ? "other key" : listed.problem();
     if (!listed.isRestorable()) state = (listed.abandoned() ? "abandoned; " : "") + problem;
     if (backup == null) {
-      table.row(listed.id(), created, kind(listed), "", "", "", "", "", state);
+      table.row(listed.id(), cluster(listed), created, kind(listed), "", "", "", "", "", state);
       return;
     }
     table.row(
         listed.id(),
+        cluster(listed),
         created,
         kind(listed) + (backup.user() == null ? "" : " (" + backup.user() + ")"),
         backup.index(),
@@ -74,13 +85,16 @@ final class BackupListCommand extends Subcommand {
         state);
   }
 
-  private static Table rangeTable(List<RestorableRange> ranges) {
-    var table = new Table("ARCHIVE", "FROM", "TO", "FROM INDEX", "TO INDEX", "BASE BACKUP");
+  private static Table rangeTable(List<RestorableRange> ranges, List<BackupStore.Listed> all) {
+    var table =
+        new Table("ARCHIVE", "CLUSTER", "FROM", "TO", "FROM INDEX", "TO INDEX", "BASE BACKUP");
     for (var range : ranges) {
+      var base = all.stream().filter(listed -> listed.id().equals(range.backupId())).findAny();
       table.row(
           range.kind() == Kind.CURRENT
               ? "restorable"
               : range.kind().name().toLowerCase(Locale.ROOT),
+          base.map(BackupListCommand::cluster).orElse(""),
           range.fromMs() == 0 ? "-" : RestorableRange.formatTime(range.fromMs()),
           range.toMs() == 0 ? "-" : RestorableRange.formatTime(range.toMs()),
           range.fromIndex(),
@@ -88,6 +102,11 @@ final class BackupListCommand extends Subcommand {
           range.kind() == Kind.GAP ? "-" : range.backupId());
     }
     return table;
+  }
+
+  private static String cluster(BackupStore.Listed listed) {
+    var entry = listed.entry();
+    return entry == null ? "" : BackupStore.shortId(entry.groupId());
   }
 
   private static String kind(BackupStore.Listed listed) {
@@ -100,7 +119,9 @@ final class BackupListCommand extends Subcommand {
   private static Json.Fields json(BackupStore.Listed listed, List<RestorableRange> ranges) {
     var own = ranges.stream().filter(range -> range.backupId().equals(listed.id())).toList();
     var backup = listed.backup();
+    var entry = listed.entry();
     return (backup == null ? Json.fields().add("id", listed.id()) : BackupJson.of(backup))
+        .add("group_id", entry == null ? null : entry.groupId())
         .add("kind", kind(listed))
         .add("user", backup == null ? null : backup.user())
         .add("abandoned", listed.abandoned())

@@ -32,6 +32,7 @@ import picocli.CommandLine.Option;
     })
 final class BackupLogCommand extends Subcommand {
   @Mixin private RepositoryOptions repository = new RepositoryOptions();
+  @Mixin private ClusterOption cluster = new ClusterOption();
 
   @Option(names = "--key", paramLabel = "KEY", description = "Lists the changes to this key.")
   private @Nullable String key;
@@ -75,10 +76,10 @@ final class BackupLogCommand extends Subcommand {
   public Integer call() throws IOException {
     var query = query();
     try (var progress = new BackupProgressPrinter(terminal())) {
-      var printer = new LogEntryPrinter(output(), query, repository.restoreCommand());
+      var printer = new LogEntryPrinter(output(), query, repository.restoreCommand() + cluster);
       var gaps =
           ArchiveLog.read(
-              repository.open(progress),
+              cluster.apply(repository.open(progress)),
               query,
               entry -> {
                 progress.clear();

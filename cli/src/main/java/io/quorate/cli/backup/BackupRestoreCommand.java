@@ -5,11 +5,14 @@ import io.quorate.cli.Subcommand;
 import io.quorate.cli.Terminal;
 import io.quorate.harness.text.CliCommandName;
 import io.quorate.harness.text.DurationFormat;
+import io.quorate.json.Json;
+import io.quorate.server.backup.ProgressListener;
 import io.quorate.server.backup.RestorableRange;
 import io.quorate.server.backup.RestoreJob;
 import io.quorate.server.backup.RestorePlan;
 import io.quorate.server.config.NodeConfig;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -84,12 +87,25 @@ final class BackupRestoreCommand extends Subcommand {
   @Option(
       names = "--detached",
       description =
-          "Leaves the repository's current timeline unchanged. Use this option for restore tests.")
+          "Creates a copy that neither changes the repository's current timeline nor archives to"
+              + " it. Use this option for restore tests.")
   private boolean detached;
+
+  @Option(
+      names = "--once",
+      paramLabel = "NAME",
+      description =
+          "Records NAME in the repository. Succeeds without restoring if NAME is already recorded"
+              + " or the data directory belongs to a node, so it can run before every start.")
+  private @Nullable String once;
 
   @Override
   public Integer call() throws IOException {
     if (inPlace && detached) throw usage("--detached cannot be combined with --in-place");
+    if (inPlace && once != null) throw usage("--once cannot be combined with --in-place");
+    if (once != null && !once.matches("[A-Za-z0-9][A-Za-z0-9._-]{0,199}"))
+      throw usage(
+          "--once needs a name of up to 200 letters, digits, '.', '_' or '-'; found " + once);
     return inPlace ? restoreInPlace() : restoreNewCluster();
   }
 
@@ -98,7 +114,7 @@ final class BackupRestoreCommand extends Subcommand {
         var progress = new BackupProgressPrinter(terminal())) {
       var admin = client.admin().withTimeout(root().timeoutOr(IN_PLACE_TIMEOUT));
       var restore = new InPlaceRestore(admin, repository, progress, terminal(), output());
-      var backups = repository.open(progress);
+      var backups = selector.scope(repository.open(progress));
       var target = restore.select(backups, selector);
       if (plan) restore.dryRun(backups, target);
       else restore.run(backups, target, acceptLoss);
@@ -133,20 +149,29 @@ final class BackupRestoreCommand extends Subcommand {
 
   private int restoreNewCluster() throws IOException {
     var node = NodeConfig.load(config, terminal().environment(), settings);
+    var directory = node.node().dataDir();
+    // A node that has its data must be able to start while the repository is unreachable.
+    if (once != null && Files.exists(directory.resolve("node.json")))
+      return skip(directory + " already belongs to a node");
+    if (once != null && RestoreJob.hasRun(repository.open(ProgressListener.NONE), once))
+      return skip(
+          "restore %s has already run. The node will join that cluster; if all its nodes are lost, restore with another name"
+              .formatted(once));
     var startedAt = System.nanoTime();
     try (var progress = new BackupProgressPrinter(terminal())) {
-      var backups = repository.open(progress);
+      var backups = selector.scope(repository.open(progress));
       var target = selector.select(backups, output());
       var restore = new RestoreJob(backups, target);
+      if (detached) restore.detach();
+      if (once != null) restore.once(once);
       if (plan) restore.dryRun(node);
       else {
         var groupId = restore.into(List.of(node));
         progress.clear();
-        if (!detached) recordRestore(restore, groupId);
+        recordRestore(restore, groupId);
       }
       progress.clear();
       var elapsed = Duration.ofNanos(System.nanoTime() - startedAt);
-      var directory = node.node().dataDir();
       if (output().json()) {
         output()
             .document(
@@ -172,6 +197,13 @@ final class BackupRestoreCommand extends Subcommand {
                       .formatted(directory, DurationFormat.of(elapsed), serverCommand()));
       return ExitCode.OK;
     }
+  }
+
+  private int skip(String reason) {
+    if (output().json())
+      output().document(Json.fields().add("restored", false).add("reason", reason));
+    else output().line("Nothing was restored, because " + reason + ".");
+    return ExitCode.OK;
   }
 
   private static String describe(RestorePlan target, RestoreJob restore) {

@@ -18,6 +18,7 @@ import java.time.format.DateTimeParseException;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
@@ -28,13 +29,20 @@ import picocli.CommandLine.TypeConversionException;
  * selected.
  */
 public final class BackupSelector {
+  @Mixin private ClusterOption cluster = new ClusterOption();
+
   @Option(
       names = "--id",
       paramLabel = "ID",
       description =
           "Selects the backup with this ID, even if it is abandoned. Archived entries are replayed"
-              + " on it only with --at or --index.")
+              + " on it only with --latest, --at or --index.")
   private @Nullable String id;
+
+  @Option(
+      names = "--latest",
+      description = "With --id, replays the archive on that backup up to its latest point.")
+  private boolean latest;
 
   @Option(
       names = "--index",
@@ -75,9 +83,18 @@ public final class BackupSelector {
     }
   }
 
-  /** Returns whether none of the options was given. */
-  public boolean isDefault() {
+  /** Returns whether the options select the latest point, rather than a particular one. */
+  boolean isDefault() {
     return id == null && index == null && at == null;
+  }
+
+  /** Returns the view of a repository that {@link #select} and the restore must use. */
+  public BackupStore scope(BackupStore backups) throws IOException {
+    if (latest && (index != null || at != null)) {
+      throw CommandFailure.of(
+          ExitCode.USAGE, "USAGE", "--latest cannot be combined with --at or --index");
+    }
+    return cluster.apply(backups);
   }
 
   /**
@@ -102,6 +119,11 @@ public final class BackupSelector {
   RestorePlan select(
       BackupStore backups, Output output, String groupId, Predicate<CatalogEntry> onTimeline)
       throws IOException {
+    if (!cluster.allows(groupId)) {
+      throw CommandFailure.refused(
+          "the running cluster has the ID %s; restore another cluster into new data directories"
+              .formatted(BackupStore.shortId(groupId)));
+    }
     if (id != null) return selectFromBackup(backups, output);
     var planner = RestorePlanner.ofCluster(backups, groupId);
     if (planner.hasArchive()) return select(planner, backups, output);
@@ -120,11 +142,16 @@ public final class BackupSelector {
 
   private RestorePlan selectFromBackup(BackupStore backups, Output output) throws IOException {
     var backup = backups.newest("--id " + id, entry -> entry.id().equals(id));
-    if (index == null && at == null) {
+    if (!cluster.allows(backup.groupId())) {
+      throw CommandFailure.refused(
+          "backup %s belongs to cluster %s; omit --cluster-id"
+              .formatted(id, BackupStore.shortId(backup.groupId())));
+    }
+    if (!latest && index == null && at == null) {
       if (new ArchiveStore(backups).groups().contains(backup.groupId())) {
         output.note(
-            "The archive is not replayed with --id alone. To include later writes, add --index or"
-                + " --at; see quorate backup list.");
+            "--id alone omits the archived writes after the backup. To include them, add"
+                + " --latest.");
       }
       return RestorePlan.of(backup);
     }
@@ -191,8 +218,9 @@ public final class BackupSelector {
 
   @Override
   public String toString() {
-    var text = new StringBuilder();
+    var text = new StringBuilder(cluster.toString());
     if (id != null) text.append(" --id ").append(id);
+    if (latest) text.append(" --latest");
     if (index != null) text.append(" --index ").append(index);
     if (at != null) text.append(" --at ").append(at);
     return text.toString().strip();

@@ -34,7 +34,7 @@ final class BackupVerifyCommand extends Subcommand {
   public Integer call() throws IOException {
     var startedAt = System.nanoTime();
     try (var progress = new BackupProgressPrinter(terminal())) {
-      var backups = repository.open(progress);
+      var backups = selector.scope(repository.open(progress));
       var plan = selector.select(backups, output());
       var job = new RestoreJob(backups, plan);
       job.verify();

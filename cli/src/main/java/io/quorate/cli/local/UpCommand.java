@@ -142,7 +142,7 @@ public final class UpCommand extends Subcommand {
       paramLabel = "REPOSITORY",
       description =
           "Starts the new cluster from a backup repository: from the latest point on its current"
-              + " timeline, or from the point that --at, --index or --id selects.")
+              + " timeline, or from the point that --cluster-id, --at, --index or --id selects.")
   private @Nullable String restore;
 
   @Mixin private BackupSelector selector = new BackupSelector();
@@ -157,7 +157,8 @@ public final class UpCommand extends Subcommand {
   public Integer call() throws Exception {
     if (mode != null && !MODES.contains(mode))
       throw usage("--mode must be one of %s; found '%s'".formatted(String.join(", ", MODES), mode));
-    if (restore == null && !selector.isDefault()) throw usage(selector + " requires --restore");
+    if (restore == null && !selector.toString().isEmpty())
+      throw usage(selector + " requires --restore");
     var startedAt = System.nanoTime();
     settings.keySet().forEach(this::requireShared);
     settings.replaceAll(UpCommand::withAbsolutePath);
@@ -234,7 +235,7 @@ public final class UpCommand extends Subcommand {
 
   private void restore(LocalCluster cluster, String repository) throws IOException {
     try (var progress = new BackupProgressPrinter(terminal())) {
-      var backups = BackupStore.open(repository, keyFile, progress);
+      var backups = selector.scope(BackupStore.open(repository, keyFile, progress));
       var plan = selector.select(backups, output());
       var job = new RestoreJob(backups, plan);
       job.into(NodeConfigFile.ofVoters(cluster.file(), terminal().environment()));

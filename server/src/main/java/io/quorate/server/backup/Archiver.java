@@ -67,6 +67,9 @@ public final class Archiver implements AutoCloseable {
   private final Semaphore wakeVerifier = new Semaphore(0);
   private volatile boolean closed;
 
+  // Whether the repository belongs to another cluster. Only the writer thread accesses this field.
+  private boolean refused;
+
   // Only the verifier thread accesses this field.
   private @Nullable ArchiveVerifier verifier;
 
@@ -128,7 +131,7 @@ public final class Archiver implements AutoCloseable {
         Deadline next = Deadline.after(config.archiveInterval());
         Duration pause =
             !archive(last)
-                ? RETRY_INTERVAL
+                ? (refused ? CATALOG_INTERVAL : RETRY_INTERVAL)
                 : progress.writer() == null ? LEADERSHIP_INTERVAL : next.remaining();
         if (!last) {
           pause(wakeWriter, pause);
@@ -194,6 +197,13 @@ public final class Archiver implements AutoCloseable {
       store.repository().lock(Repository.Operation.BACKUP).close();
     }
     requireMounted(store);
+    Optional<String> refusal =
+        RepositoryOwnership.refusal(
+            config, store, store.catalog(), source.groupId(), source.state());
+    refused = refusal.isPresent();
+    if (refusal.isPresent()) {
+      throw RequestException.refused(refusal.get());
+    }
     markUsed(source);
     ArchiveWriter writer = ArchiveWriter.resume(source, store, term);
     LOG.info("archiving the log to {} after {}", config.repository(), writer.position());
@@ -298,7 +308,7 @@ public final class Archiver implements AutoCloseable {
       return result.restorable();
     } catch (IOException | RuntimeException e) {
       progress.onVerifyFailed(writer, ExceptionMessages.of(e));
-      if (e instanceof RequestException refused && refused.error().getCode() == ErrorCode.REFUSED) {
+      if (e instanceof RequestException failure && failure.error().getCode() == ErrorCode.REFUSED) {
         // The repository has a new key, so stop writing segments with the old one.
         progress.discard(writer);
       }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable list of the backups and restores recorded in a repository. It determines which
@@ -37,6 +38,7 @@ final class BackupCatalog {
   private final String problem;
   private final List<Cluster> clusters;
   private final List<Cluster> active;
+  private final List<Cluster> current;
 
   /**
    * A backup manifest that has no catalog entry and cannot be read.
@@ -108,9 +110,14 @@ final class BackupCatalog {
    *
    * @param entries the restores, and the backups whose manifest exists
    * @param problem the reason why the most recent entry cannot be read, or empty if it can
+   * @param selected the group ID of the cluster that the operator has selected, or null for none
    */
   BackupCatalog(
-      List<CatalogEntry> entries, List<Unknown> unknown, long nextSequence, String problem) {
+      List<CatalogEntry> entries,
+      List<Unknown> unknown,
+      long nextSequence,
+      String problem,
+      @Nullable String selected) {
     this.backups =
         entries.stream().filter(CatalogEntry::describesBackup).sorted(BY_SEQUENCE).toList();
     this.unknown = List.copyOf(unknown);
@@ -124,6 +131,7 @@ final class BackupCatalog {
         clusters.stream()
             .filter(cluster -> clusters.stream().noneMatch(cluster::isReplacedBy))
             .toList();
+    this.current = selected == null ? active : cluster(selected).stream().toList();
   }
 
   /** Returns all backups in the order in which they were written. */
@@ -151,6 +159,22 @@ final class BackupCatalog {
     return active;
   }
 
+  /** Returns the selected cluster, even if it has been replaced, or else the active clusters. */
+  List<Cluster> current() {
+    return current;
+  }
+
+  /** Returns whether a related cluster is active besides, or instead of, the selected one. */
+  boolean overridesDefault() {
+    return active.stream()
+        .filter(other -> !current.contains(other))
+        .anyMatch(other -> current.stream().anyMatch(it -> it.root.equals(other.root)));
+  }
+
+  List<String> groupIds() {
+    return clusters.stream().map(Cluster::groupId).sorted().toList();
+  }
+
   /**
    * Returns the backups in a cluster's history, oldest first. If the cluster was restored from a
    * backup, this includes that backup and its predecessors.
@@ -164,11 +188,11 @@ final class BackupCatalog {
   }
 
   /**
-   * Returns whether a backup is not part of the history of any active cluster, for example because
+   * Returns whether a backup is not part of the history of any current cluster, for example because
    * an older backup was restored.
    */
   boolean isAbandoned(CatalogEntry backup) {
-    return active.stream().noneMatch(cluster -> cluster.contains(backup));
+    return current.stream().noneMatch(cluster -> cluster.contains(backup));
   }
 
   /**

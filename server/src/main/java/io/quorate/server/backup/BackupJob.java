@@ -291,7 +291,9 @@ public final class BackupJob {
             catalog.nextSequence(),
             options.scheduled() ? CatalogEntry.Kind.SCHEDULED : CatalogEntry.Kind.MANUAL,
             store.keyId(),
-            timeline(from.groupId(), verification, catalog.nextSequence()));
+            // The state's own timeline is correct even if a restore was never recorded.
+            ClusterOrigin.parse(verification.origin())
+                .timeline(from.groupId(), verification.history(), catalog.nextSequence()));
     store.catalogStore().add(entry);
     store.repository().put(name, file);
     // Check that the backup's objects still exist. The repository lock does not prevent S3
@@ -321,24 +323,5 @@ public final class BackupJob {
       id = base + "-" + counter;
     }
     return id;
-  }
-
-  /**
-   * Returns the backup's timeline (its history of terms and restores). It is read from the
-   * backed-up state, so it is correct even if a restore was never recorded in the repository's
-   * catalog.
-   */
-  private static BackupTimeline timeline(
-      String groupId, StateVerification verification, long sequence) throws IOException {
-    BackupTimeline current = BackupTimeline.of(groupId, verification.history());
-    if (verification.origin().isEmpty()) {
-      return current;
-    }
-    BackupTimeline origin =
-        BackupManifest.parse(
-            verification.origin().array(), CatalogEntry.FORMAT, BackupTimeline.class);
-    // Cap the catalog sequence number, because the cluster may have been restored from another
-    // backup repository whose sequence numbers are higher.
-    return origin.followedBy(current, Math.min(origin.startSequence(), sequence));
   }
 }

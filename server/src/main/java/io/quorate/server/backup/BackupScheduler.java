@@ -10,6 +10,7 @@ import io.quorate.server.config.NodeConfig;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.replication.snapshot.CheckpointServer;
+import io.quorate.server.storage.state.LocalState;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -74,6 +75,7 @@ public final class BackupScheduler implements AutoCloseable {
   private final Queue<Task> tasks = new ConcurrentLinkedQueue<>();
 
   private volatile String error = "";
+  private volatile String refusal = "";
   private volatile @Nullable CatalogEntry latest;
 
   // The following fields need no lock, because only the scheduler thread accesses them.
@@ -87,7 +89,7 @@ public final class BackupScheduler implements AutoCloseable {
    * @param group the group in the node's current epoch
    * @param rank the number of other nodes that get the chance to create a due backup first
    */
-  public record NodeState(BackupJob.Source source, GroupSpec group, int rank) {
+  public record NodeState(BackupJob.Source source, GroupSpec group, LocalState state, int rank) {
     /**
      * Returns whether the backup's last log entry is part of this node's log history, which means
      * that the backup contains no writes that were rolled back.
@@ -182,7 +184,8 @@ public final class BackupScheduler implements AutoCloseable {
             .setRepository(config.repository())
             .setIntervalMs(config.interval().toMillis())
             .setFailures(failures.get())
-            .setError(error);
+            .setError(error)
+            .setRefusal(refusal);
     CatalogEntry backup = latest;
     if (backup != null) {
       long ageMs = Duration.between(backup.time(), clock.instant()).toMillis();
@@ -294,6 +297,9 @@ public final class BackupScheduler implements AutoCloseable {
       }
       BackupStore repository = openStore();
       BackupCatalog catalog = repository.catalog();
+      if (isRefused(repository, catalog, nodeState.get())) {
+        return false;
+      }
       repository.requireKey(catalog);
       CatalogEntry found = findLatest(repository, catalog, nodeState.get(), clock.instant());
       boolean isNew = found != null && !found.equals(latest);
@@ -337,15 +343,36 @@ public final class BackupScheduler implements AutoCloseable {
     }
     BackupStore repository = store;
     if (!repository.repository().isInitialized()) {
+      refusal = "";
       throw notInitialized(config.repository());
     }
     return repository;
+  }
+
+  /** Returns whether the repository belongs to another cluster, and updates the status. */
+  private boolean isRefused(BackupStore repository, BackupCatalog catalog, NodeState nodeState)
+      throws IOException {
+    String reason = refusal(repository, catalog, nodeState).orElse("");
+    if (!reason.isEmpty() && !reason.equals(refusal)) {
+      LOG.warn("{}", reason);
+    }
+    refusal = reason;
+    return !reason.isEmpty();
+  }
+
+  Optional<String> refusal(BackupStore repository, BackupCatalog catalog, NodeState nodeState)
+      throws IOException {
+    return RepositoryOwnership.refusal(
+        config, repository, catalog, nodeState.group().groupId(), nodeState.state());
   }
 
   private void backUpIfDue(NodeState nodeState, @Nullable Runnable requested)
       throws IOException, InterruptedException {
     BackupStore repository = openStore();
     BackupCatalog catalog = repository.catalog();
+    if (isRefused(repository, catalog, nodeState)) {
+      return;
+    }
     repository.requireKey(catalog);
     if (!isDue(repository, catalog, nodeState) && requested == null) {
       return;

@@ -12,9 +12,11 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -50,6 +52,9 @@ public final class BackupStore {
    * messages. May be empty.
    */
   private final String node;
+
+  /** The group ID of the cluster whose timeline is current, or null if the catalog decides. */
+  private final @Nullable String selected;
 
   /**
    * A backup as it appears in a listing of the repository.
@@ -97,10 +102,12 @@ public final class BackupStore {
       List<String> backups, int files, int segments, long bytes, List<String> unreadable) {}
 
   BackupStore(Repository repository, ProgressListener progress) {
-    this(repository, progress, "");
+    this(repository, progress, "", null);
   }
 
-  private BackupStore(Repository repository, ProgressListener progress, String node) {
+  private BackupStore(
+      Repository repository, ProgressListener progress, String node, @Nullable String selected) {
+    this.selected = selected;
     this.node = node;
     this.repository = repository;
     this.progress = progress;
@@ -145,7 +152,49 @@ public final class BackupStore {
    * fix the named node's configuration.
    */
   public BackupStore onNode(String name) {
-    return new BackupStore(repository, progress, name);
+    return new BackupStore(repository, progress, name, selected);
+  }
+
+  /**
+   * Returns a view of this store whose current timeline is that of one cluster, whichever other
+   * clusters have used the repository.
+   *
+   * @param id the cluster's group ID, or a prefix of it
+   * @throws RequestException NOT_FOUND unless exactly one cluster in the repository matches
+   */
+  public BackupStore ofCluster(String id) throws IOException {
+    List<String> all = catalog().groupIds();
+    List<String> matching = all.stream().filter(it -> it.startsWith(id)).toList();
+    if (id.isEmpty() || matching.size() != 1) {
+      throw RequestException.notFound(
+          all.isEmpty()
+              ? "there is no backup in " + repository
+              : "\"%s\" does not identify a cluster in %s; the cluster IDs there are %s"
+                  .formatted(id, repository, String.join(", ", all)));
+    }
+    return new BackupStore(repository, progress, node, matching.getFirst());
+  }
+
+  /** Returns the prefix of a group ID that messages and tables show. */
+  public static String shortId(String groupId) {
+    return groupId.split("-", 2)[0];
+  }
+
+  /** Returns a filter for the selected cluster and its predecessors, or else for all clusters. */
+  Predicate<String> selectedGroups() throws IOException {
+    if (selected == null) {
+      return _ -> true;
+    }
+    Set<String> groups = new HashSet<>(Set.of(selected));
+    for (BackupCatalog.Cluster cluster : catalog().current()) {
+      cluster.head().timeline().segments().forEach(segment -> groups.add(segment.groupId()));
+    }
+    return groups::contains;
+  }
+
+  /** Returns the option, or on a node the setting, that selects a cluster. */
+  String selector(String groupId) {
+    return (node.isEmpty() ? "--cluster-id " : "mirror.cluster_id: ") + shortId(groupId);
   }
 
   Repository repository() {
@@ -161,7 +210,7 @@ public final class BackupStore {
   }
 
   BackupCatalog catalog() throws IOException {
-    return catalogStore.load();
+    return catalogStore.load(selected);
   }
 
   /**
@@ -351,7 +400,7 @@ public final class BackupStore {
    */
   BackupCatalog.Cluster currentCluster(BackupCatalog catalog) {
     Optional<CatalogEntry> latest = latestOnTimeline(catalog);
-    return catalog.active().stream()
+    return catalog.current().stream()
         .filter(cluster -> latest.filter(cluster::contains).isPresent())
         .max(Comparator.comparingLong(BackupCatalog.Cluster::last))
         .orElseThrow(
@@ -422,20 +471,12 @@ public final class BackupStore {
       BackupCatalog catalog, Predicate<CatalogEntry> filter) {
     requireReadable(catalog);
     List<CatalogEntry> candidates =
-        catalog.active().stream()
+        catalog.current().stream()
             .flatMap(it -> catalog.timeline(it).reversed().stream().filter(filter).limit(1))
             .distinct()
             .toList();
     if (candidates.size() > 1) {
-      throw RequestException.refused(
-          "%s has backups of %d clusters; choose one with --id %s"
-              .formatted(
-                  repository,
-                  candidates.size(),
-                  candidates.stream()
-                      .map(CatalogEntry::id)
-                      .sorted()
-                      .collect(Collectors.joining(" or --id "))));
+      throw ClusterChoice.refusal(this, catalog);
     }
     return BackupCatalog.last(candidates);
   }
@@ -447,7 +488,7 @@ public final class BackupStore {
   static void requireReadable(BackupCatalog catalog) {
     if (!catalog.problem().isEmpty()) {
       throw RequestException.corrupt(
-          "the current timeline is unknown because %s. Choose a backup with --id, or create a new one"
+          "the current timeline is unknown because %s. Choose a backup with --id, and add --latest to replay the archive on it; or create a new backup"
               .formatted(catalog.problem()));
     }
   }

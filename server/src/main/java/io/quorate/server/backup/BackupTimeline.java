@@ -2,10 +2,7 @@ package io.quorate.server.backup;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.quorate.cluster.TermHistory;
-import io.quorate.command.Bytes;
 import io.quorate.command.TermIndex;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -44,36 +41,6 @@ public record BackupTimeline(List<Segment> segments, long startSequence) {
             .map(span -> new Segment(groupId, span.firstTerm(), span.lastTerm(), span.lastIndex()))
             .toList(),
         0);
-  }
-
-  /**
-   * Returns the origin to store in the state of a promoted mirror, so that the new cluster's
-   * backups continue the timeline of the original cluster.
-   *
-   * @param origin the origin of the mirrored cluster, or empty if that started empty
-   */
-  public static Bytes originOfPromotion(
-      String groupId, List<TermHistory.Span> history, Bytes origin) {
-    List<Segment> all = new ArrayList<>();
-    if (!origin.isEmpty()) {
-      try {
-        all.addAll(
-            BackupManifest.parse(origin.array(), CatalogEntry.FORMAT, BackupTimeline.class)
-                .segments);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-    }
-    all.addAll(of(groupId, history).segments);
-    // A mirror does not know the repository, so each backup lowers this number to its own sequence.
-    return Bytes.wrap(BackupManifest.toJson(new BackupTimeline(all, Long.MAX_VALUE)));
-  }
-
-  /** Returns the timeline of a new cluster that was restored from a backup on this timeline. */
-  BackupTimeline followedBy(BackupTimeline restored, long startSequence) {
-    List<Segment> all = new ArrayList<>(segments);
-    all.addAll(restored.segments);
-    return new BackupTimeline(all, startSequence);
   }
 
   /**

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,7 +51,8 @@ final class CatalogStore {
     this.keyId = keyId;
   }
 
-  BackupCatalog load() throws IOException {
+  /** Reads the catalog. If a group ID is given, that cluster's timeline counts as current. */
+  BackupCatalog load(@Nullable String selected) throws IOException {
     // List the manifests before the catalog entries. An entry is written before its manifest and
     // deleted after it, so this order avoids seeing a new manifest without its entry.
     Set<String> manifests =
@@ -86,7 +88,7 @@ final class CatalogStore {
       Optional.ofNullable(cache.get(manifest)).ifPresent(entries::add);
       Optional.ofNullable(unreadable.get(manifest)).ifPresent(unknown::add);
     }
-    return new BackupCatalog(entries, unknown, sequence + 1, problem);
+    return new BackupCatalog(entries, unknown, sequence + 1, problem, selected);
   }
 
   private CatalogEntry read(String name, String hash) throws IOException {
@@ -153,7 +155,7 @@ final class CatalogStore {
    * locked the repository for pruning.
    */
   void deleteObsolete() throws IOException {
-    Set<CatalogEntry> current = new HashSet<>(load().backups());
+    Set<CatalogEntry> current = new HashSet<>(load(null).backups());
     for (Map.Entry<String, CatalogEntry> stored : cache.entrySet()) {
       if (stored.getKey().startsWith(PREFIX)
           && stored.getValue().describesBackup()

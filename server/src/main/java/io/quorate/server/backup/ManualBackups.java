@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -65,7 +66,7 @@ public final class ManualBackups implements BackupApi {
           "%s has no backup repository; set backup.repository and restart the node, or run `quorate backup create REPOSITORY`"
               .formatted(node));
     }
-    var _ = source(node);
+    var _ = nodeState(node);
     boolean isNew = !isInitialized();
     String warning =
         "%s is not a backup repository yet; check that its disk is mounted".formatted(repository);
@@ -100,7 +101,7 @@ public final class ManualBackups implements BackupApi {
         dryRun ? plan : running);
   }
 
-  private BackupJob.Source source(String node) {
+  private BackupScheduler.NodeState nodeState(String node) {
     return scheduler
         .nodeStates
         .get()
@@ -108,8 +109,7 @@ public final class ManualBackups implements BackupApi {
             () ->
                 RequestException.refused(
                     "%s cannot create a backup, because it is not ready or is a witness; send this request to another member, or run `quorate backup create`"
-                        .formatted(node)))
-        .source();
+                        .formatted(node)));
   }
 
   private boolean isInitialized() {
@@ -127,8 +127,13 @@ public final class ManualBackups implements BackupApi {
       if (!initialize && !store.repository().isInitialized()) {
         throw BackupScheduler.notInitialized(repository);
       }
+      BackupScheduler.NodeState node = nodeState(started.node());
+      Optional<String> refusal = scheduler.refusal(store, store.catalog(), node);
+      if (refusal.isPresent()) {
+        throw RequestException.refused(refusal.get());
+      }
       var options = new BackupJob.Options(false, false, scheduler.config.bytesPerSecond());
-      BackupJob.Result result = scheduler.environment.run(store, source(started.node()), options);
+      BackupJob.Result result = scheduler.environment.run(store, node.source(), options);
       String id = result.backup().id();
       String message =
           "created backup %s in %s: %d bytes, of which %d were uploaded"

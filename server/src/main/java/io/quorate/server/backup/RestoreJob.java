@@ -1,6 +1,5 @@
 package io.quorate.server.backup;
 
-import io.quorate.command.Bytes;
 import io.quorate.engine.ClusterStateReset;
 import io.quorate.engine.StateVerification;
 import io.quorate.server.api.RequestException;
@@ -14,6 +13,7 @@ import io.quorate.store.CorruptStateException;
 import io.quorate.store.DurableFiles;
 import io.quorate.store.StateDirectory;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -37,10 +37,15 @@ import org.jspecify.annotations.Nullable;
 public final class RestoreJob {
   private static final int READERS = 4;
 
+  /** The prefix of the objects that record the names given to {@link #once}. */
+  private static final String USED_NAMES = "restores/";
+
   private final BackupStore store;
   private final RestorePlan plan;
   private final BackupManifest backup;
   private @Nullable Contents contents;
+  private boolean detached;
+  private @Nullable String name;
 
   /** The size and the digest of a restored state. */
   public record Contents(long keys, long documents, String digest) {}
@@ -57,6 +62,21 @@ public final class RestoreJob {
     if (plan.entries() == 0) {
       contents = new Contents(backup.keys(), backup.documents(), backup.digest());
     }
+  }
+
+  /** Makes the new cluster a copy, which does not continue the repository. */
+  public void detach() {
+    detached = true;
+  }
+
+  /** Makes {@link #into} record a name in the repository before the new cluster can start. */
+  public void once(String name) {
+    this.name = name;
+  }
+
+  /** Returns whether a restore has recorded the name; see {@link #once}. */
+  public static boolean hasRun(BackupStore store, String name) throws IOException {
+    return store.repository().withoutKey().list(USED_NAMES).containsKey(USED_NAMES + name);
   }
 
   /**
@@ -130,8 +150,8 @@ public final class RestoreJob {
 
   /**
    * Records in the repository's catalog that {@link #into} created a new cluster, so that later
-   * restores default to that cluster's history. Writes nothing if the restored point is already the
-   * latest one, because the default would not change.
+   * restores default to that cluster's history. Writes nothing if the restore is detached, or if
+   * the restored point is already the default.
    *
    * @param groupId the group ID returned by {@link #into}
    * @return whether the repository's current history (timeline) changed
@@ -141,7 +161,9 @@ public final class RestoreJob {
   public boolean recordNewCluster(String groupId) throws IOException {
     BackupCatalog catalog = store.catalog();
     CatalogEntry entry = entry(catalog);
-    if (plan.latest() || (catalog.isOnlyLatest(entry) && !isArchivedAfter(entry))) {
+    if (detached
+        || (plan.latest() && !catalog.overridesDefault())
+        || (catalog.isOnlyLatest(entry) && !isArchivedAfter(entry))) {
       return false;
     }
     store.catalogStore().add(entry.restoredAs(groupId, 1, catalog.nextSequence(), plan.chain()));
@@ -240,6 +262,12 @@ public final class RestoreJob {
       members.add(GroupSpec.Member.of(profiles.get(i).address(directory.nodeId()), true));
     }
     installAll(directories.stream().map(directory -> directory.groupDirectory(groupId)).toList());
+    if (name != null) {
+      store
+          .repository()
+          .withoutKey()
+          .write(USED_NAMES + name, groupId.getBytes(StandardCharsets.UTF_8));
+    }
     GroupSpec group = new GroupSpec(groupId, 1, members);
     for (int i = 0; i < directories.size(); i++) {
       directories.get(i).enter(group, profiles.get(i).memberListWithoutOwnAddress());
@@ -329,9 +357,13 @@ public final class RestoreJob {
   private Checkpoint begin(Path copy, Path initial) throws IOException {
     BackupCatalog catalog = store.catalog();
     BackupTimeline restored = entry(catalog).timeline().extendedBy(backup.groupId(), plan.chain());
-    var origin = new BackupTimeline(restored.segments(), catalog.nextSequence());
+    var origin =
+        new ClusterOrigin(
+            restored.segments(),
+            catalog.nextSequence(),
+            detached ? List.of() : List.of(backup.groupId()));
     try {
-      return ClusterStateReset.begin(copy, initial, Bytes.wrap(BackupManifest.toJson(origin)));
+      return ClusterStateReset.begin(copy, initial, origin.toBytes());
     } catch (CorruptStateException e) {
       throw RequestException.corrupt(String.valueOf(e.getMessage()));
     }

@@ -44,11 +44,11 @@ public final class RestorePlanner {
     this.history =
         ArchiveHistory.load(
             store,
-            group -> groupId == null || group.equals(groupId),
+            groupId == null ? store.selectedGroups() : groupId::equals,
             backup -> backupId == null || backup.id().equals(backupId));
   }
 
-  /** Returns a planner for the whole repository. */
+  /** Returns a planner for the store's current timeline. */
   public static RestorePlanner of(BackupStore store) throws IOException {
     return new RestorePlanner(store, null, null);
   }
@@ -140,13 +140,13 @@ public final class RestorePlanner {
     }
     if (points.size() > 1) {
       throw RequestException.refused(
-          "%s has archives of %d clusters at that time; choose one with --id %s"
+          "%s has archives of %d clusters at that time; choose one with %s"
               .formatted(
                   store.repository(),
                   points.size(),
                   points.stream()
-                      .map(it -> it.branch().base().id())
-                      .collect(joining(" or --id "))));
+                      .map(it -> store.selector(it.branch().groupId()))
+                      .collect(joining(" or "))));
     }
     if (points.isEmpty() || !points.getFirst().complete()) {
       throw notRestorable(RestorableRange.formatTime(timeMs), alternative(points, timeMs));
@@ -196,7 +196,7 @@ public final class RestorePlanner {
   public List<RestorableRange> ranges() {
     BackupCatalog catalog = history.catalog();
     List<BackupCatalog.Cluster> clusters =
-        groupId == null ? catalog.active() : catalog.cluster(groupId).stream().toList();
+        groupId == null ? catalog.current() : catalog.cluster(groupId).stream().toList();
     return hasArchive() ? history.ranges(clusters.stream().map(history::head).toList()) : List.of();
   }
 

@@ -37,8 +37,16 @@ final class MirrorSettings {
           "The backup repository that this node serves: a directory or s3://BUCKET/PREFIX. Setting"
               + " it makes the node a file-based replica, which is read-only and does not contact"
               + " the cluster.");
+  static final Setting<String> CLUSTER_ID =
+      constant(
+          "mirror.cluster_id",
+          SettingTypes.LINE,
+          "",
+          "The ID of the cluster that a file-based replica serves, as `quorate backup list` shows"
+              + " it. Needed only if mirror.repository has backups of several clusters.");
 
-  static final List<Setting<?>> ALL = List.of(UPSTREAMS, FALLBACK, LOG_RETENTION_BYTES, REPOSITORY);
+  static final List<Setting<?>> ALL =
+      List.of(UPSTREAMS, FALLBACK, LOG_RETENTION_BYTES, REPOSITORY, CLUSTER_ID);
 
   private MirrorSettings() {}
 
@@ -53,7 +61,8 @@ final class MirrorSettings {
         settings.get(UPSTREAMS).stream().map(Address::toString).toList(),
         settings.get(FALLBACK),
         settings.get(LOG_RETENTION_BYTES),
-        settings.get(REPOSITORY));
+        settings.get(REPOSITORY),
+        settings.get(CLUSTER_ID));
   }
 
   private static <T> Setting<T> constant(

@@ -165,9 +165,14 @@ public record NodeConfig(
    * @param upstreams the {@code host:port} addresses to follow, in order of preference
    * @param fallback whether other nodes may be followed while no configured upstream is available
    * @param repository the backup repository to serve, or an empty string
+   * @param clusterId selects one of the clusters in the repository, unless it is empty
    */
   public record Mirror(
-      List<String> upstreams, boolean fallback, long logRetentionBytes, String repository) {
+      List<String> upstreams,
+      boolean fallback,
+      long logRetentionBytes,
+      String repository,
+      String clusterId) {
     /** Returns whether the node is a mirror or a file-based replica, rather than a member. */
     public boolean isEnabled() {
       return !upstreams.isEmpty() || !repository.isEmpty();
@@ -222,6 +227,7 @@ public record NodeConfig(
    * @param keyFile the file with the encryption key; an empty string disables encryption
    * @param pingUrl the URL to request after each successful backup, or an empty string
    * @param archive whether the log is continuously archived to the repository
+   * @param sharedRepository whether the repository may belong to an unrelated cluster
    */
   public record Backup(
       String repository,
@@ -231,7 +237,8 @@ public record NodeConfig(
       String keyFile,
       String pingUrl,
       boolean archive,
-      Duration archiveInterval) {
+      Duration archiveInterval,
+      boolean sharedRepository) {
     /** The default rate limit of manual and scheduled backups. */
     public static final int DEFAULT_MIB_PER_SECOND = 64;
   }
@@ -483,7 +490,8 @@ public record NodeConfig(
             settings.get(SettingCatalog.BACKUP_KEY_FILE),
             settings.get(SettingCatalog.BACKUP_PING_URL),
             settings.get(SettingCatalog.BACKUP_ARCHIVE),
-            settings.get(SettingCatalog.BACKUP_ARCHIVE_INTERVAL)),
+            settings.get(SettingCatalog.BACKUP_ARCHIVE_INTERVAL),
+            settings.get(SettingCatalog.BACKUP_SHARED_REPOSITORY)),
         new Election(
             settings.get(SettingCatalog.LEADER_TRANSFER_TIMEOUT),
             settings.get(SettingCatalog.FAST_FAILOVER),

@@ -610,6 +610,13 @@ final class SettingCatalog {
           "The repository for scheduled backups: a directory or s3://BUCKET/PREFIX. Scheduled"
               + " backups start once the repository exists. Any node may create a backup, so all"
               + " nodes need access to it.");
+  static final Setting<Boolean> BACKUP_SHARED_REPOSITORY =
+      constant(
+          "backup.shared_repository",
+          SettingTypes.BOOLEAN,
+          false,
+          "Whether the nodes write to backup.repository even if it belongs to an unrelated cluster."
+              + " Restores from such a repository need --cluster-id.");
   static final Setting<Duration> BACKUP_INTERVAL =
       constant(
           "backup.interval",

@@ -38,6 +38,10 @@ public final class BackupMetrics {
         "quorate.backup.interval.seconds",
         "Configured time between backups",
         () -> status.get().getIntervalMs() / 1e3);
+    meters.gauge(
+        "quorate.backup.refused",
+        "1 if the backup repository belongs to another cluster, so that nothing is written to it",
+        () -> status.get().getRefusal().isEmpty() ? 0 : 1);
     meters.counter(
         "quorate.backup.failures",
         "Failed attempts to create or prune a scheduled backup",

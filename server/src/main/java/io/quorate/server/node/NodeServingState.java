@@ -260,6 +260,7 @@ final class NodeServingState implements NodeHealth {
                       profile.grpc(),
                       status.getAppliedIndex()),
                   group.spec(),
+                  group.archiveSource().state(),
                   BackupScheduler.rank(
                       profile.name(),
                       status.getLeader(),

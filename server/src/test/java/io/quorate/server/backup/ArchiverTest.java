@@ -7,10 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.TermIndex;
+import io.quorate.engine.ClusterStateReset;
 import io.quorate.proto.v1.ArchiveStatus;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.store.Checkpoint;
 import io.quorate.store.DurableFiles;
+import io.quorate.store.StateDirectory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -20,6 +23,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -35,6 +39,8 @@ class ArchiverTest {
   private @Nullable Path key;
   private Instant now = Instant.now();
   private ArchivingNode node;
+
+  private boolean shared;
 
   @BeforeEach
   void open() throws IOException {
@@ -153,6 +159,85 @@ class ArchiverTest {
     assertTrue(failure.error().getMessage().contains("2 clusters"), failure::toString);
     node.settle();
     assertEquals(3, store().list().size());
+  }
+
+  @Test
+  void anUnrelatedClusterDoesNotArchiveIntoTheRepository() throws Exception {
+    // The first cluster owns the repository even before its base backup is complete.
+    assertTrue(node.archiver.archive(false));
+    ArchivingNode unrelated = startUnrelated();
+    unrelated.settle();
+    node.settle();
+    unrelated.settle();
+    String error = unrelated.archiver.status().getError();
+    assertTrue(error.contains("backup.shared_repository"), error);
+    assertEquals(List.of(node.groupId()), new ArchiveStore(store()).groups());
+    assertCompleteAfterSettling(1, 0);
+  }
+
+  @Test
+  void aManualBackupDoesNotMakeTheRepositoryShared() throws Exception {
+    node.settle();
+    ArchivingNode unrelated = startUnrelated();
+    new BackupJob(store(), unrelated.data).run(unrelated.data.asSource());
+    assertFalse(unrelated.archiver.archive(false));
+    node.term++;
+    assertTrue(node.archiver.archive(false));
+  }
+
+  @Test
+  void clustersThatShareARepositoryAreRestoredAndPrunedSeparately() throws Exception {
+    node.settle();
+    node.put("only in the archive");
+    node.settle();
+    shared = true;
+    ArchivingNode other = startUnrelated();
+    other.settle();
+    other.put("second");
+    other.put("third");
+    other.settle();
+    var job = new BackupJob(store(), other.data, BackupJob.Options.scheduled(0));
+    assertEquals(
+        1, store().pruneScheduled(1, job.run(other.data.asSource()).backup()).backups().size());
+    assertEquals(List.of(), store().prune(1, false).backups());
+
+    for (ArchivingNode each : List.of(node, other)) {
+      BackupStore selected = store().ofCluster(BackupStore.shortId(each.groupId()));
+      var restore = new RestoreJob(selected, RestorePlanner.of(selected).latest());
+      restore.verify();
+      assertEquals(each.data.engine().digest().root(), restore.contents().orElseThrow().digest());
+      assertFalse(restore.recordNewCluster("test"));
+    }
+    assertThrows(RequestException.class, () -> store().ofCluster("unknown"));
+
+    // A time at which only the other cluster was archived must not select that cluster.
+    now = now.plusSeconds(3_600);
+    other.put("later");
+    other.settle();
+    assertEquals(
+        4, RestorePlanner.of(store().ofCluster(other.groupId())).atTime(now).target().index());
+    var first = RestorePlanner.of(store().ofCluster(node.groupId()));
+    assertThrows(RequestException.class, () -> first.atTime(now));
+  }
+
+  @Test
+  void restoringAReplacedClusterMakesItTheDefaultAgain() throws Exception {
+    node.settle();
+    ArchivingNode copy = startRestoredCopy();
+    copy.put("only in the copy");
+    copy.settle();
+    BackupStore original = store().ofCluster(node.groupId());
+    assertTrue(
+        new RestoreJob(original, RestorePlanner.of(original).latest()).recordNewCluster("a"));
+    assertEquals(node.groupId(), RestorePlanner.of(store()).latest().backup().groupId());
+  }
+
+  @Test
+  void aPromotedMirrorContinuesOnlyTheRepositoryOfItsCluster() throws Exception {
+    node.settle();
+    assertFalse(promoteMirrorOf(startUnrelated()).archiver.archive(false));
+    node = promoteMirrorOf(promoteMirrorOf(node));
+    assertCompleteAfterSettling(2, 0);
   }
 
   @Test
@@ -458,6 +543,28 @@ class ArchiverTest {
     return start(new SourceNode(group, groupId, 2), group, 2);
   }
 
+  private ArchivingNode promoteMirrorOf(ArchivingNode source) throws IOException {
+    Path directory = Files.createTempDirectory(temp, "promoted");
+    Checkpoint initial =
+        ClusterStateReset.begin(
+            source.data.engine().checkpoint(directory.resolve("copy")).directory(),
+            directory.resolve("initial"),
+            (history, origin) -> ClusterOrigin.ofPromotion(source.groupId(), history, origin));
+    new StateDirectory(directory.resolve("state")).install(initial);
+    var data = new SourceNode(directory, UUID.randomUUID().toString(), 2);
+    ArchivingNode promoted = start(data, directory, 2);
+    promoted.put("promoted");
+    return promoted;
+  }
+
+  private ArchivingNode startUnrelated() throws IOException {
+    Path directory = Files.createTempDirectory(temp, "unrelated");
+    var data = new SourceNode(directory, UUID.randomUUID().toString(), 7);
+    ArchivingNode unrelated = start(data, directory, 7);
+    unrelated.put("unrelated");
+    return unrelated;
+  }
+
   private ArchivingNode start(String name) throws IOException {
     Path directory = Files.createDirectory(temp.resolve(name));
     return start(new SourceNode(directory), directory, 7);
@@ -473,7 +580,8 @@ class ArchiverTest {
             key == null ? "" : key.toString(),
             "",
             true,
-            Duration.ofSeconds(1));
+            Duration.ofSeconds(1),
+            shared);
     nodes.add(new ArchivingNode(data, directory, term, config, () -> now));
     return nodes.getLast();
   }

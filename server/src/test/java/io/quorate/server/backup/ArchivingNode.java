@@ -35,7 +35,7 @@ final class ArchivingNode implements ArchiveSource, AutoCloseable {
 
   private final Path directory;
   private final InstantSource clock;
-  private final LocalState state = new LocalState(Runnable::run);
+  private final LocalState state;
 
   ArchivingNode(
       SourceNode data, Path directory, long term, NodeConfig.Backup config, InstantSource clock) {
@@ -43,13 +43,15 @@ final class ArchivingNode implements ArchiveSource, AutoCloseable {
     this.directory = directory;
     this.term = term;
     this.clock = clock;
-    state.onOpened(data.engine());
+    this.state = data.state();
     var group = new GroupSpec(groupId(), 1, List.of());
     this.scheduler =
         new BackupScheduler(
             config,
             // The high rank keeps the schedule from creating backups that nothing requested.
-            () -> Optional.of(new BackupScheduler.NodeState(data.asSource(), group, 1_000_000)),
+            () ->
+                Optional.of(
+                    new BackupScheduler.NodeState(data.asSource(), group, state, 1_000_000)),
             new BackupScheduler.Environment() {
               @Override
               public BackupStore open() throws IOException {

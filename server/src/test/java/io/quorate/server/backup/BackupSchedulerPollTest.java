@@ -1,10 +1,12 @@
 package io.quorate.server.backup;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.quorate.command.ReplicaSet;
 import io.quorate.proto.v1.BackupStatus;
 import io.quorate.server.config.NodeConfig;
@@ -21,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -142,6 +145,43 @@ class BackupSchedulerPollTest {
     assertEquals(List.of(), backups.abandonedSince(old));
   }
 
+  @Test
+  void anUnrelatedClusterNeitherCreatesNorPrunesBackups() throws Exception {
+    BackupManifest original = manualBackup();
+    node.close();
+    group = new GroupSpec(UUID.randomUUID().toString(), 1, List.of());
+    node = new SourceNode(temp.resolve("reinstalled"), group.groupId(), 1);
+    node.put("key", "unrelated");
+    var scheduler = scheduler("");
+    elapsed = INTERVAL.multipliedBy(2);
+    assertFalse(scheduler.refresh());
+    assertTrue(status(scheduler).getRefusal().contains("(ID 11111111)"));
+    scheduler.poll();
+    assertEquals(List.of(original.id()), ids());
+  }
+
+  @Test
+  void closeWaitsUntilAnInterruptedBackupHasCleanedUp() throws Exception {
+    var started = new CountDownLatch(1);
+    var cleanUp = new CountDownLatch(1);
+    var scheduler = scheduler("");
+    scheduler.start();
+    scheduler.execute(
+        () -> {
+          started.countDown();
+          Uninterruptibles.awaitUninterruptibly(cleanUp);
+        });
+    started.await();
+    Thread closer = Thread.ofPlatform().start(scheduler::close);
+    try {
+      await().until(() -> !closer.isAlive() || closer.getState() == Thread.State.TIMED_WAITING);
+      assertTrue(closer.isAlive());
+    } finally {
+      cleanUp.countDown();
+    }
+    closer.join();
+  }
+
   private BackupManifest manualBackup() throws Exception {
     node.put("key", "manual");
     return new BackupJob(backups, node).run(node.asSource()).backup();
@@ -157,8 +197,9 @@ class BackupSchedulerPollTest {
 
   private BackupScheduler scheduler(String reportUrl) {
     return new BackupScheduler(
-        new NodeConfig.Backup("repository", INTERVAL, 1, 0, "", reportUrl, false, Duration.ZERO),
-        () -> Optional.of(new BackupScheduler.NodeState(node.asSource(), group, 0)),
+        new NodeConfig.Backup(
+            "repository", INTERVAL, 1, 0, "", reportUrl, false, Duration.ZERO, false),
+        () -> Optional.of(new BackupScheduler.NodeState(node.asSource(), group, node.state(), 0)),
         new BackupScheduler.Environment() {
           @Override
           public BackupStore open() {

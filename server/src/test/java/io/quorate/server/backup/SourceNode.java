@@ -12,6 +12,7 @@ import io.quorate.server.replication.snapshot.ChunkStream;
 import io.quorate.server.replication.snapshot.EngineCheckpointFactory;
 import io.quorate.server.replication.snapshot.Manifest;
 import io.quorate.server.replication.snapshot.TransferConfig;
+import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.StateDirectory;
 import io.quorate.store.StoreOptions;
@@ -99,6 +100,12 @@ final class SourceNode implements CheckpointDownloadClient, AutoCloseable {
     engine.apply(
         term, index, new Entry(index, index, puts.stream().map(ProposedCommand::of).toList()));
     digests.put(index, engine.digest().root());
+  }
+
+  LocalState state() {
+    var state = new LocalState(Runnable::run);
+    state.onOpened(engine);
+    return state;
   }
 
   Engine engine() {

@@ -310,6 +310,9 @@ class MetricsTest {
     assertSample("quorate_backup_age_seconds" + TAGS, "1.5");
     assertSample("quorate_backup_interval_seconds" + TAGS, "60.0");
     assertSample("quorate_backup_failures_total" + TAGS, "2.0");
+    assertSample("quorate_backup_refused" + TAGS, "0.0");
+    status.setRefusal("belongs to another cluster");
+    assertSample("quorate_backup_refused" + TAGS, "1.0");
   }
 
   @Test

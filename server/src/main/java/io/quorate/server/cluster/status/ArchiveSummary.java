@@ -52,7 +52,7 @@ final class ArchiveSummary {
             .setBytes(reports.stream().mapToLong(ArchiveStatus::getBytes).sum())
             // A description starts with its time, so the last one in order is the latest.
             .setLastGap(Collections.max(reports.stream().map(ArchiveStatus::getLastGap).toList())));
-    if (!error.isEmpty()) {
+    if (!error.isEmpty() && !status.getWarningsList().contains(error)) {
       status.addWarnings("the archive's recovery point is not advancing: " + error);
     }
     if (reports.stream().map(ArchiveStatus::getRepository).distinct().count() > 1) {

@@ -33,9 +33,14 @@ final class BackupSummary {
             reports,
             Comparator.comparingLong(
                 report -> report.hasAgeMs() ? report.getAgeMs() : Long.MAX_VALUE));
+    String refusal = Collections.max(reports.stream().map(BackupStatus::getRefusal).toList());
+    if (!refusal.isEmpty()) {
+      status.addWarnings(refusal);
+    }
     status.setBackup(
         freshest.toBuilder()
             .clearError()
+            .setRefusal(refusal)
             .setFailures(reports.stream().mapToLong(BackupStatus::getFailures).sum()));
     if (freshest.getAgeMs() > OVERDUE * freshest.getIntervalMs()) {
       status.addWarnings(

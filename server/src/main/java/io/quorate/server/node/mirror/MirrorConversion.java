@@ -4,7 +4,7 @@ import io.quorate.command.TermIndex;
 import io.quorate.engine.ClusterStateReset;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.PromoteMirrorReply;
-import io.quorate.server.backup.BackupTimeline;
+import io.quorate.server.backup.ClusterOrigin;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.raft.GroupSpec;
@@ -49,7 +49,7 @@ final class MirrorConversion {
         ClusterStateReset.begin(
             copy.directory(),
             staged.root().resolve("initial"),
-            (history, origin) -> BackupTimeline.originOfPromotion(sourceGroupId, history, origin));
+            (history, origin) -> ClusterOrigin.ofPromotion(sourceGroupId, history, origin));
     new StateDirectory(staged.state()).install(initial);
     staged.markInstalled(initial.applied().index());
     return copy.applied();

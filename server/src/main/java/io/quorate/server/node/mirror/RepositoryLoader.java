@@ -60,12 +60,14 @@ final class RepositoryLoader {
       state.reopen();
     }
     String keyFile = config.backup().keyFile();
-    BackupStore store =
+    BackupStore all =
         BackupStore.open(
                 config.mirror().repository(),
                 keyFile.isEmpty() ? null : Path.of(keyFile),
                 (_, _, _) -> requireRunning())
             .onNode(config.node().name());
+    String clusterId = config.mirror().clusterId();
+    BackupStore store = clusterId.isEmpty() ? all : all.ofCluster(clusterId);
     TermIndex before = state.applied();
     return CompleteCopyFinder.load(store, (plan, skipped) -> load(store, plan, skipped, before));
   }

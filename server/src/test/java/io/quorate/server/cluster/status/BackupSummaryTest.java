@@ -30,6 +30,13 @@ class BackupSummaryTest {
   }
 
   @Test
+  void warnsOnceIfTheRepositoryBelongsToAnotherCluster() {
+    var refused = report().setRefusal("refused");
+    var status = summary(node("n1", report()), node("n2", refused), node("n3", refused));
+    assertEquals(List.of("refused"), status.getWarningsList());
+  }
+
+  @Test
   void reportsNothingWithoutASchedule() {
     assertFalse(summary(NodeStatus.getDefaultInstance()).hasBackup());
   }
