@@ -33,6 +33,7 @@ prints replicas render --set tls.enabled=false,replicas=4
 prints replicaCount render --set tls.enabled=false,replicaCount=5
 prints existingClaim render --set tls.enabled=false,backup.repository=/backups
 prints "release name" helm template my.db "$chart" --set tls.enabled=false
+prints restore.name render --set tls.enabled=false,restore.repository=s3://bucket/a
 prints clientSecretName render --set tls.secretName=tls,serviceMonitor.enabled=true
 
 step "every variant passes the restricted profile"
@@ -52,6 +53,7 @@ await kubectl get servicemonitors
 for values in \
   tls.enabled=false,podAntiAffinity=preferred,serviceMonitor.enabled=true \
   tls.secretName=tls,replicas=5,serviceMonitor.enabled=true,serviceMonitor.clientSecretName=prometheus,serviceMonitor.labels.release=a \
+  'tls.secretName=tls,restore.name=a,restore.repository=s3://bucket/a,restore.options={--detached},backup.credentialsSecret=s3' \
   tls.secretName=tls,backup.repository=s3://bucket/a,backup.credentialsSecret=s3,persistence.storageClassName=fast,priorityClassName=high \
   'tls.secretName=tls,nodeSelector.disk=ssd,tolerations[0].operator=Exists,imagePullSecrets[0].name=a,extraEnv[0].name=A,podAnnotations.a=b'; do
   render --set "$values" | kubectl apply --dry-run=server --validate=strict --warnings-as-errors -f - >/dev/null
@@ -95,9 +97,9 @@ project_volume() {
   done
 }
 
-# Starts pod quorate-$1 as user 7400 on a read-only root. Its volumes persist across restarts.
+# Starts pod quorate-$1 as user 7400 on a read-only root, after its init container. Its volumes persist across restarts.
 start_pod() {
-  local name=quorate-$1 root=$work/quorate-$1 volume path arguments variables
+  local name=quorate-$1 root=$work/quorate-$1 volume path arguments variables run
   pod_spec >pod.json
   if [ ! -d "$root" ]; then
     cp -al "$target/roots/minimal" "$root" && cp -al "$tree/bin" "$tree/lib" "$root/usr/"
@@ -109,13 +111,16 @@ start_pod() {
     [ "$volume" = backups ] || volume=$name-volumes/$volume
     install -d -m 2775 -g 7400 "$volume"
     project_volume "${volume#*/}" "$volume"
-    mountpoint --quiet "$root$path" || mount --bind "$volume" "$root$path"
+    ! mountpoint --quiet "$root$path" || umount "$root$path"
+    mount --bind "$volume" "$root$path"
   done < <(jq -r '.containers[0].volumeMounts[] | .name + " " + .mountPath' pod.json)
-  mapfile -t arguments < <(jq -r '.containers[0].args[]' pod.json)
   mapfile -t variables < <(jq -r --arg pod "$name" \
     '.containers[0].env[] | .name + "=" + (.value // $pod | sub("\\$\\(QUORATE_NODE_NAME\\)"; $pod))' pod.json)
-  env -i "PATH=$PATH" "${variables[@]}" nsenter --net="/run/netns/h$(($1 + 1))" chroot --userspec=7400:7400 "$root" \
-    /usr/bin/quorate "${arguments[@]}" &>>"$name.log" &
+  run=(env -i "PATH=$PATH" "${variables[@]}" nsenter --net="/run/netns/h$(($1 + 1))" chroot --userspec=7400:7400 "$root")
+  mapfile -t arguments < <(jq -r '.initContainers[0] // empty | (.command + .args)[]' pod.json)
+  [ ${#arguments[@]} = 0 ] || "${run[@]}" "${arguments[@]}" &>"$name-init.log"
+  mapfile -t arguments < <(jq -r '.containers[0].args[]' pod.json)
+  "${run[@]}" /usr/bin/quorate "${arguments[@]}" &>>"$name.log" &
   pids[$1]=$!
 }
 
@@ -163,8 +168,37 @@ await prints '2 more voters may fail' quorate status
 prints '^hello$' quorate kv get greeting
 quorate status
 
-step "a new release uses a wildcard certificate"
+step "a new release restores the archive into new volumes"
+helm upgrade quorate "$chart" --reuse-values --set backup.archive=true >/dev/null
 for n in 0 1 2 3 4; do stop_pod $n; done
+for n in 0 1 2; do start_pod $n; done
+await quorate kv put archived yes
+await prints 'archive: recovery point' quorate status
+leader=$(quorate leader show -o json | jq -r .leader)
+stop_pod "${leader#quorate-}"
+for n in 0 1 2; do [ "quorate-$n" = "$leader" ] || stop_pod $n; done
+restore=replicas=3,allowBootstrap=true,restore.name=first,restore.repository=/backups/repository
+prints Forbidden helm upgrade quorate "$chart" --reuse-values --set $restore
+helm get values quorate -o yaml >values.yaml
+helm uninstall quorate
+helm install quorate "$chart" --values values.yaml --set $restore
+for n in 2 1 0; do start_pod $n; done
+prints '^Restored ' cat quorate-0-init.log
+await prints '1 more voter may fail.*archive: recovery point|archive: recovery point.*1 more voter may fail' quorate status
+prints '^yes$' quorate kv get archived
+
+step "a pod does not restore again, with or without its volume"
+quorate kv put greeting restored
+stop_pod 0 && start_pod 0
+prints 'already belongs to a node' cat quorate-0-init.log
+stop_pod 0
+find quorate-0-volumes/data-first -mindepth 1 -delete
+start_pod 0
+prints 'has already run' cat quorate-0-init.log
+await prints '^restored$' quorate kv get greeting --endpoints "quorate-0.$domain:7400"
+
+step "a new release uses a wildcard certificate"
+for n in 0 1 2; do stop_pod $n; done
 helm uninstall quorate
 find quorate-?-volumes -mindepth 2 -delete
 openssl req -x509 -CA tls/ca.pem -CAkey tls/ca-key.pem -days 1 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc \

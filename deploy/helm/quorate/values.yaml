@@ -57,6 +57,15 @@ backup:
   # A ReadWriteMany claim, which every pod mounts at /backups.
   existingClaim: ""
 
+# Starts a new release from a backup repository; see README.md. It uses the Secrets and the claim under backup.
+restore:
+  # A name that no earlier restore has used. It is part of the volumes' names, so keep it for the life of the release.
+  name: ""
+  # The repository to restore from. The restore must be able to write to it.
+  repository: ""
+  # Options of `quorate backup restore`, such as --cluster-id=1b2c3d4e or --at=2026-12-31T18:00Z.
+  options: []
+
 serviceMonitor:
   # Requires the Prometheus Operator.
   enabled: false

@@ -41,7 +41,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
       "node.data_dir" "/var/lib/quorate/data"
       "listen.host" "0.0.0.0"
       "members" $members
-      "membership.allow_bootstrap" .Values.allowBootstrap -}}
+      "membership.allow_bootstrap" (and .Values.allowBootstrap (not .Values.restore.name)) -}}
 {{- if .Values.tls.enabled -}}
   {{- $_ := set $config "tls.ca_path" (printf "/etc/quorate/tls/%s" (include "quorate.caFile" .)) -}}
   {{- $_ := set $config "auth.required" .Values.auth.required -}}
@@ -49,8 +49,8 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
   {{- $_ := set $config "insecure" true -}}
 {{- end -}}
 {{- with .Values.backup -}}
-  {{- if and (hasPrefix "/" .repository) (not .existingClaim) -}}
-    {{- fail "backup.repository is a directory, so backup.existingClaim must name a ReadWriteMany claim" -}}
+  {{- if and (or (hasPrefix "/" .repository) (hasPrefix "/" $.Values.restore.repository)) (not .existingClaim) -}}
+    {{- fail "the repository is a directory, so backup.existingClaim must name a ReadWriteMany claim" -}}
   {{- end -}}
   {{- if .repository -}}
     {{- $_ := set $config "backup.repository" .repository -}}
@@ -60,7 +60,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
     {{- if .encryptionKeySecret -}}
       {{- $_ := set $config "backup.key_file" "/etc/quorate/backup/backup.key" -}}
     {{- end -}}
-  {{- else if or .archive .credentialsSecret .encryptionKeySecret .existingClaim -}}
+  {{- else if or .archive (and (not $.Values.restore.repository) (or .credentialsSecret .encryptionKeySecret .existingClaim)) -}}
     {{- fail "backup.repository is required by the other backup values; without it, no backups are created" -}}
   {{- end -}}
 {{- end -}}
@@ -90,4 +90,50 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 
 {{- define "quorate.tlsSecret" -}}
 {{ required "tls.secretName must name a Secret with the certificates (see the chart's README.md); to run without encryption and authentication, set tls.enabled to false" .Values.tls.secretName }}
+{{- end -}}
+
+{{/* The name of the data volumes. Each restore gets new ones, and Kubernetes rejects a change of this name in an existing release. */}}
+{{- define "quorate.claim" -}}
+data{{ with .Values.restore.name }}-{{ . }}{{ end }}
+{{- end -}}
+
+{{/* The fields that the node's container and the restore's container have in common. */}}
+{{- define "quorate.container" -}}
+image: {{ printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+env:
+  - name: QUORATE_NODE_NAME
+    valueFrom:
+      fieldRef: {fieldPath: metadata.name}
+  - name: QUORATE_ADVERTISE_HOST
+    value: $(QUORATE_NODE_NAME).{{ include "quorate.peerDomain" . }}
+  {{- if .Values.tls.enabled }}
+  - name: QUORATE_TLS_CERT_PATH
+    value: /etc/quorate/tls/{{ ternary "tls.crt" "$(QUORATE_NODE_NAME).pem" .Values.tls.wildcard }}
+  - name: QUORATE_TLS_KEY_PATH
+    value: /etc/quorate/tls/{{ ternary "tls.key" "$(QUORATE_NODE_NAME)-key.pem" .Values.tls.wildcard }}
+  {{- end }}
+  {{- with .Values.extraEnv }}{{ toYaml . | nindent 2 }}{{ end }}
+{{- with .Values.backup.credentialsSecret }}
+envFrom:
+  - secretRef: {name: {{ quote . }}}
+{{- end }}
+resources: {{- toYaml .Values.resources | nindent 2 }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+volumeMounts:
+  - {name: {{ include "quorate.claim" . }}, mountPath: /var/lib/quorate}
+  - {name: config, mountPath: /etc/quorate/config, readOnly: true}
+  - {name: tmp, mountPath: /tmp}
+  {{- if .Values.tls.enabled }}
+  - {name: tls, mountPath: /etc/quorate/tls, readOnly: true}
+  {{- end }}
+  {{- if .Values.backup.encryptionKeySecret }}
+  - {name: backup-key, mountPath: /etc/quorate/backup, readOnly: true}
+  {{- end }}
+  {{- if .Values.backup.existingClaim }}
+  - {name: backups, mountPath: /backups}
+  {{- end }}
 {{- end -}}

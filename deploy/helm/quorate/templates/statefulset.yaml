@@ -58,28 +58,29 @@ spec:
       {{ $key }}: {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- end }}
+      {{- with .Values.restore.repository }}
+      # Only the first pod restores, and the others join it. --once makes every later start skip the restore.
+      initContainers:
+        - name: restore
+          {{- include "quorate.container" $ | nindent 10 }}
+          command: [sh, -c, '[ "$QUORATE_NODE_NAME" != {{ $name }}-0 ] || exec quorate "$@"', sh]
+          args:
+            - backup
+            - restore
+            - {{ quote . }}
+            - --config=/etc/quorate/config/node.yaml
+            - --once={{ $.Release.Namespace }}.{{ $name }}.{{ required "restore.name is required, and must differ from that of every earlier restore" $.Values.restore.name }}
+            {{- if $.Values.backup.encryptionKeySecret }}
+            - --key-file=/etc/quorate/backup/backup.key
+            {{- end }}
+            {{- range $.Values.restore.options }}
+            - {{ quote . }}
+            {{- end }}
+      {{- end }}
       containers:
         - name: quorate
-          image: {{ printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | quote }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- include "quorate.container" . | nindent 10 }}
           args: [server, --config, /etc/quorate/config/node.yaml]
-          env:
-            - name: QUORATE_NODE_NAME
-              valueFrom:
-                fieldRef: {fieldPath: metadata.name}
-            - name: QUORATE_ADVERTISE_HOST
-              value: $(QUORATE_NODE_NAME).{{ include "quorate.peerDomain" . }}
-            {{- if .Values.tls.enabled }}
-            - name: QUORATE_TLS_CERT_PATH
-              value: /etc/quorate/tls/{{ ternary "tls.crt" "$(QUORATE_NODE_NAME).pem" .Values.tls.wildcard }}
-            - name: QUORATE_TLS_KEY_PATH
-              value: /etc/quorate/tls/{{ ternary "tls.key" "$(QUORATE_NODE_NAME)-key.pem" .Values.tls.wildcard }}
-            {{- end }}
-            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
-          {{- with .Values.backup.credentialsSecret }}
-          envFrom:
-            - secretRef: {name: {{ quote . }}}
-          {{- end }}
           ports:
             - {name: grpc, containerPort: 7400}
             - {name: raft, containerPort: 7401}
@@ -104,24 +105,6 @@ spec:
             # Delays SIGTERM until the Service has stopped sending new connections to this pod.
             preStop:
               exec: {command: [sleep, "5"]}
-          resources: {{- toYaml .Values.resources | nindent 12 }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
-          volumeMounts:
-            - {name: data, mountPath: /var/lib/quorate}
-            - {name: config, mountPath: /etc/quorate/config, readOnly: true}
-            - {name: tmp, mountPath: /tmp}
-            {{- if .Values.tls.enabled }}
-            - {name: tls, mountPath: /etc/quorate/tls, readOnly: true}
-            {{- end }}
-            {{- if .Values.backup.encryptionKeySecret }}
-            - {name: backup-key, mountPath: /etc/quorate/backup, readOnly: true}
-            {{- end }}
-            {{- if .Values.backup.existingClaim }}
-            - {name: backups, mountPath: /backups}
-            {{- end }}
       volumes:
         - name: config
           configMap: {name: {{ $name }}}
@@ -141,7 +124,7 @@ spec:
         {{- end }}
   volumeClaimTemplates:
     - metadata:
-        name: data
+        name: {{ include "quorate.claim" . }}
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.persistence.storageClassName }}
