@@ -1,10 +1,12 @@
 """Tests the client against a real cluster."""
 
 import asyncio
+import itertools
 import os
 import queue
 import ssl
 from collections.abc import AsyncIterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -126,6 +128,21 @@ def test_watch_reports_snapshot_changes_and_expiry(client: Client, name: str) ->
         assert summary(next_event(watch)) == ("expire", f"{name}/b")
     with pytest.raises(quorate.InvalidArgumentError), client.watch(name, cursor="malformed"):
         pass
+
+
+def test_watch_starts_at_a_revision_or_after_a_write(client: Client, name: str) -> None:
+    with ThreadPoolExecutor(16) as threads:
+        puts = list(threads.map(lambda i: client.put(name, str(i)), range(32)))
+    puts.sort(key=lambda put: put.revision)
+    for put, following in itertools.pairwise(puts):
+        with client.watch(name, after=put.token) as watch:
+            assert next_event(watch).revision == following.revision
+    with client.watch(name, start_revision=puts[5].revision) as watch:
+        assert next_event(watch).revision == puts[5].revision
+    with pytest.raises(quorate.FutureRevisionError), client.watch(name, start_revision=2**63 - 1):
+        pass
+    with pytest.raises(ValueError, match="at most one"):
+        client.watch(name, snapshot=True, start_revision=1)
 
 
 def test_lease_outlives_its_ttl_until_it_is_revoked(client: Client, name: str) -> None:

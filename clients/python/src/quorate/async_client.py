@@ -136,6 +136,8 @@ class AsyncClient(KeyMethods, DocumentMethods):
         collection: str | None = None,
         cursor: str | None = None,
         snapshot: bool = False,
+        start_revision: int | None = None,
+        after: str | None = None,
     ) -> AsyncWatch:
         """Returns a watch on one key, on the keys with a prefix, or on a collection's documents.
 
@@ -143,14 +145,22 @@ class AsyncClient(KeyMethods, DocumentMethods):
             key: The key to watch.
             prefix: The prefix to watch. An empty prefix matches every key.
             collection: The collection to watch.
-            cursor: The cursor of an earlier event or watch, after which to resume.
-            snapshot: Whether to report the existing data first. It is ignored if there is a cursor.
+            cursor: The cursor of an earlier event or watch, after which to resume. It overrides
+                the following arguments, of which at most one may be given.
+            snapshot: Whether to report the existing data first.
+            start_revision: Starts with the changes that have this revision or a higher one.
+            after: The token of a write. The watch reports every later change.
         """
         target = encode("key", key) | encode("prefix", prefix)
         target |= without_none({"collection": collection})
         if len(target) != 1:
             raise ValueError("specify exactly one of key, prefix and collection")
-        return AsyncWatch(self._calls, target, cursor, snapshot)
+        start = without_none(
+            {"snapshot": snapshot or None, "start_revision": start_revision, "after": after}
+        )
+        if len(start) > 1:
+            raise ValueError("specify at most one of snapshot, start_revision and after")
+        return AsyncWatch(self._calls, target, start if cursor is None else {"cursor": cursor})
 
     async def grant_lease(
         self, ttl: float, *, keep_alive: bool = True, on_lost: LossCallback | None = None

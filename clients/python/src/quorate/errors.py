@@ -166,9 +166,15 @@ class PageExpiredError(QuorateError):
 
 
 class CursorExpiredError(QuorateError):
-    """The changes after a watch cursor were discarded. Start a new watch with a snapshot."""
+    """The changes after a watch's position were discarded. Start a new watch with a snapshot."""
 
     code = "CURSOR_EXPIRED"
+
+
+class FutureRevisionError(QuorateError):
+    """A watch's start revision is higher than the cluster's next revision."""
+
+    code = "FUTURE_REVISION"
 
 
 class RolledBackError(QuorateError):

@@ -191,7 +191,8 @@ class AsyncLock:
         """Yields the current holder and then every change, starting again after any gap."""
         while True:
             try:
-                async with AsyncWatch(self._calls, encode("key", self._key), None, True) as watch:
+                target = encode("key", self._key)
+                async with AsyncWatch(self._calls, target, {"snapshot": True}) as watch:
                     holder = None
                     async for event in watch:
                         if event.type != "snapshot_complete":

@@ -31,12 +31,12 @@ class AsyncWatch:
     a gap, and `PermissionDeniedError` if access is revoked. One task at a time may read from it.
     """
 
-    def __init__(self, calls: Calls, target: Json, cursor: str | None, snapshot: bool) -> None:
+    def __init__(self, calls: Calls, target: Json, start: Json) -> None:
         self._calls = calls
         self._query = target | calls.read_options
-        self._snapshot = snapshot
-        self._cursor = cursor
-        self._received = cursor
+        # The position at which the next connection starts.
+        self._position = start
+        self._cursor: str | None = start.get("cursor")
         # A string in the queue is the cursor of a progress mark, and None wakes the consumer.
         self._queue = asyncio.Queue[WatchEvent | str | None](_BUFFERED_EVENTS)
         self._established = asyncio.Event()
@@ -132,10 +132,7 @@ class AsyncWatch:
             self._established.set()
 
     async def _read_connection(self) -> None:
-        start: Json = {"cursor": self._received}
-        if self._received is None:
-            start = {"snapshot": self._snapshot or None}
-        query = self._query | start
+        query = self._query | self._position
         request = Request(Kind.READ, "GET", "/v1/watch", self._calls.timeout, query, stream=True)
         response = await self._calls.transport.send(request)
         try:
@@ -147,7 +144,7 @@ class AsyncWatch:
                     self._cursor = item
                 else:
                     await self._queue.put(item)
-                self._received = data["cursor"]
+                self._position = {"cursor": data["cursor"]}
                 self._established.set()
             raise UnavailableError(f"{response.url.host} ended the watch")
         except UnavailableError:

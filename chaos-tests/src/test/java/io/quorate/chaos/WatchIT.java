@@ -380,7 +380,7 @@ class WatchIT {
     var beforeLoss = watches.stream().map(watch -> next(watch).cursor()).toList();
     assertEquals(beforeLoss.getFirst(), beforeLoss.getLast());
     cluster.node("n2").kill();
-    kv.put(PREFIX + "lost", "2");
+    var lost = kv.put(PREFIX + "lost", "2").revision();
     watches.forEach(watch -> assertEquals("2", next(watch).kv().orElseThrow().valueString()));
     cluster.node("n1").kill();
     cluster.node("n2").start();
@@ -397,6 +397,7 @@ class WatchIT {
     watches.forEach(watch -> assertThrows(RolledBackException.class, () -> next(watch)));
     var builder = promoted.watchPrefix(PREFIX);
     assertThrows(RolledBackException.class, builder.resumeAfter(watches.getFirst().cursor())::open);
+    assertThrows(RolledBackException.class, builder.startAtRevision(lost + 1)::open);
     try (var unaffected = builder.resumeAfter(beforeLoss.getFirst()).open()) {
       assertEquals("3", next(unaffected).kv().orElseThrow().valueString());
     }

@@ -71,6 +71,8 @@ public enum ErrorCode {
   ROLLED_BACK,
   /** The collection's embedder is unreachable or returned an invalid response. */
   EMBEDDER_FAILED,
+  /** A watch's start revision is higher than the cluster's next revision. */
+  FUTURE_REVISION,
   /** The calling thread was interrupted. Only the client uses this code. */
   CANCELLED
 }

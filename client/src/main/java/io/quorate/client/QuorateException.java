@@ -22,6 +22,7 @@ public abstract sealed class QuorateException extends RuntimeException
     permits AbortedException,
         CancelledException,
         EmbedderFailedException,
+        FutureRevisionException,
         RolledBackException,
         CursorExpiredException,
         ConcernNotMetException,

@@ -17,8 +17,9 @@ import java.util.concurrent.Flow;
  * }</pre>
  *
  * <p>A watch delivers every matching change once, in the order in which the cluster applied it. By
- * default, it starts at the current state. {@link #withSnapshot}, {@link #resumeAfter} and {@link
- * #startAfter} select another start; the last of these calls takes effect.
+ * default, it starts at the current state. {@link #withSnapshot}, {@link #resumeAfter}, {@link
+ * #startAfter} and {@link #startAtRevision} select another start; the last of these calls takes
+ * effect.
  *
  * <p>The view that created the builder supplies the read preference, which selects the node, the
  * consistency level, which determines how fresh the current state is, and the timeout for
@@ -64,12 +65,26 @@ public interface WatchBuilder {
   WatchBuilder resumeAfter(String cursor);
 
   /**
-   * Returns a builder that delivers the changes after an earlier read or write.
+   * Returns a builder that delivers every change after an earlier read or write, and none that the
+   * read or write has made or seen.
    *
    * @param token the token of that read or write
    * @return the new builder
    */
   WatchBuilder startAfter(ConsistencyToken token);
+
+  /**
+   * Returns a builder that delivers the changes with the given revision or a higher one. To
+   * continue after a read, a write or a complete transaction, pass its revision plus 1.
+   *
+   * <p>The watch fails with {@link RolledBackException} if the preceding revision was discarded.
+   * Unlike a cursor or a token, a revision does not identify its cluster.
+   *
+   * @param revision at least 1, and at most the cluster's current revision plus 1
+   * @return the new builder
+   * @throws IllegalArgumentException if the revision is less than 1
+   */
+  WatchBuilder startAtRevision(long revision);
 
   /** {@return a builder whose events omit values and metadata} */
   WatchBuilder withKeysOnly();
@@ -100,6 +115,7 @@ public interface WatchBuilder {
    *
    * @return the watch, which the caller must close
    * @throws InvalidArgumentException if the cursor is malformed, or the key or name is invalid
+   * @throws FutureRevisionException if the start revision is higher than the next revision
    * @throws OverloadedException if the caller or the nodes have too many watches
    * @throws QuorateException if the watch cannot be established within the timeout, or fails with
    *     one of the errors in the class description

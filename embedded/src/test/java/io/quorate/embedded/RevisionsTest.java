@@ -107,7 +107,7 @@ class RevisionsTest {
         var reader = connect();
         var unaffected = connect();
         var holder = connect()) {
-      writer.kv().put("balance", "100");
+      var kept = writer.kv().put("balance", "100").revision();
       unaffected.kv().get("balance");
       var repository = tempDir.resolve("backups");
       var backup = TestBackups.create(writer, repository);
@@ -139,6 +139,13 @@ class RevisionsTest {
           () -> reader.kv().put("balance", "160", PUT.ifUnchanged(seen)));
       assertEquals("20", reader.kv().get("balance").valueString().orElseThrow());
       assertEquals("20", unaffected.kv().get("balance").valueString().orElseThrow());
+
+      var watch = unaffected.kv().watch("balance");
+      assertThrows(RolledBackException.class, watch.startAtRevision(seen.revision() + 1)::open);
+      try (var resumed = watch.startAtRevision(kept + 1).open()) {
+        assertEquals(
+            rewritten.revision(), resumed.poll(Duration.ofSeconds(30)).orElseThrow().revision());
+      }
 
       var _ = writer.replication().replay(writer.replication().rollbacks().getFirst());
       assertTrue(writer.kv().get("session").kv().orElseThrow().ttl().isPresent());

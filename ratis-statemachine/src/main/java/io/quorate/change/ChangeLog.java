@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.quorate.command.Bytes;
 import io.quorate.command.KeyValue;
 import io.quorate.command.KeyValueCodec;
-import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.Change;
 import io.quorate.proto.internal.v1.Changes;
 import io.quorate.proto.internal.v1.CollectionChange;
@@ -15,7 +14,6 @@ import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.WriteTarget;
-import io.quorate.store.AppliedPosition;
 import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
@@ -68,14 +66,10 @@ public final class ChangeLog {
    * 1}.
    */
   private record Segment(long first, long count, long bytes, long lastTimeMs, ChangePosition last) {
-    static Segment decode(long first, Bytes stored, ChangePosition bound) {
+    static Segment decode(long first, Bytes stored) {
       ByteBuffer buffer = ByteBuffer.wrap(stored.array());
       return new Segment(
-          first,
-          buffer.getLong(),
-          buffer.getLong(),
-          buffer.getLong(),
-          ChangePosition.read(buffer, bound));
+          first, buffer.getLong(), buffer.getLong(), buffer.getLong(), ChangePosition.read(buffer));
     }
 
     Bytes encode() {
@@ -110,7 +104,7 @@ public final class ChangeLog {
 
   /**
    * The position of the change before {@link #first}. It shows whether a reader that knows only a
-   * log position has missed any changes.
+   * revision has missed any changes.
    */
   private ChangePosition lastTrimmed = ChangePosition.NONE;
 
@@ -145,18 +139,10 @@ public final class ChangeLog {
       log.openBytes = buffer.getLong();
       log.openFirstMs = buffer.getLong();
       log.openLastMs = buffer.getLong();
-      ChangePosition bound = buffer.hasRemaining() ? ChangePosition.NONE : appliedBound(state);
-      log.lastAppended = ChangePosition.read(buffer, bound);
-      log.lastTrimmed = ChangePosition.read(buffer, log.first == 1 ? ChangePosition.NONE : bound);
+      log.lastAppended = ChangePosition.read(buffer);
+      log.lastTrimmed = ChangePosition.read(buffer);
     }
     return log;
-  }
-
-  /** Returns an upper bound for the positions that an older release did not record. */
-  private static ChangePosition appliedBound(StateReader state) {
-    TermIndex applied =
-        AppliedPosition.read(state.get(ColumnFamily.META, Keyspace.APPLIED_KEY)).applied();
-    return new ChangePosition(applied.term(), applied.index(), 0);
   }
 
   /**
@@ -165,12 +151,10 @@ public final class ChangeLog {
    */
   public static ChangeLog open(StateReader state) {
     ChangeLog log = load(state);
-    var bound = new ChangePosition(log.lastAppended.term(), log.lastAppended.index(), 0);
     state.scanPrefix(
         ColumnFamily.META,
         Keyspace.CHANGE_SEGMENTS,
-        (key, value) ->
-            log.segments.add(Segment.decode(Keyspace.firstNumber(key), value.bytes(), bound)));
+        (key, value) -> log.segments.add(Segment.decode(Keyspace.firstNumber(key), value.bytes())));
     return log;
   }
 
@@ -313,7 +297,7 @@ public final class ChangeLog {
    * operation's result to deduplicate retries.
    *
    * @param operation the position of the operation in its log entry
-   * @param revision the operation's revision, or 0 if it has none
+   * @param revision the revision of the state after the operation
    * @param sessionId the ID of the operation's session, or 0 if it has none
    */
   public void endOperation(
@@ -432,7 +416,7 @@ public final class ChangeLog {
       batch.delete(ColumnFamily.META, Keyspace.changeSegment(segment.first));
     }
     segments.clear();
-    lastAppended = new ChangePosition(batch.term(), batch.index(), 0);
+    lastAppended = new ChangePosition(batch.term(), batch.index(), 0, lastAppended.revision());
     lastTrimmed = lastAppended;
     first = next;
     openFirst = next;

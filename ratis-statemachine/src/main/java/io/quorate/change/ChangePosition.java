@@ -8,25 +8,25 @@ import java.nio.ByteBuffer;
  * histories that have the same term and index, which two forced promotions can produce.
  *
  * @param wallMs the entry's wall clock, or 0 if the term and index are only an upper bound
+ * @param revision the revision of the state after the change's operation
  */
-public record ChangePosition(long term, long index, long wallMs) {
+public record ChangePosition(long term, long index, long wallMs, long revision) {
   /** The position before the first change. */
-  public static final ChangePosition NONE = new ChangePosition(0, 0, 0);
+  public static final ChangePosition NONE = new ChangePosition(0, 0, 0, 0);
 
-  static final int BYTES = 24;
+  static final int BYTES = 32;
 
   public static ChangePosition of(Change change) {
-    return new ChangePosition(change.getTerm(), change.getIndex(), change.getWallMs());
+    return new ChangePosition(
+        change.getTerm(), change.getIndex(), change.getWallMs(), change.getRevision());
   }
 
-  /** Reads a position, or returns {@code bound} if an older release wrote the record without it. */
-  static ChangePosition read(ByteBuffer buffer, ChangePosition bound) {
-    return buffer.hasRemaining()
-        ? new ChangePosition(buffer.getLong(), buffer.getLong(), buffer.getLong())
-        : bound;
+  static ChangePosition read(ByteBuffer buffer) {
+    return new ChangePosition(
+        buffer.getLong(), buffer.getLong(), buffer.getLong(), buffer.getLong());
   }
 
   ByteBuffer writeTo(ByteBuffer buffer) {
-    return buffer.putLong(term).putLong(index).putLong(wallMs);
+    return buffer.putLong(term).putLong(index).putLong(wallMs).putLong(revision);
   }
 }

@@ -16,15 +16,17 @@ public final class ResultCodec {
 
   /** Encodes the result of an operation together with its revision. */
   public static OperationResult encode(AppliedCommand applied) {
-    return encode(applied.result(), applied.revision());
+    return encode(applied.result(), applied.revision())
+        .setObservedRevision(applied.observedRevision())
+        .build();
   }
 
   /** Encodes a result that has no revision of its own, such as that of a step in a transaction. */
   public static OperationResult encode(Result result) {
-    return encode(result, 0);
+    return encode(result, 0).build();
   }
 
-  private static OperationResult encode(Result result, long revision) {
+  private static OperationResult.Builder encode(Result result, long revision) {
     var wire = OperationResult.newBuilder().setRevision(revision);
     switch (result) {
       case Result.PutDone(
@@ -100,7 +102,7 @@ public final class ResultCodec {
           wire.getUpdateDocumentsBuilder().addAllVersions(versions);
       case Result.Done() -> wire.getEmptyBuilder();
     }
-    return wire.build();
+    return wire;
   }
 
   public static Result decode(OperationResult wire) {

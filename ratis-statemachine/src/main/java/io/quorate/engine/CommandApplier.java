@@ -231,18 +231,25 @@ final class CommandApplier {
         sessions.defer(proposed, batch);
         return new AppliedCommand(result, batch.index(), false);
       }
-      var applied = new AppliedCommand(result, batch.index(), false, takeRevision());
+      var applied = withRevision(result);
       OperationResult recorded = ResultCodec.encode(applied);
       sessions.record(proposed, recorded, batch);
       recordDeleteTargets(proposed, result);
       changes.endOperation(
-          batch, ordinal, applied.revision(), proposed.sessionId(), proposed.sequence(), recorded);
+          batch,
+          ordinal,
+          revisions.current(batch),
+          proposed.sessionId(),
+          proposed.sequence(),
+          recorded);
       return applied;
     }
 
-    /** Returns the revision of the operation that was just executed, or 0 if it changed no data. */
-    private long takeRevision() {
-      return changes.hasDataChanges() ? revisions.take(batch) : 0;
+    /** Gives the operation that was just executed a revision, if it changed data. */
+    private AppliedCommand withRevision(Result result) {
+      long revision = changes.hasDataChanges() ? revisions.take(batch) : 0;
+      long observed = revision == 0 ? revisions.last() : 0;
+      return new AppliedCommand(result, batch.index(), false, "", revision, observed);
     }
 
     /**
@@ -264,16 +271,19 @@ final class CommandApplier {
         case KvOperation.Transaction transaction ->
             finished = TransactionApplier.expireKeys(transaction, batch, kv, documents);
       }
-      changes.endOperation(batch, ordinal, takeRevision(), 0, 0, null);
+      if (changes.hasDataChanges()) {
+        var _ = revisions.take(batch);
+      }
+      changes.endOperation(batch, ordinal, revisions.current(batch), 0, 0, null);
       return finished;
     }
 
     private AppliedCommand applyWithoutSession(ProposedCommand proposed, int ordinal) {
       Result result = executeWithinBudget(proposed, ordinal);
       recordDeleteTargets(proposed, result);
-      long revision = takeRevision();
-      changes.endOperation(batch, ordinal, revision, 0, 0, null);
-      return new AppliedCommand(result, batch.index(), false, revision);
+      AppliedCommand applied = withRevision(result);
+      changes.endOperation(batch, ordinal, revisions.current(batch), 0, 0, null);
+      return applied;
     }
 
     private AppliedCommand applyOnce(ProposedCommand proposed, IdempotencyKey key, int ordinal) {

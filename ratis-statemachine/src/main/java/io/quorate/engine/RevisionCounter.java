@@ -9,6 +9,7 @@ import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
 import io.quorate.store.StateReader;
 import java.nio.ByteBuffer;
+import java.util.OptionalLong;
 
 /**
  * Assigns a revision to each operation that changes a key, a document or a collection.
@@ -20,7 +21,8 @@ import java.nio.ByteBuffer;
  * <p>A promotion or a restore may discard writes whose revisions clients have seen. The counter
  * therefore jumps in each new epoch, to the wall-clock time in nanoseconds or to the entry's {@link
  * Entry#revisionBase}, whichever is higher. A history that makes less than one write per nanosecond
- * cannot have reached that number, provided that the clock has advanced since its own jump.
+ * cannot have reached that number, provided that the clock has advanced since its own jump. Every
+ * jump is recorded, so a revision within one is known to belong to a discarded history.
  *
  * <p>If a batch fails to be written, replace this instance. Used only by the apply thread.
  */
@@ -39,6 +41,11 @@ final class RevisionCounter {
   private long epoch;
   private boolean dirty;
 
+  /** The revisions before and after the current entry's jump, which are equal if it has none. */
+  private long jumpFrom;
+
+  private long jumpTo;
+
   RevisionCounter(StateReader state) {
     Bytes stored = state.get(ColumnFamily.META, Keyspace.REVISION_KEY);
     if (stored == null) {
@@ -53,6 +60,33 @@ final class RevisionCounter {
     return last;
   }
 
+  /**
+   * Returns the last revision, or the index of the batch's entry if the log has no revisions yet.
+   */
+  long current(Batch batch) {
+    return last != 0 ? last : batch.index();
+  }
+
+  /** See {@link StateView#skipJumps}. */
+  static OptionalLong skipJumps(StateReader state, long revision) {
+    long[] reached = {revision};
+    boolean[] skipped = {false};
+    state.scan(
+        ColumnFamily.META,
+        Keyspace.revisionJump(revision + 1),
+        Keyspace.REVISION_JUMPS.prefixEnd(),
+        (key, value) -> {
+          long from = BigEndianLongs.get(value.bytes().array(), 0);
+          if (from != reached[0]) {
+            skipped[0] = from < reached[0];
+            return false;
+          }
+          reached[0] = Keyspace.firstNumber(key);
+          return true;
+        });
+    return skipped[0] ? OptionalLong.empty() : OptionalLong.of(reached[0]);
+  }
+
   /** Returns the last epoch whose jump has been made, or that needed none. */
   long epoch() {
     return epoch;
@@ -62,7 +96,9 @@ final class RevisionCounter {
     if (last == 0 && entry.version() < Entry.REVISIONS) {
       return;
     }
-    raise(Math.max(last == 0 ? batch.index() : 0, entry.revisionBase()));
+    raise(current(batch));
+    jumpFrom = last;
+    raise(entry.revisionBase());
     long current = TermHistory.epochOf(batch.term());
     // The entry that starts an epoch has an old version, no time and no writes.
     if (current != epoch && (entry.version() >= Entry.REVISIONS || entry.wallMs() != 0)) {
@@ -70,6 +106,7 @@ final class RevisionCounter {
       epoch = current;
       dirty = true;
     }
+    jumpTo = last;
     batch.setRevision(last + 1);
   }
 
@@ -91,6 +128,11 @@ final class RevisionCounter {
   }
 
   void endEntry(Batch batch) {
+    if (jumpTo > jumpFrom) {
+      Bytes from = Bytes.wrap(ByteBuffer.allocate(8).putLong(jumpFrom).array());
+      batch.put(ColumnFamily.META, Keyspace.revisionJump(jumpTo), from);
+      jumpFrom = jumpTo;
+    }
     if (dirty) {
       batch.put(
           ColumnFamily.META,

@@ -47,8 +47,10 @@ import io.quorate.store.StateReader;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 
 /**
  * A read-only snapshot of the state at one log position, unaffected by later entries. Not
@@ -130,6 +132,20 @@ public final class StateView implements AutoCloseable {
    */
   public long revision() {
     return head.revision();
+  }
+
+  /** Returns whether an epoch has begun, but the revision has not jumped for it yet. */
+  public boolean needsRevisionJump() {
+    return head.revisionEpoch() != TermHistory.epochOf(head.applied().term());
+  }
+
+  /**
+   * Returns the end of the jumps that directly follow a revision, or that revision if there are
+   * none. No write lies between the two. Returns empty if the revision is within a jump, where only
+   * a discarded history can have used it.
+   */
+  public OptionalLong skipJumps(long revision) {
+    return RevisionCounter.skipJumps(state, revision);
   }
 
   public ReplicatedSettings settings() {
@@ -267,32 +283,32 @@ public final class StateView implements AutoCloseable {
     return ChangeLogReader.summaries(reader, from, limit);
   }
 
-  /**
-   * Returns the sequence number of the first retained change log record after the given Raft log
-   * position. Uses exponential search from the end, because the position is usually recent.
-   */
+  /** Returns the counter of the first retained change after the given Raft log position. */
   public long firstChangeAfter(TermIndex position) {
+    return searchChanges(
+        change -> new TermIndex(change.getTerm(), change.getIndex()).compareTo(position) > 0);
+  }
+
+  /**
+   * Returns the counter of the first retained change that matches, or the next counter if none
+   * does. Uses exponential search from the end, because the result is usually recent.
+   *
+   * @param isLater a condition that holds for all changes after one for which it holds
+   */
+  public long searchChanges(Predicate<Change> isLater) {
     long low = firstChange();
     long high = operations() + 1;
     for (long step = 1; low < high; step = Math.min(2 * step, high)) {
       long probe = Math.max(high - step, (low + high) / 2);
-      if (isChangeAfter(probe, position)) {
+      List<ChangeRecord> found = changes(probe, 1);
+      // A change may be trimmed after this view was opened, which the caller's next read detects.
+      if (found.isEmpty() || isLater.test(found.getFirst().change())) {
         high = probe;
       } else {
         low = probe + 1;
       }
     }
     return low;
-  }
-
-  private boolean isChangeAfter(long counter, TermIndex position) {
-    List<ChangeRecord> found = changes(counter, 1);
-    if (found.isEmpty()) {
-      // The change was trimmed after this view was opened, which the caller's next read detects.
-      return true;
-    }
-    Change change = found.getFirst().change();
-    return new TermIndex(change.getTerm(), change.getIndex()).compareTo(position) > 0;
   }
 
   /** Returns the position of the last change, even if it has been trimmed. */

@@ -6,7 +6,6 @@ import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.IdempotencyKey;
 import io.quorate.command.Result;
-import io.quorate.command.ResultCodec;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
@@ -94,8 +93,7 @@ public final class IdempotencyTable {
               .formatted(key.key()));
     }
     try {
-      OperationResult result = OperationResult.parseFrom(record);
-      return new AppliedCommand(ResultCodec.decode(result), index, true, result.getRevision());
+      return AppliedCommand.duplicateOf(OperationResult.parseFrom(record), index);
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptStateException(
           "cannot decode the result of idempotency key \"" + key.key() + "\": " + e.getMessage());

@@ -27,7 +27,7 @@ record RecordedResult(long index, @Nullable OperationResult result) {
                 0),
             index,
             false)
-        : new AppliedCommand(ResultCodec.decode(result), index, true, result.getRevision());
+        : AppliedCommand.duplicateOf(result, index);
   }
 
   Result.Resolved toResolved() {

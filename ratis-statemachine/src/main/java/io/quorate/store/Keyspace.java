@@ -37,9 +37,10 @@ import java.nio.charset.StandardCharsets;
  *          'a'                            → applied term:8 index:8 time:8
  *          'v'                            → highest applied log entry version:4
  *          'r'                            → last revision:8, epoch of the last revision jump:8
+ *          'j' revision:8                 → the revision:8 from which the counter jumped to this one
  *          't'                            → lower bound on the expiration times of keys:8, keys with a time to live:8
- *          'c'                            → change log: first:8 next:8 bytes:8, open segment: first:8 bytes:8 firstTime:8 lastTime:8
- *          'g' first counter:8            → closed segment of the change log: count:8 bytes:8 lastTime:8
+ *          'c'                            → change log: first:8 next:8 bytes:8, open segment: first:8 bytes:8 firstTime:8 lastTime:8; see ChangeLog
+ *          'g' first counter:8            → closed segment of the change log: count:8 bytes:8 lastTime:8 ChangePosition
  *          'o'                            → timeline of the backup that the cluster was restored from, as JSON
  *          'h'                            → digest root:16 of the state that the header index matches; absent if there is no index
  *          'm' index:8                    → digest root:16
@@ -64,6 +65,7 @@ public final class Keyspace {
   public static final Bytes APPLIED_KEY = Bytes.utf8("a");
   public static final Bytes ENTRY_VERSION_KEY = Bytes.utf8("v");
   public static final Bytes REVISION_KEY = Bytes.utf8("r");
+  public static final Bytes REVISION_JUMPS = Bytes.utf8("j");
   public static final Bytes NEXT_KEY_EXPIRY_KEY = Bytes.utf8("t");
   public static final Bytes HEADER_INDEX_KEY = Bytes.utf8("h");
   public static final Bytes ORIGIN_KEY = Bytes.utf8("o");
@@ -199,6 +201,10 @@ public final class Keyspace {
 
   public static Bytes changeSegment(long firstCounter) {
     return key('g', firstCounter);
+  }
+
+  public static Bytes revisionJump(long to) {
+    return key('j', to);
   }
 
   public static Bytes digestRow(int row) {

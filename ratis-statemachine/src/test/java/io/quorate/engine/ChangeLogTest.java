@@ -24,10 +24,8 @@ import io.quorate.store.StateDirectory;
 import io.quorate.store.StoreOptions;
 import io.quorate.store.WorkBudget;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
 import java.util.Random;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -303,46 +301,20 @@ class ChangeLogTest extends EngineFixture {
   }
 
   @Test
-  void boundsThePositionsThatAnOlderReleaseDidNotRecord() {
+  void thePositionsOfTheLastAndTheLastTrimmedChangeSurviveARestart() {
     driver.run(new Command.Configure(2, 1 << 20, Long.MAX_VALUE, 60_000, 100, 1 << 20));
     for (int i = 0; i < 4; i++) {
       driver.put("k", "v");
     }
-    assertPositions(3, 5);
     driver.engine.flush();
     driver.close();
-    try (RocksStore store = new StateDirectory(directory).open(StoreOptions.SMALL)) {
-      var batch = new Batch(store, 1, driver.index, driver.timeMs, 0, new RecordHasher());
-      store.scanPrefix(
-          ColumnFamily.META,
-          Keyspace.CHANGE_SEGMENTS,
-          (key, value) -> {
-            batch.put(ColumnFamily.META, key, value.head(24));
-            return true;
-          });
-      Bytes counters =
-          Objects.requireNonNull(store.get(ColumnFamily.META, Keyspace.CHANGE_LOG_KEY));
-      batch.put(
-          ColumnFamily.META,
-          Keyspace.CHANGE_LOG_KEY,
-          Bytes.wrap(Arrays.copyOf(counters.array(), 56)));
-      store.write(batch);
-      store.flush();
-    }
-
     driver = new Driver(directory);
-    assertPositions(5, 5);
-    driver.put("k", "v");
-    assertPositions(5, 6);
-    driver.put("k", "v");
-    driver.put("k", "v");
-    assertPositions(6, 8);
-  }
-
-  private void assertPositions(long lastTrimmed, long last) {
+    driver.run(new LeaseOperation.Grant(3, 1_000));
     try (StateView view = driver.engine.view()) {
-      assertEquals(lastTrimmed, view.lastTrimmedChange().index());
-      assertEquals(last, view.lastChange().index());
+      assertEquals(4, view.lastTrimmedChange().index());
+      assertEquals(view.revision() - 1, view.lastTrimmedChange().revision());
+      assertEquals(6, view.lastChange().index());
+      assertEquals(view.revision(), view.lastChange().revision());
     }
   }
 

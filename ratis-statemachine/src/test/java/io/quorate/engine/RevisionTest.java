@@ -102,8 +102,7 @@ class RevisionTest extends EngineFixture {
     assertEquals(5, get().orElseThrow().createRevision());
     assertEquals(5, document().getRevision());
     assertEquals(
-        List.of(2L, 3L, 4L, 5L, 5L),
-        changes().stream().map(Change::getRevision).filter(revision -> revision != 0).toList());
+        List.of(2L, 3L, 3L, 3L, 4L, 5L, 5L), changes().stream().map(Change::getRevision).toList());
   }
 
   @Test

@@ -57,6 +57,16 @@ class SessionTest extends EngineFixture {
   }
 
   @Test
+  void aRetryReportsTheRevisionThatTheFirstAttemptSaw() {
+    long session = driver.openSession();
+    var nothing = new ProposedCommand(session, 1, 0, new KvOperation.Delete(Bytes.utf8("absent")));
+    var results = driver.entry(ProposedCommand.of(PUT), nothing, ProposedCommand.of(PUT));
+    long seen = results.getFirst().revision();
+    assertEquals(seen, results.get(1).stateRevision());
+    assertEquals(seen, driver.entry(nothing).getFirst().stateRevision());
+  }
+
+  @Test
   void aRetryInTheSameEntryIsADuplicateToo() {
     long session = driver.openSession();
     var results =

@@ -4,6 +4,7 @@ import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.EmptyArgumentCheck;
 import io.quorate.cli.ExitCode;
+import io.quorate.client.ConsistencyToken;
 import io.quorate.client.CursorExpiredException;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.RolledBackException;
@@ -36,6 +37,7 @@ import picocli.CommandLine.Parameters;
       "  quorate watch config/",
       "  quorate watch config/ --snapshot -o json",
       "  quorate watch --key config/mode --limit 1",
+      "  quorate watch config/ --start-revision 42",
       "  quorate watch --collection articles --from CURSOR"
     })
 public final class WatchCommand extends ClientCommand {
@@ -60,6 +62,19 @@ public final class WatchCommand extends ClientCommand {
       paramLabel = "CURSOR",
       description = "Resumes after this cursor of an earlier watch (default: starts now).")
   private @Nullable String from;
+
+  @Option(
+      names = "--start-revision",
+      paramLabel = "REVISION",
+      description = "Starts with the changes that have this revision or a higher one.")
+  private @Nullable Long startRevision;
+
+  @Option(
+      names = "--after",
+      converter = OptionConverters.TokenText.class,
+      paramLabel = "TOKEN",
+      description = "Starts after the read or write that returned this token.")
+  private @Nullable ConsistencyToken after;
 
   @Option(names = "--snapshot", description = "Prints the existing keys or documents first.")
   private boolean snapshot;
@@ -86,18 +101,26 @@ public final class WatchCommand extends ClientCommand {
     if (Stream.of(prefix, key, collection).filter(Objects::nonNull).count() != 1) {
       throw usage("specify exactly one of PREFIX, --key and --collection");
     }
-    if (snapshot && from != null) throw usage("--snapshot cannot be combined with --from");
+    var positions = Stream.of(from, startRevision, after).filter(Objects::nonNull).count();
+    if (positions + (snapshot ? 1 : 0) > 1) {
+      throw usage("specify at most one of --from, --start-revision, --after and --snapshot");
+    }
+    if (startRevision != null && startRevision < 1) {
+      throw usage("--start-revision must be at least 1");
+    }
     if (limit < 1) throw usage("--limit must be at least 1");
     var builder = target(client).withProgress();
     if (snapshot) builder = builder.withSnapshot();
     if (from != null) builder = builder.resumeAfter(from);
+    if (startRevision != null) builder = builder.startAtRevision(startRevision);
+    if (after != null) builder = builder.startAfter(after);
     if (keysOnly) builder = builder.withKeysOnly();
     try (var watch = builder.open()) {
       follow(watch);
       return ExitCode.OK;
     } catch (CursorExpiredException | RolledBackException e) {
       throw CommandFailure.of(e)
-          .withContext("", "To start again from the current data, use --snapshot without --from.");
+          .withContext("", "To start again from the current data, use --snapshot instead.");
     }
   }
 

@@ -7,6 +7,8 @@ import com.google.protobuf.ByteString;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.FakeCluster;
 import io.quorate.cli.JsonDocument;
+import io.quorate.client.Bytes;
+import io.quorate.client.ConsistencyToken;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
@@ -92,6 +94,19 @@ class WatchCommandTest {
   }
 
   @Test
+  void startsAtARevisionOrAfterAToken() {
+    send(WatchEvent.Type.PUT, "a", "1");
+    var token = new ConsistencyToken(Bytes.utf8("group"), 1, 2, 3, 41, 0);
+    assertEquals(ExitCode.OK, cluster.run("watch", "a", "--limit=1", "--start-revision=42").code());
+    assertEquals(42, cluster.watch().requests.getLast().getStartRevision());
+    assertEquals(ExitCode.OK, cluster.run("watch", "a", "--limit=1", "--after=" + token).code());
+    assertEquals(41, cluster.watch().requests.getLast().getAfter().getRevision());
+
+    cluster.watch().error = Error.newBuilder().setCode(ErrorCode.FUTURE_REVISION).build();
+    assertEquals(ExitCode.FAILED, cluster.run("watch", "a", "--start-revision=99").code());
+  }
+
+  @Test
   void anExpiredCursorFailsWithAdvice() {
     cluster.watch().error = Error.newBuilder().setCode(ErrorCode.CURSOR_EXPIRED).build();
     var result = cluster.run("watch", "", "--from", "old");
@@ -102,7 +117,13 @@ class WatchCommandTest {
   @Test
   void rejectsAmbiguousArguments() {
     for (var line :
-        List.of("watch", "watch a --key b", "watch a --snapshot --from c", "watch a --limit 0")) {
+        List.of(
+            "watch",
+            "watch a --key b",
+            "watch a --snapshot --from c",
+            "watch a --limit 0",
+            "watch a --start-revision 0",
+            "watch a --start-revision 1 --from c")) {
       assertEquals(ExitCode.USAGE, cluster.run(line.split(" ", -1)).code(), line);
     }
   }

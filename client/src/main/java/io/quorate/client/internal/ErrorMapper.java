@@ -13,6 +13,7 @@ import io.quorate.client.EmbedderFailedException;
 import io.quorate.client.EpochChangedException;
 import io.quorate.client.ErrorCode;
 import io.quorate.client.ErrorDetails;
+import io.quorate.client.FutureRevisionException;
 import io.quorate.client.InternalException;
 import io.quorate.client.InvalidArgumentException;
 import io.quorate.client.NotFoundException;
@@ -92,6 +93,7 @@ final class ErrorMapper {
       case UNAUTHENTICATED -> new UnauthenticatedException(failure);
       case PERMISSION_DENIED -> new PermissionDeniedException(failure);
       case CURSOR_EXPIRED -> new CursorExpiredException(failure);
+      case FUTURE_REVISION -> new FutureRevisionException(failure);
       case ROLLED_BACK -> new RolledBackException(failure);
       case EMBEDDER_FAILED -> new EmbedderFailedException(failure);
       case CANCELLED -> new CancelledException(failure);
@@ -150,6 +152,7 @@ final class ErrorMapper {
           UNAUTHENTICATED,
           PERMISSION_DENIED,
           CURSOR_EXPIRED,
+          FUTURE_REVISION,
           ROLLED_BACK,
           IDEMPOTENCY_KEY_REUSED,
           EMBEDDER_FAILED ->

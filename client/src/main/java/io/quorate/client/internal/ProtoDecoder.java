@@ -32,7 +32,12 @@ final class ProtoDecoder {
 
   static ConsistencyToken token(io.quorate.proto.v1.ConsistencyToken token) {
     return new ConsistencyToken(
-        bytes(token.getGroup()), token.getEpoch(), token.getTerm(), token.getIndex());
+        bytes(token.getGroup()),
+        token.getEpoch(),
+        token.getTerm(),
+        token.getIndex(),
+        token.getRevision(),
+        token.getOperation());
   }
 
   static KeyValue keyValue(io.quorate.proto.v1.KeyValue kv) {

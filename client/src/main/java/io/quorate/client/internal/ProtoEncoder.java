@@ -36,6 +36,8 @@ final class ProtoEncoder {
         .setEpoch(token.epoch())
         .setTerm(token.term())
         .setIndex(token.index())
+        .setRevision(token.revision())
+        .setOperation(token.operation())
         .build();
   }
 

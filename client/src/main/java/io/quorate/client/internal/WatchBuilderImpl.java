@@ -45,6 +45,15 @@ record WatchBuilderImpl(
   }
 
   @Override
+  public WatchBuilder startAtRevision(long revision) {
+    if (revision < 1) {
+      throw new IllegalArgumentException(
+          "the start revision must be at least 1, but is " + revision);
+    }
+    return with(request.toBuilder().setStartRevision(revision));
+  }
+
+  @Override
   public WatchBuilder withKeysOnly() {
     return with(request.toBuilder().setKeysOnly(true));
   }

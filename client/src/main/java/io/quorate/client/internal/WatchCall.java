@@ -192,6 +192,7 @@ final class WatchCall implements WatchHandle {
   private static boolean isFinal(ErrorCode code) {
     return switch (code) {
       case CURSOR_EXPIRED,
+          FUTURE_REVISION,
           ROLLED_BACK,
           WRITE_LOST,
           WRONG_CLUSTER,

@@ -39,7 +39,8 @@ final class ResponseHeaderBuilder {
                 .setGroup(groupBytes())
                 .setEpoch(view.epoch())
                 .setTerm(view.applied().term())
-                .setIndex(Math.max(0, view.applied().index())))
+                .setIndex(Math.max(0, view.applied().index()))
+                .setRevision(view.revision()))
         .build();
   }
 

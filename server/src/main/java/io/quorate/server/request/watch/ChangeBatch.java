@@ -39,7 +39,7 @@ record ChangeBatch(List<Mutation> mutations, WatchCursor end) {
       List<ChangeRecord> records = view.changes(cursor.counter() + 1, limit);
       // The reader skips trimmed changes silently, even those trimmed after the view was opened.
       if (records.isEmpty() || records.getFirst().counter() != cursor.counter() + 1) {
-        throw expired();
+        throw expired(view);
       }
       for (ChangeRecord record : records) {
         Change change = record.change();
@@ -56,18 +56,14 @@ record ChangeBatch(List<Mutation> mutations, WatchCursor end) {
         }
       }
     }
-    return new ChangeBatch(mutations, cursor);
+    // The revision may have jumped since the last change.
+    boolean atHead = cursor.counter() == view.operations();
+    return new ChangeBatch(mutations, atHead ? cursor.withRevision(view.revision()) : cursor);
   }
 
   private static WatchCursor advance(WatchCursor cursor, ChangeRecord record) {
-    Change change = record.change();
-    long revision = change.getRevision();
-    if (revision == 0) {
-      // A write from before the cluster had revisions reports its log index instead.
-      revision = Mutation.isVisible(change) ? change.getIndex() : cursor.revision();
-    }
     WatchCursor next =
-        WatchCursor.at(cursor.group(), ChangePosition.of(change), record.counter(), revision);
+        WatchCursor.at(cursor.group(), ChangePosition.of(record.change()), record.counter());
     return cursor.snapshotKey() == null ? next : next.withSnapshotKey(cursor.snapshotKey());
   }
 
@@ -76,12 +72,11 @@ record ChangeBatch(List<Mutation> mutations, WatchCursor end) {
     return Page.of(Mutation.toEvents(mutations.stream().filter(filter).toList(), keysOnly), end);
   }
 
-  static RequestException expired() {
+  static RequestException expired(StateView view) {
     return RequestException.of(
         ErrorCode.CURSOR_EXPIRED,
         Outcome.NOT_APPLIED,
-        "the changes after the watch's position are no longer retained; start a new watch with a"
-            + " snapshot, and raise the change_log.* limits if watches need to fall further"
-            + " behind");
+        "the changes after the watch's position are no longer retained, only those after revision %d; start a new watch with a snapshot, and raise the change_log.* limits if watches need to fall further behind"
+            .formatted(view.lastTrimmedChange().revision()));
   }
 }

@@ -68,7 +68,7 @@ final class Feed {
     }
     Long first = events.higherKey(after.counter());
     if (first == null) {
-      return Page.skipTo(dispatched.counter() > after.counter() ? dispatched : after);
+      return Page.skipTo(dispatched.isAfter(after) ? dispatched : after);
     }
     Page page = pages.get(first);
     if (page == null) {

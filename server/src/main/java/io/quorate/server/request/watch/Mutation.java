@@ -57,10 +57,10 @@ record Mutation(WatchCursor cursor, Change change, int transaction) {
   /**
    * Returns the cursor for an event that does not end its transaction. A progress mark at that
    * cursor must not report the transaction's revision, because some of its events are still to
-   * come. Writes from before the cluster had revisions share theirs, so they are left as they are.
+   * come.
    */
   private WatchCursor cursorInTransaction() {
-    return change.getRevision() == 0 ? cursor : cursor.withRevision(cursor.revision() - 1);
+    return cursor.withRevision(cursor.revision() - 1);
   }
 
   private WatchEvent.Builder describe(boolean keysOnly) {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *     The cursor is valid only on a history that contains this entry
  * @param stamp the low bits of that entry's wall clock if it made the change, and otherwise 0
  * @param counter the number of the last change that the watch has passed
- * @param revision the revision of the last write that the watch has passed completely
+ * @param revision the revision up to which the watch has passed all changes
  * @param snapshotKey the last key or document ID of an unfinished snapshot, which is empty before
  *     the first one; null if there is no unfinished snapshot
  */
@@ -38,9 +38,15 @@ record WatchCursor(
   private static final int FORMAT = 1;
   private static final int MAX_FIXED_BYTES = 64;
 
-  static WatchCursor at(long group, ChangePosition position, long counter, long revision) {
+  static WatchCursor at(long group, ChangePosition position, long counter) {
     return new WatchCursor(
-        group, position.term(), position.index(), stampOf(position), counter, revision, null);
+        group,
+        position.term(),
+        position.index(),
+        stampOf(position),
+        counter,
+        position.revision(),
+        null);
   }
 
   static int stampOf(ChangePosition position) {
@@ -59,6 +65,11 @@ record WatchCursor(
 
   WatchCursor withRevision(long other) {
     return new WatchCursor(group, term, index, stamp, counter, other, snapshotKey);
+  }
+
+  /** Returns whether this cursor has passed more changes than another one, or a later jump. */
+  boolean isAfter(WatchCursor other) {
+    return counter != other.counter ? counter > other.counter : revision > other.revision;
   }
 
   String encode() {

@@ -160,7 +160,7 @@ final class WatchDispatcher implements AutoCloseable {
   /** Dispatches one batch of changes, and returns whether more are available. */
   private boolean dispatch(Position from) {
     try (StateView view = source.view(from.generation)) {
-      if (from.cursor.counter() < view.operations()) {
+      if (from.cursor.counter() < view.operations() || from.cursor.revision() < view.revision()) {
         WatchCursor end;
         try {
           ChangeBatch batch = ChangeBatch.read(view, from.cursor);

@@ -2,6 +2,7 @@ package io.quorate.server.request.watch;
 
 import com.google.protobuf.ByteString;
 import io.quorate.command.TermIndex;
+import io.quorate.engine.StateView;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.ReadOptions;
@@ -121,25 +122,27 @@ public final class WatchManager implements WatchApi, AutoCloseable {
 
   private CompletableFuture<Resolved> resolve(
       WatchStart start, long group, ReadOptions options, RequestContext context) {
-    TermIndex required = start.required().orElse(null);
-    if (required == null) {
-      return inspect(start, group, options, context);
+    RequestContext bounded =
+        context.withDeadline(context.deadline().orEarlier(Deadline.after(leaderTimeout)));
+    CompletableFuture<?> reached =
+        switch (start) {
+          case WatchStart.Now _ -> CompletableFuture.completedFuture(null);
+          case WatchStart.AtCursor cursor -> awaitPosition(cursor.entry(), bounded.deadline());
+          case WatchStart.AfterToken token -> awaitPosition(token.entry(), bounded.deadline());
+          case WatchStart.AfterRevision(long revision) -> awaitRevision(revision, bounded);
+        };
+    if (start instanceof WatchStart.Now || options.getConsistency() == Consistency.EVENTUAL) {
+      return reached.thenCompose(_ -> inspect(start, group, options, context));
     }
     // The position fixes the events, so the node only has to show that it is in contact with the
     // leader. A recent confirmation suffices for that, which usually saves a round trip.
-    boolean eventual = options.getConsistency() == Consistency.EVENTUAL;
-    RequestContext bounded =
-        context.withDeadline(context.deadline().orEarlier(Deadline.after(leaderTimeout)));
-    return awaitPosition(required, bounded.deadline())
-        .thenCompose(
-            _ ->
-                eventual
-                    ? inspect(start, group, options, context)
-                    : inspect(start, group, WatchSource.RECENT, bounded)
-                        .exceptionally(
-                            failure -> {
-                              throw isStale(failure) ? noLeader(failure) : source.toError(failure);
-                            }));
+    return reached.thenCompose(
+        _ ->
+            inspect(start, group, WatchSource.RECENT, bounded)
+                .exceptionally(
+                    failure -> {
+                      throw isStale(failure) ? noLeader(failure) : source.toError(failure);
+                    }));
   }
 
   private CompletableFuture<Resolved> inspect(
@@ -167,6 +170,35 @@ public final class WatchManager implements WatchApi, AutoCloseable {
                   ? WatchStart.behind(position, source.state().applied())
                   : source.toError(failure);
             });
+  }
+
+  /**
+   * Catches up with the leader if this node has not reached a revision. Only then can the node tell
+   * whether that revision exists, so this applies to every consistency level.
+   */
+  private CompletableFuture<?> awaitRevision(long revision, RequestContext context) {
+    return source
+        .reads()
+        .inspect(WatchSource.LOCAL, context, StateView::revision)
+        .thenCompose(
+            local ->
+                local >= revision
+                    ? CompletableFuture.completedFuture(null)
+                    : source
+                        .reads()
+                        .confirm(WatchSource.LATEST, context)
+                        .handle(
+                            (_, failure) -> {
+                              if (failure != null) {
+                                throw RequestException.unavailable(
+                                    "this node is at revision %d, and could not catch up to start the watch at revision %d; try another node. Cause: %s"
+                                        .formatted(
+                                            local,
+                                            revision + 1,
+                                            source.toError(failure).error().getMessage()));
+                              }
+                              return null;
+                            }));
   }
 
   private static boolean isStale(Throwable failure) {

@@ -14,6 +14,11 @@ record WatchSource(StateAccess state, ReadService reads) {
   static final ReadOptions RECENT =
       ReadOptions.newBuilder().setConsistency(Consistency.BOUNDED).setMaxStalenessMs(2000).build();
 
+  static final ReadOptions LOCAL =
+      ReadOptions.newBuilder().setConsistency(Consistency.EVENTUAL).build();
+  static final ReadOptions LATEST =
+      ReadOptions.newBuilder().setConsistency(Consistency.LINEARIZABLE).build();
+
   /**
    * Opens a view, unless the state has been replaced since the watch was established. The new state
    * may have another history, so the watch's cursor must be checked again.

@@ -8,21 +8,19 @@ import io.quorate.command.Bytes;
 import io.quorate.command.KeyValueCodec;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.StateView;
+import io.quorate.proto.internal.v1.Change;
 import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.WatchRequest;
 import io.quorate.server.api.RequestException;
 import java.util.List;
-import java.util.Optional;
+import java.util.function.Predicate;
 
 /** The position at which a request asks a watch to start. */
 sealed interface WatchStart {
-  /** Returns the log entry that the node must have applied, or empty for the current state. */
-  Optional<TermIndex> required();
-
   /**
-   * Returns the watch's first cursor. The view must have reached {@link #required} or a later term.
+   * Returns the watch's first cursor. The node must have caught up with this position if it can.
    *
    * @param head the position of the view
    * @throws RequestException if the position is not part of this node's history, or has expired
@@ -40,29 +38,34 @@ sealed interface WatchStart {
         checkSnapshotKey(cursor, target);
         yield new AtCursor(cursor);
       }
+      case START_REVISION -> {
+        if (request.getStartRevision() < 1) {
+          throw RequestException.invalid(
+              "the start revision must be from 1 to %d, but is %s; to start at the current state, omit it"
+                  .formatted(Long.MAX_VALUE, Long.toUnsignedString(request.getStartRevision())));
+        }
+        yield new AfterRevision(request.getStartRevision() - 1);
+      }
       case AFTER -> {
         ConsistencyToken token = request.getAfter();
-        if (token.getIndex() < 0 || token.getTerm() < 0 || token.getGroup().isEmpty()) {
+        if ((token.getIndex() | token.getTerm() | token.getRevision() | token.getOperation()) < 0
+            || token.getGroup().isEmpty()) {
           throw RequestException.invalid("invalid consistency token");
         }
         checkCluster("token", token.getGroup().equals(groupId));
-        yield new AfterToken(new TermIndex(token.getTerm(), token.getIndex()));
+        yield new AfterToken(token);
       }
     };
   }
 
   /** Returns the position after the last change of a view. */
   static WatchCursor head(StateView view, long group) {
-    return WatchCursor.at(group, view.lastChange(), view.operations(), view.revision());
+    return WatchCursor.at(group, view.lastChange(), view.operations())
+        .withRevision(view.revision());
   }
 
   /** Starts at the current state. */
   record Now(boolean snapshot) implements WatchStart {
-    @Override
-    public Optional<TermIndex> required() {
-      return Optional.empty();
-    }
-
     @Override
     public WatchCursor resolve(StateView view, WatchCursor head) {
       return snapshot ? head.withSnapshotKey(Bytes.EMPTY) : head;
@@ -71,9 +74,8 @@ sealed interface WatchStart {
 
   /** Resumes an earlier watch. */
   record AtCursor(WatchCursor cursor) implements WatchStart {
-    @Override
-    public Optional<TermIndex> required() {
-      return Optional.of(new TermIndex(cursor.term(), cursor.index()));
+    TermIndex entry() {
+      return new TermIndex(cursor.term(), cursor.index());
     }
 
     @Override
@@ -81,65 +83,105 @@ sealed interface WatchStart {
       Bytes sent = cursor.snapshotKey();
       if (sent != null && sent.isEmpty()) {
         // The client has received no data yet, so neither trimming nor a rollback affects it.
-        checkReached(view, required().orElseThrow());
+        checkReached(view, entry());
         return head.withSnapshotKey(Bytes.EMPTY);
       }
-      TermIndex position = required().orElseThrow();
+      TermIndex position = entry();
       checkHistory(view, position);
       if (cursor.counter() > head.counter()) {
         throw rolledBack(position);
       }
       if (cursor.counter() + 1 < view.firstChange()) {
-        throw ChangeBatch.expired();
+        throw ChangeBatch.expired(view);
       }
-      int stamp = WatchCursor.stampOf(positionOf(view, head));
+      int stamp = WatchCursor.stampOf(positionOf(view, cursor.counter()));
       if (stamp != 0 && cursor.stamp() != 0 && stamp != cursor.stamp()) {
         throw rolledBack(position);
       }
       return cursor;
     }
+  }
 
-    /** Returns the position that this node has for the cursor's change, if it knows one. */
-    private ChangePosition positionOf(StateView view, WatchCursor head) {
-      if (cursor.counter() == head.counter()) {
-        return view.lastChange();
+  /** Starts with the first change that has a higher revision. */
+  record AfterRevision(long revision) implements WatchStart {
+    @Override
+    public WatchCursor resolve(StateView view, WatchCursor head) {
+      if (revision > view.revision()) {
+        // A pending jump is about to skip the revisions that the previous epoch may have used.
+        throw view.needsRevisionJump() ? discarded() : future(view);
       }
-      if (cursor.counter() < view.firstChange()) {
-        return view.lastTrimmedChange();
+      long passed = view.skipJumps(revision).orElseThrow(this::discarded);
+      if (view.lastTrimmedChange().revision() > passed) {
+        throw ChangeBatch.expired(view);
       }
-      List<ChangeRecord> found = view.changes(cursor.counter(), 1);
-      return !found.isEmpty() && found.getFirst().counter() == cursor.counter()
-          ? ChangePosition.of(found.getFirst().change())
-          : ChangePosition.NONE;
+      return before(view, head, change -> change.getRevision() > passed).withRevision(passed);
+    }
+
+    private RequestException discarded() {
+      return RequestException.of(
+          ErrorCode.ROLLED_BACK,
+          Outcome.NOT_APPLIED,
+          "the watch cannot start at revision %d, because a failover or a restore has discarded the history that leads to it; start a new watch with a snapshot"
+              .formatted(revision + 1));
+    }
+
+    private RequestException future(StateView view) {
+      return RequestException.of(
+          ErrorCode.FUTURE_REVISION,
+          Outcome.NOT_APPLIED,
+          "the watch cannot start at revision %d, because the cluster is at revision %d; check that the revision is from this cluster"
+              .formatted(revision + 1, view.revision()));
     }
   }
 
-  /** Starts after the state that an earlier read or write has seen. */
-  record AfterToken(TermIndex position) implements WatchStart {
-    @Override
-    public Optional<TermIndex> required() {
-      return Optional.of(position);
+  /** Starts after the revision of an earlier read or write, if its log entry has survived. */
+  record AfterToken(ConsistencyToken token) implements WatchStart {
+    TermIndex entry() {
+      return new TermIndex(token.getTerm(), token.getIndex());
     }
 
     @Override
     public WatchCursor resolve(StateView view, WatchCursor head) {
-      checkHistory(view, position);
-      if (head.index() <= position.index()) {
-        return head;
+      checkHistory(view, entry());
+      if (token.getRevision() != 0) {
+        return new AfterRevision(token.getRevision()).resolve(view, head);
       }
-      long first = view.firstChangeAfter(position);
-      if (first == view.firstChange() && view.lastTrimmedChange().index() > position.index()) {
-        throw ChangeBatch.expired();
+      // A tentative put was acknowledged before it had a revision.
+      if (isLater(view.lastTrimmedChange().index(), Integer.MAX_VALUE)) {
+        throw ChangeBatch.expired(view);
       }
-      var entry = new ChangePosition(position.term(), position.index(), 0);
-      WatchCursor cursor = WatchCursor.at(head.group(), entry, first - 1, 0);
-      // The log does not record the revision at the token, but the next write has a higher one.
-      ChangeBatch next = ChangeBatch.read(view, cursor);
-      if (!next.mutations().isEmpty()) {
-        return cursor.withRevision(next.mutations().getFirst().cursor().revision() - 1);
-      }
-      return next.end().counter() == head.counter() ? head : cursor;
+      return before(view, head, change -> isLater(change.getIndex(), change.getOperation()));
     }
+
+    private boolean isLater(long index, int ordinal) {
+      return index == token.getIndex()
+          ? token.getOperation() != 0 && ordinal >= token.getOperation()
+          : index > token.getIndex();
+    }
+  }
+
+  /** Returns the cursor before the first retained change that matches. */
+  private static WatchCursor before(StateView view, WatchCursor head, Predicate<Change> isLater) {
+    long counter = view.searchChanges(isLater) - 1;
+    ChangePosition position = positionOf(view, counter);
+    if (counter > 0 && position.equals(ChangePosition.NONE)) {
+      throw ChangeBatch.expired(view);
+    }
+    return WatchCursor.at(head.group(), position, counter);
+  }
+
+  /** Returns the position of a change, or NONE if it was trimmed after the view was opened. */
+  private static ChangePosition positionOf(StateView view, long counter) {
+    if (counter == view.operations()) {
+      return view.lastChange();
+    }
+    if (counter < view.firstChange()) {
+      return view.lastTrimmedChange();
+    }
+    List<ChangeRecord> found = view.changes(counter, 1);
+    return !found.isEmpty() && found.getFirst().counter() == counter
+        ? ChangePosition.of(found.getFirst().change())
+        : ChangePosition.NONE;
   }
 
   private static void checkCluster(String what, boolean matches) {

@@ -85,8 +85,14 @@ public final class Proposer implements AutoCloseable {
   /**
    * The outcome of a proposed command: the term and index of its log entry, and the result that the
    * state machine returned.
+   *
+   * @param operation for a tentative result, the command's position in its entry, starting at 1
    */
-  public record ProposalResult(long term, long entryIndex, AppliedCommand applied) {
+  public record ProposalResult(long term, long entryIndex, AppliedCommand applied, int operation) {
+    public ProposalResult(long term, long entryIndex, AppliedCommand applied) {
+      this(term, entryIndex, applied, 0);
+    }
+
     /** Returns whether the command is on the leader's disk but not yet known to be committed. */
     boolean isTentative() {
       return TENTATIVE.equals(applied.result());
@@ -614,9 +620,10 @@ public final class Proposer implements AutoCloseable {
   private void acknowledge(Batch batch, List<Item> early, long index, long term) {
     batch.acknowledged = true;
     wakeup.release();
-    ProposalResult result =
-        new ProposalResult(term, index, new AppliedCommand(TENTATIVE, index, false));
-    dispatch(early.stream(), item -> item.future.complete(result));
+    var tentative = new AppliedCommand(TENTATIVE, index, false);
+    dispatch(
+        early.stream(),
+        item -> item.future.complete(new ProposalResult(term, index, tentative, item.offset + 1)));
   }
 
   private Entry stamp(Batch batch) {

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the replies to writes. The writes in one log entry are acknowledged together and their
- * replies usually differ only in the result, so the common part is built once and cached.
- * Thread-safe.
+ * replies usually differ only in the result and the revision, so the common part is built once and
+ * cached. Thread-safe.
  */
 public final class WriteReplyBuilder {
   private final ByteString group;
@@ -56,7 +56,12 @@ public final class WriteReplyBuilder {
   }
 
   WriteReply of(Proposer.ProposalResult proposal, Concern concern, List<String> holders) {
-    return shared(proposal, concern, holders).toBuilder()
+    WriteReply shared = shared(proposal, concern, holders);
+    return shared.toBuilder()
+        .setToken(
+            shared.getToken().toBuilder()
+                .setRevision(proposal.applied().stateRevision())
+                .setOperation(proposal.operation()))
         .setResult(ResultCodec.encode(proposal.applied()))
         .setDuplicate(proposal.applied().duplicate())
         .setTentative(proposal.isTentative())

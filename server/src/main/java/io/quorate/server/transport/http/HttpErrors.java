@@ -107,7 +107,7 @@ final class HttpErrors {
     return switch (error.getCode()) {
       case INTERNAL, ERROR_CODE_UNSPECIFIED, UNRECOGNIZED, DATA_CORRUPT -> 500;
       case TIMEOUT, CONCERN_NOT_MET, LEADERSHIP_LOST -> 504;
-      case INVALID_ARGUMENT -> 400;
+      case INVALID_ARGUMENT, FUTURE_REVISION -> 400;
       case UNAUTHENTICATED -> 401;
       case PERMISSION_DENIED -> 403;
       case NOT_FOUND -> 404;

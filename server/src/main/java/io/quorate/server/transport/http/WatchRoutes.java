@@ -37,6 +37,8 @@ final class WatchRoutes {
           @Nullable Boolean snapshot,
       @JsonPropertyDescription("starts after the read or write that returned this token")
           @Nullable String after,
+      @JsonPropertyDescription("starts with the changes that have this revision or a higher one")
+          @Nullable String startRevision,
       @JsonPropertyDescription("whether to omit values and metadata") @Nullable Boolean keysOnly) {}
 
   List<Route<?, ?>> all() {
@@ -116,9 +118,13 @@ final class WatchRoutes {
   private static WatchRequest.Builder setStart(
       WatchRequest.Builder request, Watch fields, @Nullable String lastEventId) {
     boolean snapshot = Boolean.TRUE.equals(fields.snapshot);
-    if ((snapshot ? 1 : 0) + (fields.cursor == null ? 0 : 1) + (fields.after == null ? 0 : 1) > 1) {
+    long positions =
+        Stream.of(fields.cursor, fields.after, fields.startRevision)
+            .filter(Objects::nonNull)
+            .count();
+    if (positions + (snapshot ? 1 : 0) > 1) {
       throw HttpException.invalid(
-          "only one of \"cursor\", \"snapshot\" and \"after\" may be given");
+          "only one of \"cursor\", \"snapshot\", \"after\" and \"start_revision\" may be given");
     }
     // A client that reconnects sends its original URL again, so the header takes precedence.
     String cursor = lastEventId == null || lastEventId.isEmpty() ? fields.cursor : lastEventId;
@@ -127,6 +133,10 @@ final class WatchRoutes {
     }
     if (fields.after != null) {
       return request.setAfter(CallOptions.parseToken(fields.after));
+    }
+    if (fields.startRevision != null) {
+      return request.setStartRevision(
+          JsonFields.parseUnsigned("start_revision", fields.startRevision));
     }
     return snapshot ? request.setSnapshot(Empty.getDefaultInstance()) : request;
   }

@@ -172,7 +172,7 @@ public final class GrpcErrorMapper {
           REFUSED,
           WRONG_CLUSTER ->
           Status.Code.FAILED_PRECONDITION;
-      case CURSOR_EXPIRED -> Status.Code.OUT_OF_RANGE;
+      case CURSOR_EXPIRED, FUTURE_REVISION -> Status.Code.OUT_OF_RANGE;
       case IDEMPOTENCY_KEY_REUSED, EMBEDDER_FAILED -> Status.Code.FAILED_PRECONDITION;
       case WRITE_LOST, ROLLED_BACK, DATA_CORRUPT -> Status.Code.DATA_LOSS;
       case INVALID_ARGUMENT, TOO_LARGE -> Status.Code.INVALID_ARGUMENT;

@@ -314,6 +314,124 @@ class WatchManagerTest {
     }
   }
 
+  private static String atRevision(long revision) {
+    return PREFIX + "start_revision: " + revision + " ";
+  }
+
+  @Test
+  void aWatchStartsAtEveryRevisionOfALogEntry() {
+    WatchedState node = node();
+    TestWatch all = watch(node, PREFIX);
+    for (int i = 0; i < 10; i++) {
+      node.write(
+          "put { key: 'a/1' }",
+          "lease_grant { ttl_ms: 5000 }",
+          "transaction { then { put { key: 'a/2' } } then { delete { key: 'a/1' } } }",
+          "delete { key: 'a/missing' }",
+          "put { key: 'b' }");
+    }
+    List<WatchEvent> events = all.events(30);
+    for (long revision = 1; revision <= node.engine.revision() + 1; revision++) {
+      long start = revision;
+      var expected = events.stream().filter(event -> event.getRevision() >= start).toList();
+      TestWatch watch = watch(node, atRevision(start));
+      assertEquals(start - 1, watch.first.getRevision());
+      assertEquals(expected, watch.events(expected.size()));
+      assertEquals(
+          expected, watch(node, PREFIX + at(watch.first.getCursor())).events(expected.size()));
+    }
+    assertEquals(
+        ErrorCode.FUTURE_REVISION, rejection(node, atRevision(node.engine.revision() + 2)));
+    assertEquals(ErrorCode.FUTURE_REVISION, rejection(node, atRevision(Long.MAX_VALUE)));
+    assertEquals(ErrorCode.INVALID_ARGUMENT, rejection(node, atRevision(0)));
+  }
+
+  @Test
+  void aTentativePutIsFoundByItsPositionInTheEntry() {
+    WatchedState node = node();
+    var token = node.apply(putOf("a/1", "x"), putOf("a/2", "y"), putOf("a/3", "z")).toBuilder();
+    watch(node, after(token.clearRevision().setOperation(2).build())).expect("PUT a/3=z;");
+  }
+
+  @Test
+  void aRevisionExpiresOnlyIfAChangeAtOrAfterItWasTrimmed() {
+    WatchedState node = node();
+    node.retain(1_000, 60_000);
+    node.apply(putOf("a/1", "x"), putOf("a/2", "y"));
+    long last = node.engine.revision();
+    node.term = NEXT_EPOCH;
+    node.write("lease_grant { ttl_ms: 5000 }");
+    node.timeMs += 120_000;
+    node.put("a/3", "z");
+    assertEquals(ErrorCode.CURSOR_EXPIRED, rejection(node, atRevision(last)));
+    watch(node, atRevision(last + 1)).expect("PUT a/3=z;");
+  }
+
+  @Test
+  void aRevisionOfADiscardedHistoryIsRolledBack() {
+    WatchedState node = node();
+    node.put("a/kept", "x");
+    long kept = node.engine.revision();
+    String afterLostWrite = atRevision(kept + 2);
+    node.term = NEXT_EPOCH;
+    node.engine.advance(NEXT_EPOCH, node.engine.applied().index() + 1);
+    node.state.applied(node.engine.applied());
+    assertEquals(ErrorCode.ROLLED_BACK, rejection(node, afterLostWrite), "before the jump");
+
+    node.put("a/new", "1");
+    long first = node.engine.revision();
+    node.term += TermHistory.TERMS_PER_EPOCH;
+    node.put("a/new", "2");
+    for (String lost : List.of(afterLostWrite, atRevision(first - 1), atRevision(first + 2))) {
+      assertEquals(ErrorCode.ROLLED_BACK, rejection(node, lost), lost);
+    }
+    watch(node, atRevision(kept + 1)).expect("PUT a/new=1;", "PUT a/new=2;");
+    watch(node, atRevision(first)).expect("PUT a/new=1;", "PUT a/new=2;");
+    watch(node, atRevision(first + 1)).expect("PUT a/new=2;");
+  }
+
+  @Test
+  void aLaggingNodeNeverReportsACommittedRevisionAsFuture() {
+    WatchedState leader = node();
+    leader.put("a/1", "x");
+    leader.put("a/2", "y");
+    String request = atRevision(leader.engine.revision()) + "options { consistency: EVENTUAL }";
+
+    WatchedState stuck = node(new Tuning(1 << 20, LONG, Duration.ofMillis(200)));
+    stuck.leader = leader;
+    assertEquals(ErrorCode.UNAVAILABLE, rejection(stuck, request));
+    stuck.hasLeader = false;
+    assertEquals(ErrorCode.UNAVAILABLE, rejection(stuck, request));
+
+    WatchedState follower = node();
+    follower.leader = leader;
+    CompletableFuture<WatchStream> opening = follower.watch(request(request), CLIENT);
+    follower.put("a/1", "x");
+    follower.put("a/2", "y");
+    resources.add(new TestWatch(opening.join())).expect("PUT a/2=y;");
+  }
+
+  @Test
+  void theRevisionOfAProgressMarkFollowsAJumpAndNeverGoesBack() {
+    WatchedState node = node();
+    TestWatch earlier = watch(node, PREFIX);
+    node.put("a/1", "x");
+    earlier.expect("PUT a/1=x;");
+    node.term = NEXT_EPOCH;
+    node.apply(new Command.Noop());
+    long base = node.engine.revision();
+    TestWatch later = watch(node, PREFIX);
+    assertEquals(base, later.first.getRevision());
+
+    node.write("lease_grant { ttl_ms: 5000 }");
+    assertEquals(base, later.next().getRevision());
+    assertEquals(base, earlier.next().getRevision());
+
+    node.term += TermHistory.TERMS_PER_EPOCH;
+    node.apply(new Command.Noop());
+    await().until(() -> earlier.next().getRevision() == node.engine.revision());
+  }
+
   @Test
   void badRequestsAndForeignCursorsGetTypedErrors() {
     WatchedState node = node();

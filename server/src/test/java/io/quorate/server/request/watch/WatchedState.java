@@ -46,6 +46,9 @@ public final class WatchedState implements AutoCloseable {
   volatile String groupId = GROUP;
   volatile boolean hasLeader = true;
 
+  /** The node whose position a linearizable read must reach. */
+  volatile WatchedState leader = this;
+
   // These fields describe the next entry.
   long term = 1;
   long timeMs = 1_000;
@@ -83,6 +86,7 @@ public final class WatchedState implements AutoCloseable {
         .setEpoch(TermHistory.epochOf(term))
         .setTerm(term)
         .setIndex(index)
+        .setRevision(engine.revision())
         .build();
   }
 
@@ -150,7 +154,7 @@ public final class WatchedState implements AutoCloseable {
 
     @Override
     public CompletableFuture<ConfirmedReadIndex> readIndex(Consistency level, Deadline deadline) {
-      var applied = state.applied();
+      var applied = (level == Consistency.LINEARIZABLE ? leader.state : state).applied();
       return hasLeader
           ? CompletableFuture.completedFuture(
               new ConfirmedReadIndex(applied.term(), applied.index(), System.nanoTime(), false))
