@@ -8,9 +8,11 @@ import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.chaos.fault.TmpfsDisk;
 import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.client.Bytes;
+import io.quorate.client.CursorExpiredException;
 import io.quorate.client.DiskFullException;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.Outcome;
+import io.quorate.client.WatchEvent;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -65,6 +67,9 @@ class FullDiskIT {
 
   private static void fillAndDelete(Cluster cluster) {
     var kv = cluster.client().kv();
+    kv.put("config/mode", "fast");
+    // Closing the client ends the watch.
+    var watch = kv.watchPrefix("config/").open();
     var value = new byte[1 << 19];
     // Use random values, so that compression cannot reduce the disk space that they take.
     var random = new Random(7);
@@ -90,9 +95,21 @@ class FullDiskIT {
           }
         },
         cluster::describe);
-    for (var i = 0; i < count.get(); i++) {
-      kv.delete("full/" + i);
-    }
+    Await.until(
+        "the change log is trimmed without any writes",
+        Cluster.TIMEOUT,
+        () -> {
+          try {
+            kv.watchPrefix("config/").startAtRevision(1).open().close();
+            return false;
+          } catch (CursorExpiredException e) {
+            return String.valueOf(e.getMessage()).contains("disks were full");
+          }
+        },
+        cluster::describe);
+    kv.deletePrefix("full/");
+    kv.delete("config/mode");
+    assertEquals(WatchEvent.Type.DELETE, watch.poll(Cluster.TIMEOUT).orElseThrow().type());
     Await.until(
         "puts are accepted again",
         Cluster.TIMEOUT,

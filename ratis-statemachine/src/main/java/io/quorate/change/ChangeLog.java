@@ -108,6 +108,9 @@ public final class ChangeLog {
    */
   private ChangePosition lastTrimmed = ChangePosition.NONE;
 
+  /** Whether the disks were full when {@link #lastTrimmed} was removed. */
+  private boolean trimmedOnFullDisks;
+
   private final Deque<Segment> segments = new ArrayDeque<>();
 
   /** The segments that the current entry has closed, which are stored after its last command. */
@@ -141,6 +144,7 @@ public final class ChangeLog {
       log.openLastMs = buffer.getLong();
       log.lastAppended = ChangePosition.read(buffer);
       log.lastTrimmed = ChangePosition.read(buffer);
+      log.trimmedOnFullDisks = buffer.get() != 0;
     }
     return log;
   }
@@ -177,6 +181,10 @@ public final class ChangeLog {
 
   public ChangePosition lastTrimmed() {
     return lastTrimmed;
+  }
+
+  public boolean trimmedOnFullDisks() {
+    return trimmedOnFullDisks;
   }
 
   public long bytes() {
@@ -397,6 +405,7 @@ public final class ChangeLog {
       bytes -= oldest.bytes;
       first = oldest.first + oldest.count;
       lastTrimmed = oldest.last;
+      trimmedOnFullDisks = limits.disksFull();
       remaining--;
     }
     if (dirty || first > previousFirst) {
@@ -418,6 +427,7 @@ public final class ChangeLog {
     segments.clear();
     lastAppended = new ChangePosition(batch.term(), batch.index(), 0, lastAppended.revision());
     lastTrimmed = lastAppended;
+    trimmedOnFullDisks = false;
     first = next;
     openFirst = next;
     bytes = 0;
@@ -434,7 +444,7 @@ public final class ChangeLog {
 
   private Bytes counters() {
     ByteBuffer buffer =
-        ByteBuffer.allocate(56 + 2 * ChangePosition.BYTES)
+        ByteBuffer.allocate(57 + 2 * ChangePosition.BYTES)
             .putLong(first)
             .putLong(next)
             .putLong(bytes)
@@ -442,6 +452,7 @@ public final class ChangeLog {
             .putLong(openBytes)
             .putLong(openFirstMs)
             .putLong(openLastMs);
-    return Bytes.wrap(lastTrimmed.writeTo(lastAppended.writeTo(buffer)).array());
+    lastTrimmed.writeTo(lastAppended.writeTo(buffer)).put((byte) (trimmedOnFullDisks ? 1 : 0));
+    return Bytes.wrap(buffer.array());
   }
 }

@@ -11,6 +11,7 @@ import io.quorate.command.Command;
  * @param sessionTtlMs how long a session may be idle before it expires
  * @param sessionMaxResults the maximum number of unacknowledged results per session
  * @param sessionMaxBytes the maximum total size of the unacknowledged results per session
+ * @param disksFull whether most disks are full, which lowers the limits of the change log
  */
 public record ReplicatedSettings(
     long changeLogOperations,
@@ -18,11 +19,12 @@ public record ReplicatedSettings(
     long changeLogAgeMs,
     long sessionTtlMs,
     int sessionMaxResults,
-    long sessionMaxBytes) {
+    long sessionMaxBytes,
+    boolean disksFull) {
   private static final long DAY_MS = 24L * 3600 * 1000;
 
   public static final ReplicatedSettings DEFAULT =
-      new ReplicatedSettings(1_000_000, 256L << 20, DAY_MS, DAY_MS, 4096, 8L << 20);
+      new ReplicatedSettings(1_000_000, 256L << 20, DAY_MS, DAY_MS, 4096, 8L << 20, false);
 
   /**
    * Returns these settings with the command's values applied. A value of 0 leaves a setting
@@ -35,17 +37,19 @@ public record ReplicatedSettings(
         orCurrent(change.changeLogAgeMs(), changeLogAgeMs),
         orCurrent(change.sessionTtlMs(), sessionTtlMs),
         (int) orCurrent(change.sessionMaxResults(), sessionMaxResults),
-        orCurrent(change.sessionMaxBytes(), sessionMaxBytes));
+        orCurrent(change.sessionMaxBytes(), sessionMaxBytes),
+        change.disksFull());
   }
 
-  Command.Configure asCommand() {
+  public Command.Configure asCommand() {
     return new Command.Configure(
         changeLogOperations,
         changeLogBytes,
         changeLogAgeMs,
         sessionTtlMs,
         sessionMaxResults,
-        sessionMaxBytes);
+        sessionMaxBytes,
+        disksFull);
   }
 
   private static long orCurrent(long changed, long current) {

@@ -86,6 +86,7 @@ public final class ClusterCodec {
         .setSessionTtlMs(configure.sessionTtlMs())
         .setSessionMaxResults(configure.sessionMaxResults())
         .setSessionMaxBytes(configure.sessionMaxBytes())
+        .setDisksFull(configure.disksFull())
         .build();
   }
 
@@ -96,7 +97,8 @@ public final class ClusterCodec {
         wire.getChangeLogAgeMs(),
         wire.getSessionTtlMs(),
         wire.getSessionMaxResults(),
-        wire.getSessionMaxBytes());
+        wire.getSessionMaxBytes(),
+        wire.getDisksFull());
   }
 
   public static io.quorate.proto.internal.v1.SetReplicas encode(ReplicaSet replicas) {

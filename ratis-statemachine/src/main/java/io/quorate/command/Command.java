@@ -146,6 +146,8 @@ public sealed interface Command {
   /**
    * A command that changes the replicated limits of the change log and of client sessions. A value
    * of 0 leaves a setting unchanged.
+   *
+   * @param disksFull whether most disks are full, which lowers the limits of the change log
    */
   record Configure(
       long changeLogOperations,
@@ -153,8 +155,37 @@ public sealed interface Command {
       long changeLogAgeMs,
       long sessionTtlMs,
       int sessionMaxResults,
-      long sessionMaxBytes)
-      implements Command {}
+      long sessionMaxBytes,
+      boolean disksFull)
+      implements Command {
+    public Configure(
+        long changeLogOperations,
+        long changeLogBytes,
+        long changeLogAgeMs,
+        long sessionTtlMs,
+        int sessionMaxResults,
+        long sessionMaxBytes) {
+      this(
+          changeLogOperations,
+          changeLogBytes,
+          changeLogAgeMs,
+          sessionTtlMs,
+          sessionMaxResults,
+          sessionMaxBytes,
+          false);
+    }
+
+    public Configure withDisksFull(boolean full) {
+      return new Configure(
+          changeLogOperations,
+          changeLogBytes,
+          changeLogAgeMs,
+          sessionTtlMs,
+          sessionMaxResults,
+          sessionMaxBytes,
+          full);
+    }
+  }
 
   /**
    * A command that changes the set of in-sync replicas and how many of them must store each write.

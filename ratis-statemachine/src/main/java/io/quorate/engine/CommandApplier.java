@@ -410,7 +410,10 @@ final class CommandApplier {
 
     private ChangeLogRetention changeLimits() {
       return new ChangeLogRetention(
-          settings.changeLogOperations(), settings.changeLogBytes(), settings.changeLogAgeMs());
+          settings.changeLogOperations(),
+          settings.changeLogBytes(),
+          settings.changeLogAgeMs(),
+          settings.disksFull());
     }
 
     @Override

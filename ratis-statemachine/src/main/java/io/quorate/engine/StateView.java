@@ -321,6 +321,11 @@ public final class StateView implements AutoCloseable {
     return ChangeLog.load(state).lastTrimmed();
   }
 
+  /** Returns whether the disks are full, or were when the change log was last trimmed. */
+  public boolean isTrimmedForSpace() {
+    return settings().disksFull() || ChangeLog.load(state).trimmedOnFullDisks();
+  }
+
   /**
    * Returns one page of change log headers (log position, operation ID and affected keys). The
    * response also indicates whether any requested changes may have passed the retention limit.

@@ -63,7 +63,7 @@ class ChangeLogTest extends EngineFixture {
 
   @Test
   void closingASegmentCountsTheSameWorkAsInEntryVersion7(@TempDir Path other) {
-    var limits = new ChangeLogRetention(1_000_000, 1_000_000, 6_400);
+    var limits = new ChangeLogRetention(1_000_000, 1_000_000, 6_400, false);
     try (RocksStore store = new StateDirectory(other).open(StoreOptions.SMALL)) {
       ChangeLog log = ChangeLog.open(store);
       var first = new Batch(store, 1, 1, 1, 1, new RecordHasher());

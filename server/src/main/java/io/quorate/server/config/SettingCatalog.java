@@ -587,7 +587,8 @@ final class SettingCatalog {
           bytes(MIB, 1024 * GIB),
           GIB,
           "The maximum total size of the change log, which contains the written values and metadata"
-              + " but no vectors. While most disks are full, no changes are retained.");
+              + " but no vectors. While most disks are full, at most 5 seconds and 32MiB of"
+              + " changes are retained.");
   static final Setting<Duration> CHANGE_LOG_AGE =
       constant(
           "change_log.age",

@@ -168,17 +168,13 @@ public final class OverriddenSettingWarnings {
       return;
     }
     NodeConfig.ChangeLog changes = config.changeLog();
-    boolean suspendedForFullDisks = effective.changeLogBytes() == 1;
-    if (!suspendedForFullDisks) {
-      checkReplicated(
-          "change_log.operations",
-          changes.operations(),
-          effective.changeLogOperations(),
-          "",
-          warnings);
-      checkReplicated(
-          "change_log.bytes", changes.bytes(), effective.changeLogBytes(), "", warnings);
-    }
+    checkReplicated(
+        "change_log.operations",
+        changes.operations(),
+        effective.changeLogOperations(),
+        "",
+        warnings);
+    checkReplicated("change_log.bytes", changes.bytes(), effective.changeLogBytes(), "", warnings);
     checkReplicated(
         "change_log.age", changes.age().toMillis(), effective.changeLogAgeMs(), "ms", warnings);
     checkReplicated(

@@ -1,6 +1,5 @@
 package io.quorate.server.cluster.settings;
 
-import io.quorate.cluster.ReplicatedSettings;
 import io.quorate.command.Command;
 import io.quorate.engine.StateView;
 import io.quorate.server.api.Deadline;
@@ -74,48 +73,31 @@ public final class SettingsPublisher implements AutoCloseable {
         MAX_SESSION_BYTES);
   }
 
-  /**
-   * Returns the given settings with the change log reduced to its minimum size. The change log only
-   * serves change feeds, so the cluster can operate without it.
-   */
-  public static Command.Configure withMinimalChangeLog(Command.Configure settings) {
-    return new Command.Configure(
-        1,
-        1,
-        settings.changeLogAgeMs(),
-        settings.sessionTtlMs(),
-        settings.sessionMaxResults(),
-        settings.sessionMaxBytes());
-  }
-
   private void poll() throws Exception {
     var leadership = replicator.leadership();
     Command.Configure desired = source.get();
-    if (!leadership.ready() || (leadership.term() == publishedTerm && desired.equals(published))) {
+    boolean isPublished = leadership.term() == publishedTerm && desired.equals(published);
+    if (!leadership.ready() || (isPublished && !desired.disksFull())) {
       return;
     }
-    boolean differs;
+    Command command = null;
     try (StateView view = state.view()) {
-      differs = differs(view.settings(), desired);
+      if (!view.settings().asCommand().equals(desired)) {
+        LOG.info(
+            "updating the replicated settings to match this leader's configuration: {}", desired);
+        command = desired;
+      } else if (desired.disksFull() && view.firstChange() <= view.operations()) {
+        // Only an entry trims the change log, and the cluster may be rejecting all other writes.
+        command = new Command.Noop();
+      }
     }
-    if (differs) {
-      LOG.info(
-          "updating the replicated settings to match this leader's configuration: {}", desired);
+    if (command != null) {
       proposer
-          .propose(desired, Deadline.after(PROPOSAL_TIMEOUT))
+          .propose(command, Deadline.after(PROPOSAL_TIMEOUT))
           .get(PROPOSAL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
     publishedTerm = leadership.term();
     published = desired;
-  }
-
-  private static boolean differs(ReplicatedSettings current, Command.Configure desired) {
-    return current.changeLogOperations() != desired.changeLogOperations()
-        || current.changeLogBytes() != desired.changeLogBytes()
-        || current.changeLogAgeMs() != desired.changeLogAgeMs()
-        || current.sessionTtlMs() != desired.sessionTtlMs()
-        || current.sessionMaxResults() != desired.sessionMaxResults()
-        || current.sessionMaxBytes() != desired.sessionMaxBytes();
   }
 
   @Override

@@ -158,10 +158,7 @@ public final class Group implements AutoCloseable {
             replicator,
             core.state,
             proposer,
-            () ->
-                requests.diskFullPolicy.rejectionReason().isEmpty()
-                    ? settings
-                    : SettingsPublisher.withMinimalChangeLog(settings)));
+            () -> settings.withDisksFull(requests.diskFullPolicy.rejectionReason().isPresent())));
     resources.add(
         new PeriodicTask(
             "quorate-setting-warnings",

@@ -1,5 +1,6 @@
 package io.quorate.server.request.watch;
 
+import io.quorate.change.ChangeLogRetention;
 import io.quorate.change.ChangePosition;
 import io.quorate.change.ChangeRecord;
 import io.quorate.engine.StateView;
@@ -73,10 +74,18 @@ record ChangeBatch(List<Mutation> mutations, WatchCursor end) {
   }
 
   static RequestException expired(StateView view) {
+    String advice =
+        view.isTrimmedForSpace()
+            ? "the cluster's disks were full, which limits the change log to %d seconds and %d MiB. Free up disk space, and start a new watch with a snapshot"
+                .formatted(
+                    ChangeLogRetention.FULL_DISK_AGE_MS / 1000,
+                    ChangeLogRetention.FULL_DISK_BYTES >> 20)
+            : "start a new watch with a snapshot, and raise the change_log.* limits if watches need"
+                + " to fall further behind";
     return RequestException.of(
         ErrorCode.CURSOR_EXPIRED,
         Outcome.NOT_APPLIED,
-        "the changes after the watch's position are no longer retained, only those after revision %d; start a new watch with a snapshot, and raise the change_log.* limits if watches need to fall further behind"
-            .formatted(view.lastTrimmedChange().revision()));
+        "the changes after the watch's position are no longer retained, only those after revision %d; %s"
+            .formatted(view.lastTrimmedChange().revision(), advice));
   }
 }

@@ -84,8 +84,9 @@ final class SnapshotReader {
     return true;
   }
 
-  synchronized void releaseIfExpired() {
-    if (pin != null && (closed || pin.expiry.isPast())) {
+  /** Releases the view if it has expired, or if full disks need the space of the old data. */
+  synchronized void releaseIfDue(boolean disksFull) {
+    if (pin != null && (closed || disksFull || pin.expiry.isPast())) {
       pin.view.close();
       pin = null;
     }
@@ -93,7 +94,7 @@ final class SnapshotReader {
 
   synchronized void close() {
     closed = true;
-    releaseIfExpired();
+    releaseIfDue(false);
   }
 
   private Page read(StateView view, WatchCursor cursor) {

@@ -46,6 +46,7 @@ final class WatchDispatcher implements AutoCloseable {
   private volatile @Nullable Position position;
 
   private volatile boolean closed;
+  private volatile boolean disksFull;
 
   // The wait for the next log entry. Only the dispatcher's thread uses these fields.
   private CompletableFuture<Void> nextEntry = CompletableFuture.completedFuture(null);
@@ -121,6 +122,11 @@ final class WatchDispatcher implements AutoCloseable {
     return current == null ? null : current.cursor;
   }
 
+  /** Returns whether the cluster's disks were full at the dispatched position. */
+  boolean disksFull() {
+    return disksFull;
+  }
+
   synchronized List<Watcher> watchers() {
     return feeds.watchers();
   }
@@ -160,6 +166,7 @@ final class WatchDispatcher implements AutoCloseable {
   /** Dispatches one batch of changes, and returns whether more are available. */
   private boolean dispatch(Position from) {
     try (StateView view = source.view(from.generation)) {
+      disksFull = view.settings().disksFull();
       if (from.cursor.counter() < view.operations() || from.cursor.revision() < view.revision()) {
         WatchCursor end;
         try {

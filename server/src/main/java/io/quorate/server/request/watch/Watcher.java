@@ -187,7 +187,7 @@ final class Watcher implements WatchStream {
 
   /** Does the periodic work of this watch. */
   void tick(long nowNanos) {
-    snapshot.releaseIfExpired();
+    snapshot.releaseIfDue(shared.dispatcher.disksFull());
     if (nowNanos - lastResponseNanos >= PROGRESS_NANOS) {
       signal();
     }

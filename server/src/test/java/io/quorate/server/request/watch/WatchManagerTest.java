@@ -14,6 +14,7 @@ import io.quorate.cluster.TermHistory;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.proto.v1.ConsistencyToken;
+import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.WatchEvent;
 import io.quorate.proto.v1.WatchRequest;
@@ -49,6 +50,8 @@ class WatchManagerTest {
   private static final Duration LONG = Duration.ofSeconds(20);
   private static final Tuning SMALL_BUFFER = new Tuning(16 << 10, LONG, LONG);
   private static final long NEXT_EPOCH = TermHistory.TERMS_PER_EPOCH + 1;
+  private static final Command.Configure SETTINGS =
+      new Command.Configure(1_000_000, 1L << 30, 3_600_000, 60_000, 1_000, 1 << 20);
 
   private final CloseableStack resources = new CloseableStack();
   @TempDir private Path directory;
@@ -430,6 +433,60 @@ class WatchManagerTest {
     node.term += TermHistory.TERMS_PER_EPOCH;
     node.apply(new Command.Noop());
     await().until(() -> earlier.next().getRevision() == node.engine.revision());
+  }
+
+  private static void fillDisks(WatchedState node) {
+    node.apply(SETTINGS.withDisksFull(true));
+  }
+
+  @Test
+  void onFullDisksWatchesThatKeepUpSurviveALargeDelete() {
+    WatchedState node = node();
+    for (int i = 0; i < 20_000; i += 1_000) {
+      putMany(node, "old/", i, i + 1_000);
+    }
+    node.put("a/1", "x");
+    TestWatch unrelated = watch(node, PREFIX);
+    TestWatch affected = watch(node, "prefix: 'old/'");
+    fillDisks(node);
+    for (int i = 0; i < 20; i++) {
+      node.write("delete_range { start: 'old/' end: 'old0' limit: 1000 }");
+    }
+    node.write("delete { key: 'a/1' }");
+    unrelated.expect("DELETE a/1;");
+    assertEquals(20_000, affected.events(20_000).size());
+  }
+
+  @Test
+  void onFullDisksAWatchThatFallsBehindRetainsNothingAndLearnsTheCause() {
+    WatchedState node = node(SMALL_BUFFER);
+    TestWatch slow = watch(node, PREFIX);
+    putMany(node, "a/", 0, 1_000);
+    await().until(() -> node.watches.catchingUp() == 1);
+    fillDisks(node);
+    node.timeMs += 6_000;
+    node.apply(new Command.Noop());
+    assertEquals(0, node.engine.stats().changeBytes());
+
+    // The cause is still known after space has been freed.
+    node.apply(SETTINGS);
+    Error error = slow.failure();
+    assertEquals(ErrorCode.CURSOR_EXPIRED, error.getCode());
+    assertTrue(error.getMessage().contains("disks were full"), error.getMessage());
+  }
+
+  @Test
+  void onFullDisksAStalledSnapshotKeepsNoDeletedData() {
+    WatchedState node = node();
+    putMany(node, "a/", 0, 1_000);
+    TestWatch watch = watch(node, PREFIX + SNAPSHOT);
+    int received = 0;
+    while (received == 0) {
+      received = watch.next().getEventsCount();
+    }
+    fillDisks(node);
+    await().atMost(Duration.ofSeconds(10)).until(() -> node.engine.openViews() == 0);
+    assertEquals(1_000, received + watch.snapshot().size());
   }
 
   @Test
