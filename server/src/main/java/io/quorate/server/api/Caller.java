@@ -52,8 +52,13 @@ public record Caller(Origin origin, String name, Credentials credentials, Princi
    */
   public String limitKey() {
     String user = principal.user();
+    return user.isEmpty() ? hostKey() : "user " + user;
+  }
+
+  /** Returns {@code host ADDRESS}, the owner of the caller's connection. */
+  public String hostKey() {
     int port = name.lastIndexOf(':');
-    return user.isEmpty() ? "host " + (port < 0 ? name : name.substring(0, port)) : "user " + user;
+    return "host " + (port < 0 ? name : name.substring(0, port));
   }
 
   /** Returns the verified identity in the form in which it is forwarded to another node. */

@@ -23,6 +23,22 @@ public interface LockApi {
    */
   CompletableFuture<AcquireLockReply> acquire(AcquireLockRequest request, RequestContext context);
 
+  /**
+   * Serves a request for which there is no capacity to wait. It succeeds if the lock is free, and
+   * otherwise fails with {@code rejection} and does not join the queue.
+   */
+  default CompletableFuture<AcquireLockReply> acquireIfFree(
+      AcquireLockRequest request, RequestContext context, LimitExceededException rejection) {
+    return acquire(request.toBuilder().clearWaitMs().build(), context)
+        .thenApply(
+            reply -> {
+              if (!reply.getAcquired()) {
+                throw rejection;
+              }
+              return reply;
+            });
+  }
+
   /** Releases the lock if the lease holds it, and otherwise removes the lease from the queue. */
   CompletableFuture<ReleaseLockReply> release(ReleaseLockRequest request, RequestContext context);
 

@@ -179,7 +179,18 @@ public record NodeConfig(
     }
   }
 
-  public record Limits(int valueBytes, int messageBytes) {}
+  /**
+   * The limits on requests and connections.
+   *
+   * @param connections the limits of each of the two client ports
+   */
+  public record Limits(
+      int valueBytes, int messageBytes, ClientLimits connections, ClientLimits lockWaits) {
+    public static final ClientLimits DEFAULT_CONNECTIONS = new ClientLimits(10_000, 10_000);
+  }
+
+  /** How many of a resource one client may hold, and all clients together. */
+  public record ClientLimits(int perClient, int total) {}
 
   public record Proposals(int maxQueueOperations, long maxQueueBytes, int batchSize) {}
 
@@ -458,7 +469,14 @@ public record NodeConfig(
             settings.get(SettingCatalog.FLUSH_INTERVAL)),
         MemoryBudget.of(settings, sources.process()),
         new Limits(
-            settings.get(SettingCatalog.VALUE_BYTES), settings.get(SettingCatalog.MESSAGE_BYTES)),
+            settings.get(SettingCatalog.VALUE_BYTES),
+            settings.get(SettingCatalog.MESSAGE_BYTES),
+            new ClientLimits(
+                settings.get(SettingCatalog.CONNECTIONS_PER_CLIENT),
+                settings.get(SettingCatalog.CONNECTIONS)),
+            new ClientLimits(
+                settings.get(SettingCatalog.LOCK_WAITS_PER_CLIENT),
+                settings.get(SettingCatalog.LOCK_WAITS_PER_NODE))),
         new Proposals(
             settings.get(SettingCatalog.QUEUE_OPERATIONS),
             settings.get(SettingCatalog.QUEUE_BYTES),

@@ -92,7 +92,8 @@ final class SecuritySettings {
           integer(0, 1_000_000),
           0,
           "The number of concurrent streams, calls and HTTP requests that this node allows each"
-              + " user who has no limit of their own. 0 means no limit.");
+              + " user who has no limit of their own. The user may have as many watches in"
+              + " addition, and waits for locks do not count. 0 means no limit.");
 
   static final List<Setting<?>> ALL = List.copyOf(DECLARED);
 

@@ -114,6 +114,20 @@ final class SettingCatalog {
           "The host names, besides advertise_host and localhost, by which browsers and proxies"
               + " address the HTTP port, such as the name of an ingress. The list protects against"
               + " DNS rebinding.");
+  static final Setting<Integer> CONNECTIONS =
+      constant(
+          "listen.max_connections",
+          integer(1, 1_000_000),
+          NodeConfig.Limits.DEFAULT_CONNECTIONS.total(),
+          "The maximum number of client connections to the gRPC port, and to the HTTP port. An"
+              + " HTTP connection does not count while it serves a watch or waits for a lock.");
+  static final Setting<Integer> CONNECTIONS_PER_CLIENT =
+      constant(
+          "listen.max_connections_per_client",
+          integer(1, 1_000_000),
+          NodeConfig.Limits.DEFAULT_CONNECTIONS.perClient(),
+          "The maximum number of those connections to each port from one IP address. Requests for"
+              + " data on further connections are rejected with OVERLOADED.");
   static final Setting<Boolean> CONSOLE_ENABLED =
       constant(
           "console.enabled",
@@ -535,8 +549,21 @@ final class SettingCatalog {
           "watch.max_per_node",
           integer(1, 1_000_000),
           20_000,
-          "The maximum number of open watches on this node. Each lock that has waiters on this node"
-              + " counts as one watch.");
+          "The maximum number of open watches on this node.");
+  static final Setting<Integer> LOCK_WAITS_PER_CLIENT =
+      constant(
+          "lock.max_waits_per_client",
+          integer(1, 1_000_000),
+          2_500,
+          "The maximum number of requests that may wait for locks on this node for each user or,"
+              + " without authentication, each IP address. Further requests succeed if the lock is"
+              + " free, and are otherwise rejected with OVERLOADED.");
+  static final Setting<Integer> LOCK_WAITS_PER_NODE =
+      constant(
+          "lock.max_waits_per_node",
+          integer(1, 1_000_000),
+          10_000,
+          "The maximum number of requests that may wait for locks on this node.");
 
   // Snapshot, disk and maintenance settings.
 

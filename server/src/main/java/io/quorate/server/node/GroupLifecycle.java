@@ -108,13 +108,19 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
     KvApi api = context.tracing().decorate(group.metered(kvDecorator.apply(group.kv())));
     var overGrpc = new AuthorizedKv(context.authorizer(), api, true);
     var overHttp = new AuthorizedKv(context.authorizer(), api, false);
-    KvService service = new KvService(overGrpc, overGrpc, group.topology(), errors);
+    KvService service =
+        new KvService(
+            overGrpc, overGrpc, group.topology(), errors, context.config().reads().cursorTimeout());
     kvService = service;
     grpc.add(service);
     // The interceptor counts a watch toward the rate limit, like any other call.
     grpc.add(new WatchService(overHttp, errors));
     grpc.add(admin.clusterService(group::clusterApi, errors));
-    var locks = new LockService(new KvApi(overHttp, overHttp, overHttp), api.watches());
+    var locks =
+        new LockService(
+            new KvApi(overHttp, overHttp, overHttp),
+            api.watches(),
+            context.config().limits().lockWaits());
     lockService = locks;
     http.serveLocks(locks);
     grpc.add(new GrpcLockService(locks, errors));

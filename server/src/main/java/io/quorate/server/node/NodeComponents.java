@@ -75,6 +75,7 @@ public final class NodeComponents {
         config.listen().host(),
         config.listen().grpcPort(),
         config.limits().messageBytes(),
+        config.limits().connections(),
         errors,
         unavailableReason,
         security,

@@ -233,15 +233,26 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
   @Override
   public CompletableFuture<WatchStream> watch(WatchRequest request, RequestContext context) {
     return this.<WatchRequest, WatchStream>dispatch(
-            WATCH,
-            List.of(request),
-            context,
-            (_, access) ->
-                List.of(
-                    api.watches()
-                        .watch(request, access.context)
-                        .thenApply(stream -> checkEachResponse(stream, request, access))))
+            WATCH, List.of(request), context, (_, access) -> List.of(openWatch(request, access)))
         .getFirst();
+  }
+
+  private CompletableFuture<WatchStream> openWatch(WatchRequest request, Access access) {
+    Authorizer.Registration slot;
+    try {
+      slot = authorizer.openWatch(access.policy, access.context.caller(), access.identity);
+    } catch (RequestException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    return api.watches()
+        .watch(request, access.context)
+        .thenApply(stream -> checkEachResponse(stream, request, access, slot))
+        .whenComplete(
+            (_, failure) -> {
+              if (failure != null) {
+                slot.close();
+              }
+            });
   }
 
   /**
@@ -249,7 +260,8 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
    * a change that was applied after the access was revoked. Progress marks make an idle watch
    * notice a revocation too.
    */
-  private WatchStream checkEachResponse(WatchStream stream, WatchRequest request, Access access) {
+  private WatchStream checkEachResponse(
+      WatchStream stream, WatchRequest request, Access access, Authorizer.Registration slot) {
     return new WatchStream() {
       private Access checked = access;
       private Deadline nextCheck = Deadline.after(WATCH_RECHECK_INTERVAL);
@@ -280,6 +292,7 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
       @Override
       public void close() {
         stream.close();
+        slot.close();
       }
     };
   }

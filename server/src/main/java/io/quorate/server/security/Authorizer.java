@@ -161,6 +161,11 @@ public final class Authorizer {
         : Registration.NONE;
   }
 
+  /** Works like {@link #openCall} for a watch. */
+  Registration openWatch(@Nullable CompiledPolicy policy, Caller caller, Identity identity) {
+    return isLimited(policy, caller) ? limiter.openWatch(identity.user()) : Registration.NONE;
+  }
+
   /** Limits apply to users, and only on the node that the client called. */
   private static boolean isLimited(@Nullable CompiledPolicy policy, Caller caller) {
     return policy != null

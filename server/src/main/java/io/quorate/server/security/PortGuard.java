@@ -25,7 +25,7 @@ public final class PortGuard {
   public static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
 
   /** The maximum number of unfinished handshakes, each of which buffers up to one TLS record. */
-  static final int MAX_HANDSHAKES = 1000;
+  public static final int MAX_HANDSHAKES = 1000;
 
   static final String TLS_REQUIRED = "this port requires TLS, but the connection is plaintext";
 

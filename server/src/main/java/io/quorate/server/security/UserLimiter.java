@@ -1,6 +1,7 @@
 package io.quorate.server.security;
 
 import io.quorate.proto.v1.AuthUser;
+import io.quorate.server.api.LimitExceededException;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.NodeConfig;
 import java.util.Map;
@@ -14,7 +15,7 @@ import java.util.function.Predicate;
 final class UserLimiter {
   private static final int CONCURRENCY_RETRY_MS = 100;
 
-  private record Usage(RateLimit requests, AtomicInteger calls) {}
+  private record Usage(RateLimit requests, AtomicInteger calls, AtomicInteger watches) {}
 
   final LongAdder rejections = new LongAdder();
 
@@ -36,11 +37,19 @@ final class UserLimiter {
 
   /** Counts an open call until the result is closed, or throws OVERLOADED if there are too many. */
   Authorizer.Registration openCall(AuthUser user) {
+    return open(user, usage(user).calls, "concurrent streams and calls");
+  }
+
+  /** Counts a watch apart from the calls, so that watches cannot block locks and their leases. */
+  Authorizer.Registration openWatch(AuthUser user) {
+    return open(user, usage(user).watches, "open watches");
+  }
+
+  private Authorizer.Registration open(AuthUser user, AtomicInteger calls, String kind) {
     long limit = limit(user.getLimits().getMaxStreams(), defaults.maxStreams());
-    AtomicInteger calls = usage(user).calls;
     if (calls.incrementAndGet() > limit && limit > 0) {
       calls.decrementAndGet();
-      throw reject(user, limit + " concurrent streams and calls", CONCURRENCY_RETRY_MS);
+      throw reject(user, limit + " " + kind, CONCURRENCY_RETRY_MS);
     }
     var closed = new AtomicBoolean();
     return () -> {
@@ -57,7 +66,7 @@ final class UserLimiter {
 
   private Usage usage(AuthUser user) {
     return users.computeIfAbsent(
-        user.getName(), _ -> new Usage(new RateLimit(), new AtomicInteger()));
+        user.getName(), _ -> new Usage(new RateLimit(), new AtomicInteger(), new AtomicInteger()));
   }
 
   private static long limit(int ofUser, int ofNode) {
@@ -66,7 +75,7 @@ final class UserLimiter {
 
   private RequestException reject(AuthUser user, String limit, int retryAfterMs) {
     rejections.increment();
-    return RequestException.overloaded(
+    return new LimitExceededException(
         retryAfterMs,
         "user %s has reached the limit of %s on this node; retry in %d ms"
             .formatted(user.getName(), limit, retryAfterMs));

@@ -68,6 +68,10 @@ final class SecuredCluster implements AutoCloseable {
   }
 
   void start(Path directory) throws Exception {
+    start(directory, Map.of());
+  }
+
+  void start(Path directory, Map<String, String> extraSettings) throws Exception {
     Path caFile = Files.writeString(directory.resolve("ca.pem"), Pem.encode(ca.root().chain()));
     List<String> ports = freePorts(6);
     for (int i = 0; i < 2; i++) {
@@ -75,7 +79,7 @@ final class SecuredCluster implements AutoCloseable {
       Path cert = directory.resolve(name + ".pem");
       Path key = directory.resolve(name + "-key.pem");
       nodeCertificate(name).write(cert, key);
-      Map<String, String> settings = new HashMap<>();
+      Map<String, String> settings = new HashMap<>(extraSettings);
       settings.put("node.name", name);
       settings.put("node.data_dir", directory.resolve(name).toString());
       settings.put(

@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import io.grpc.CallOptions;
-import io.grpc.Channel;
 import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -35,7 +35,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends any gRPC call or HTTP request to one node, without retries. */
 record TestClient(
-    SecuredCluster.Member member, Channel channel, HttpClient http, @Nullable BearerToken token) {
+    SecuredCluster.Member member,
+    ManagedChannel channel,
+    HttpClient http,
+    @Nullable BearerToken token) {
 
   /**
    * The result of a call.
@@ -156,6 +159,15 @@ record TestClient(
 
   /** Sends an HTTP request, which is given as "METHOD /path" and an optional JSON body. */
   HttpResponse<String> send(String request) throws IOException, InterruptedException {
+    return http.send(build(request), HttpResponse.BodyHandlers.ofString());
+  }
+
+  void disconnect() {
+    channel.shutdownNow();
+    http.shutdownNow();
+  }
+
+  HttpRequest build(String request) {
     String[] parts = request.split(" ", 3);
     var builder =
         HttpRequest.newBuilder(
@@ -171,7 +183,7 @@ record TestClient(
         parts.length == 3
             ? BodyPublishers.ofString(parts[2].replace('\'', '"'))
             : BodyPublishers.noBody());
-    return http.send(builder.build(), HttpResponse.BodyHandlers.ofString());
+    return builder.build();
   }
 
   Result request(String request) throws IOException, InterruptedException {

@@ -2,6 +2,7 @@ package io.quorate.server.transport.http;
 
 import static java.util.stream.Collectors.joining;
 
+import io.quorate.server.config.NodeConfig;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
 import java.lang.reflect.Proxy;
@@ -21,7 +22,17 @@ public final class RouteTable {
     var access = new AccessControl(Authorizer.DISABLED, true, false, List.of());
     var config =
         new HttpConfig(
-            "", 0, TransportSecurity.DISABLED, access, Duration.ZERO, 0, "", 0, true, List.of());
+            "",
+            0,
+            TransportSecurity.DISABLED,
+            access,
+            Duration.ZERO,
+            0,
+            NodeConfig.Limits.DEFAULT_CONNECTIONS,
+            "",
+            0,
+            true,
+            List.of());
     var health =
         (NodeHealth)
             Proxy.newProxyInstance(

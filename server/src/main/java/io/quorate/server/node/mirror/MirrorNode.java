@@ -340,10 +340,13 @@ public final class MirrorNode implements ServerNode {
                 decorated.watches()));
     var overGrpc = new AuthorizedKv(authorizer, api, true);
     var overHttp = new AuthorizedKv(authorizer, api, false);
-    var service = new KvService(overGrpc, overGrpc, reporter, errors);
+    var service =
+        new KvService(overGrpc, overGrpc, reporter, errors, config.reads().cursorTimeout());
     grpc.add(service);
     grpc.add(new WatchService(overHttp, errors));
-    var locks = new LockService(new KvApi(overHttp, overHttp, overHttp), api.watches());
+    var locks =
+        new LockService(
+            new KvApi(overHttp, overHttp, overHttp), api.watches(), config.limits().lockWaits());
     http.serveLocks(locks);
     grpc.add(new GrpcLockService(locks, errors));
     grpc.add(new AuthService(admin, authorizer, errors));

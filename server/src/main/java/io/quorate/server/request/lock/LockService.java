@@ -11,12 +11,17 @@ import io.quorate.proto.v1.ReleaseLockRequest;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.KvApi;
+import io.quorate.server.api.LimitExceededException;
 import io.quorate.server.api.LockApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.WatchApi;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.VirtualThreadExecutor;
+import io.quorate.server.config.NodeConfig.ClientLimits;
+import io.quorate.server.security.Authorizer.Registration;
+import io.quorate.server.security.ClientLimiter;
 import io.quorate.server.transport.rpc.AsyncCalls;
 import java.util.concurrent.CompletableFuture;
 
@@ -25,10 +30,13 @@ public final class LockService implements LockApi, AutoCloseable {
   private static final int MAX_WAIT_MS = 60_000;
   private static final int MAX_VALUE_BYTES = 4096;
 
+  /** The estimated memory of a request and its virtual thread. */
+  private static final int REQUEST_BYTES = 8 << 10;
+
   private final KvApi kv;
   private final VirtualThreadExecutor threads = new VirtualThreadExecutor("quorate-lock-");
   private final LockQueues queues;
-  private final AcquisitionLimiter limiter = new AcquisitionLimiter();
+  private final ClientLimiter waits;
 
   /**
    * Creates the service.
@@ -36,7 +44,10 @@ public final class LockService implements LockApi, AutoCloseable {
    * @param kv performs the reads and writes of callers, and must check their permissions
    * @param watches follows the queues for this node itself; callers never receive its events
    */
-  public LockService(KvApi kv, WatchApi watches) {
+  public LockService(KvApi kv, WatchApi watches, ClientLimits waits) {
+    this.waits =
+        new ClientLimiter(
+            "waiting lock requests", waits, "lock.max_waits_per_client", "lock.max_waits_per_node");
     this.kv = kv;
     this.queues = new LockQueues(watches, threads);
   }
@@ -49,15 +60,30 @@ public final class LockService implements LockApi, AutoCloseable {
           validate(request);
           var acquisition = new Acquisition(request, new LockStore(kv, context), queues);
           var reply = new CompletableFuture<AcquireLockReply>();
+          Registration slot;
+          try {
+            slot = admit(request, context.caller());
+          } catch (LimitExceededException e) {
+            return acquireIfFree(request, context, e);
+          }
           // The executor rejects a task only after close(), when the count no longer matters.
-          limiter.acquire(context.caller());
-          threads.execute(() -> run(acquisition, context.caller(), reply));
+          threads.execute(() -> run(acquisition, slot, reply));
           return reply;
         });
   }
 
+  /** Counts a request that may wait. Any other is short, and is limited only by its memory. */
+  private Registration admit(AcquireLockRequest request, Caller caller) {
+    if (request.getWaitMs() > 0) {
+      return waits.acquire(caller.limitKey());
+    }
+    RequestMemoryLimiter.Reservation memory = RequestMemoryLimiter.ofThisProcess().open();
+    memory.grow(REQUEST_BYTES);
+    return memory::close;
+  }
+
   private void run(
-      Acquisition acquisition, Caller caller, CompletableFuture<AcquireLockReply> reply) {
+      Acquisition acquisition, Registration slot, CompletableFuture<AcquireLockReply> reply) {
     Thread thread = Thread.currentThread();
     NodeThreads.whenDone(
         reply,
@@ -71,7 +97,7 @@ public final class LockService implements LockApi, AutoCloseable {
     } catch (RuntimeException e) {
       reply.completeExceptionally(e);
     } finally {
-      limiter.release(caller);
+      slot.close();
     }
   }
 

@@ -17,7 +17,10 @@ import io.quorate.server.api.WatchApi;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.HeapShare;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.NodeConfig.ClientLimits;
 import io.quorate.server.request.read.ReadService;
+import io.quorate.server.security.Authorizer.Registration;
+import io.quorate.server.security.ClientLimiter;
 import io.quorate.server.storage.state.StateAccess;
 import io.quorate.server.transport.rpc.AsyncCalls;
 import java.time.Duration;
@@ -51,7 +54,8 @@ public final class WatchManager implements WatchApi, AutoCloseable {
 
   private final WatchSource source;
   private final Duration leaderTimeout;
-  private final WatchLimiter limiter;
+  private final ClientLimiter perConnection;
+  private final ClientLimiter perClient;
   private final PageLoader loader = new PageLoader();
   private final WatchStats stats = new WatchStats();
   private final WatchDispatcher dispatcher;
@@ -70,7 +74,18 @@ public final class WatchManager implements WatchApi, AutoCloseable {
       Tuning tuning) {
     this.source = new WatchSource(state, reads);
     this.leaderTimeout = tuning.leaderTimeout;
-    this.limiter = new WatchLimiter(limits);
+    this.perConnection =
+        new ClientLimiter(
+            "open watches",
+            new ClientLimits(limits.maxPerConnection(), limits.maxPerNode()),
+            "watch.max_per_connection",
+            "watch.max_per_node");
+    this.perClient =
+        new ClientLimiter(
+            "open watches",
+            new ClientLimits(limits.maxPerClient(), limits.maxPerNode()),
+            "watch.max_per_client",
+            "watch.max_per_node");
     this.dispatcher = new WatchDispatcher(source, tuning.bufferBytes, this::tick, loader::clear);
     this.shared =
         new Watcher.Shared(nodeName, source, dispatcher, loader, stats, tuning.snapshotPinTime);
@@ -96,7 +111,7 @@ public final class WatchManager implements WatchApi, AutoCloseable {
     // The node's own watches follow lock queues, where a delay would slow down every handover.
     boolean urgent = context.caller().origin() == Caller.Origin.SELF;
     long generation = source.state().generation();
-    Runnable release = limiter.acquire(context.caller());
+    Runnable release = count(context.caller());
     return AsyncCalls.call(
             () -> resolve(start, WatchCursor.groupOf(groupId), request.getOptions(), context))
         .<WatchStream>thenApply(
@@ -118,6 +133,25 @@ public final class WatchManager implements WatchApi, AutoCloseable {
                 release.run();
               }
             });
+  }
+
+  /** Counts a watch toward the limits until the result is run, which may happen more than once. */
+  private Runnable count(Caller caller) {
+    // The node's own watches serve the waiters of locks, which have their own limits.
+    if (caller.origin() == Caller.Origin.SELF) {
+      return () -> {};
+    }
+    Registration client = perClient.acquire(caller.limitKey());
+    try {
+      Registration connection = perConnection.acquire("connection " + caller.name());
+      return () -> {
+        connection.close();
+        client.close();
+      };
+    } catch (RequestException e) {
+      client.close();
+      throw e;
+    }
   }
 
   private CompletableFuture<Resolved> resolve(
@@ -241,9 +275,9 @@ public final class WatchManager implements WatchApi, AutoCloseable {
         });
   }
 
-  /** Returns the number of watches that are open or being established. */
+  /** Returns the number of clients' watches that are open or being established. */
   public int openWatches() {
-    return limiter.open();
+    return perClient.size();
   }
 
   /** Returns the number of watches that are sending a snapshot or reading older changes. */

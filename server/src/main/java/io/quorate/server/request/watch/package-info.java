@@ -2,9 +2,9 @@
  * Watches, which stream the change log to clients.
  *
  * <p>{@code WatchManager} establishes a watch: {@code WatchStart} finds its first {@code
- * WatchCursor}, and {@code WatchLimiter} counts it. A {@code Watcher} holds only that cursor, and
- * advances it when its consumer takes a response. It gets the events after the cursor from one of
- * two places:
+ * WatchCursor}, and a {@code ClientLimiter} counts it. A {@code Watcher} holds only that cursor,
+ * and advances it when its consumer takes a response. It gets the events after the cursor from one
+ * of two places:
  *
  * <ul>
  *   <li>{@code WatchDispatcher} reads each new change once, on the thread {@code quorate-watch},

@@ -32,6 +32,7 @@ import io.quorate.server.transport.rpc.CallerInterceptor;
 import io.quorate.server.transport.rpc.GroupIdentityInterceptor;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -88,6 +89,12 @@ record AuthorizationInterceptor(Authorizer authorizer, GrpcErrorMapper errors)
                   SnapshotsGrpc.getCloseMethod()))
           .buildOrThrow();
 
+  /** The methods whose services limit the open calls, for HTTP as well. */
+  private static final Set<String> LIMITED_SEPARATELY =
+      Set.of(
+          WatchGrpc.getWatchMethod().getFullMethodName(),
+          LockGrpc.getAcquireMethod().getFullMethodName());
+
   private static Iterable<Map.Entry<String, Rule>> rule(
       Rule rule, MethodDescriptor<?, ?>... methods) {
     return Stream.of(methods).map(method -> Map.entry(method.getFullMethodName(), rule)).toList();
@@ -115,11 +122,17 @@ record AuthorizationInterceptor(Authorizer authorizer, GrpcErrorMapper errors)
                 ErrorCode.PERMISSION_DENIED, Outcome.NOT_APPLIED, action + " has no access rule"));
       }
       caller = authorizer.authorize(caller, rule, action);
+      if (rule == AUTHENTICATED && !caller.isNode()) {
+        ConnectionSlots.of(call).acquire(caller.hostKey());
+      }
       // The requests of the Kv service are counted one by one, because a stream carries many.
       if (!KvGrpc.SERVICE_NAME.equals(method.getServiceName())) {
         authorizer.countRequest(caller);
       }
-      slot = authorizer.openCall(caller);
+      slot =
+          LIMITED_SEPARATELY.contains(action)
+              ? Authorizer.Registration.NONE
+              : authorizer.openCall(caller);
     } catch (RequestException e) {
       return GroupIdentityInterceptor.reject(call, errors, e);
     }

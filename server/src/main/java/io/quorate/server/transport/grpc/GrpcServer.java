@@ -12,7 +12,9 @@ import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.config.NodeConfig;
 import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.ClientLimiter;
 import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.disk.FileDescriptorBudget;
 import io.quorate.server.transport.rpc.CallerInterceptor;
@@ -71,6 +73,7 @@ public final class GrpcServer {
         host,
         port,
         messageBytes,
+        NodeConfig.Limits.DEFAULT_CONNECTIONS,
         errors,
         () -> "this node is starting",
         TransportSecurity.DISABLED,
@@ -85,6 +88,7 @@ public final class GrpcServer {
       String host,
       int port,
       int messageBytes,
+      NodeConfig.ClientLimits connections,
       GrpcErrorMapper errors,
       Supplier<String> unavailableReason,
       TransportSecurity security,
@@ -97,6 +101,7 @@ public final class GrpcServer {
         NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
             .protocolNegotiator(
                 new ConnectionLimiter(FileDescriptorBudget.ofThisProcess(), security))
+            .addTransportFilter(new ConnectionSlots(ClientLimiter.ofConnections(connections)))
             .fallbackHandlerRegistry(registry)
             .addStreamTracerFactory(InboundMemoryLimit.FACTORY)
             // The interceptor that is added last sees a call first.

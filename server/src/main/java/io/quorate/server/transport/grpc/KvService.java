@@ -37,8 +37,6 @@ import java.util.concurrent.TimeUnit;
  * the client streams: new requests are rejected, and in-flight requests complete.
  */
 public final class KvService implements NonBlockingService, AutoCloseable {
-  /** How long a client may stop reading a scan before the scan fails and releases its snapshot. */
-  static final Duration SCAN_IDLE_TIMEOUT = Duration.ofSeconds(60);
 
   private final WriteApi writes;
   private final ReadApi reads;
@@ -49,12 +47,13 @@ public final class KvService implements NonBlockingService, AutoCloseable {
   private final Set<KvStream> streams = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
+  /**
+   * Creates the service.
+   *
+   * @param scanIdleTimeout how long a client may stop reading a scan before the scan fails and
+   *     releases its snapshot
+   */
   public KvService(
-      WriteApi writes, ReadApi reads, TopologySource topology, GrpcErrorMapper errors) {
-    this(writes, reads, topology, errors, SCAN_IDLE_TIMEOUT);
-  }
-
-  KvService(
       WriteApi writes,
       ReadApi reads,
       TopologySource topology,

@@ -8,7 +8,6 @@ import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.Rule;
 import java.net.InetAddress;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -66,21 +65,8 @@ public record AccessControl(
     if (route.rule() == Rule.PUBLIC) {
       return Authorizer.Registration.NONE;
     }
-    try {
-      authorizer.countRequest(caller);
-      return authorizer.openCall(caller);
-    } catch (RequestException e) {
-      if (e.error().getCode() != ErrorCode.OVERLOADED) {
-        throw e;
-      }
-      // Status 503 would make load balancers avoid a healthy node because of one user.
-      int seconds = Math.ceilDiv(e.error().getRetryAfterMs(), 1000);
-      throw new HttpException(
-          429,
-          ErrorCode.OVERLOADED,
-          e.error().getMessage(),
-          Map.of("Retry-After", Integer.toString(seconds)));
-    }
+    authorizer.countRequest(caller);
+    return authorizer.openCall(caller);
   }
 
   /** Returns the name of a route in the audit log. */

@@ -8,6 +8,7 @@ import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestContext;
+import io.quorate.server.security.Authorizer;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,11 +27,13 @@ final class ApiCall {
   private final @Nullable IdempotencyKey idempotencyKey;
   private final RequestContext context;
   private final Map<String, String> responseHeaders;
+  private final Authorizer.Registration callSlot;
   private volatile int status;
 
   /**
    * Creates a call.
    *
+   * @param callSlot counts the request among its user's concurrent calls
    * @param status the default status of a successful response
    * @param responseHeaders a {@link ConcurrentHashMap} that receives the headers of the response
    */
@@ -40,6 +43,7 @@ final class ApiCall {
       CallOptions options,
       @Nullable IdempotencyKey idempotencyKey,
       RequestContext context,
+      Authorizer.Registration callSlot,
       int status,
       Map<String, String> responseHeaders) {
     this.requests = requests;
@@ -47,6 +51,7 @@ final class ApiCall {
     this.options = options;
     this.idempotencyKey = idempotencyKey;
     this.context = context;
+    this.callSlot = callSlot;
     this.status = status;
     this.responseHeaders = responseHeaders;
   }
@@ -98,6 +103,17 @@ final class ApiCall {
               }
               return KvRequestExecutor.requireAccepted(reply);
             });
+  }
+
+  /**
+   * Exempts a watch or a wait for a lock from the limits on connections and concurrent calls. The
+   * service that handles it has its own limits.
+   *
+   * @throws io.quorate.server.api.LimitExceededException if there are too few file descriptors
+   */
+  void beginLongRequest(HttpConnectionLimit.LongRequest kind) {
+    HttpConnectionLimit.of(request).exempt(request, kind);
+    callSlot.close();
   }
 
   /** Cancels a wait if the client disconnects. The handler must return the resulting future. */

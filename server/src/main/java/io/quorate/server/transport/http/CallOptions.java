@@ -25,8 +25,6 @@ record CallOptions(@Nullable ReadOptions read, @Nullable Concern concern, int ti
   static final String CONCERN = "concern";
   static final String TIMEOUT_MS = "timeout_ms";
 
-  private static final int MAX_TIMEOUT_MS = 3_600_000;
-
   /** The description of each parameter in the OpenAPI document. */
   static final Map<String, String> DESCRIPTIONS =
       Map.of(
@@ -38,7 +36,7 @@ record CallOptions(@Nullable ReadOptions read, @Nullable Concern concern, int ti
           CONCERN,
           KvRequestExecutor.CONCERN,
           TIMEOUT_MS,
-          "the time limit of the request in milliseconds, at most one hour; default: 5000");
+          "the time limit of the request in milliseconds; default: 5000");
 
   /**
    * Removes the common parameters of a kind of route from the query parameters, and parses them.
@@ -61,9 +59,9 @@ record CallOptions(@Nullable ReadOptions read, @Nullable Concern concern, int ti
     if (text == null) {
       return 0;
     }
-    if (!text.matches("[1-9][0-9]{0,6}") || Integer.parseInt(text) > MAX_TIMEOUT_MS) {
+    if (!text.matches("[1-9][0-9]{0,9}") || Long.parseLong(text) > Integer.MAX_VALUE) {
       throw HttpException.invalid(
-          "\"timeout_ms\" must be an integer from 1 to " + MAX_TIMEOUT_MS + "; found " + text);
+          "\"timeout_ms\" must be an integer from 1 to " + Integer.MAX_VALUE + "; found " + text);
     }
     return Integer.parseInt(text);
   }

@@ -6,6 +6,7 @@ import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.ExceptionCauses;
+import io.quorate.server.api.LimitExceededException;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
 import java.util.Map;
@@ -60,7 +61,8 @@ final class HttpErrors {
               null));
     }
     Error error = errors.toError(cause);
-    return HttpReply.json(status(error), headers(error), toFailure(error));
+    int status = cause instanceof LimitExceededException ? 429 : status(error);
+    return HttpReply.json(status, headers(error), toFailure(error));
   }
 
   /** Returns the description of an error that occurs after the response's status has been sent. */

@@ -7,6 +7,7 @@ import io.quorate.server.api.Caller;
 import io.quorate.server.api.Credentials;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
+import io.quorate.server.api.LimitExceededException;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
@@ -157,13 +158,25 @@ final class HttpRequestExchange {
   private CompletableFuture<HttpReply> dispatch(Router.Match match) {
     Route<?, ?> route = match.route();
     Caller caller = config.access().check(route, caller(), request.getHeaders()::get);
+    if (route.rule() == Rule.AUTHENTICATED) {
+      admitConnection(caller);
+    }
     Authorizer.Registration slot = config.access().admit(route, caller);
     CompletableFuture<HttpReply> reply =
-        AsyncCalls.call(() -> dispatch(route, match.layout(), match.parameters(), caller))
+        AsyncCalls.call(() -> dispatch(route, match.layout(), match.parameters(), caller, slot))
             .whenComplete((_, _) -> slot.close());
     return route.kind() == Route.Kind.UNVERSIONED
         ? reply
         : reply.exceptionallyCompose(this::redirectOrFail);
+  }
+
+  private void admitConnection(Caller caller) {
+    try {
+      HttpConnectionLimit.of(request).admit(request, caller);
+    } catch (LimitExceededException e) {
+      responseHeaders.put("Connection", "close");
+      throw e;
+    }
   }
 
   /** Returns the error response, with status 307 if the leader can serve the request instead. */
@@ -178,10 +191,14 @@ final class HttpRequestExchange {
   }
 
   private <Q> CompletableFuture<HttpReply> dispatch(
-      Route<Q, ?> route, RequestLayout layout, Map<String, String> parameters, Caller caller) {
+      Route<Q, ?> route,
+      RequestLayout layout,
+      Map<String, String> parameters,
+      Caller caller,
+      Authorizer.Registration slot) {
     RequestDecoder<Q> decoder = new RequestDecoder<>(route, layout, parameters, request);
     if (!layout.hasBody() && (route.kind() == Route.Kind.UNVERSIONED || !hasContent())) {
-      return call(route, decoder, null, caller);
+      return call(route, decoder, null, caller, slot);
     }
     return (hasNoBody() ? CompletableFuture.completedFuture(NO_FIELDS) : readBody(route, layout))
         .thenCompose(
@@ -189,12 +206,16 @@ final class HttpRequestExchange {
               memory.grow(BODY_COPIES * body.length);
               memory.grow(Json.heapBytes(body));
               // The client can delay its body until after it has lost access.
-              return call(route, decoder, body, config.access().authorize(route, caller));
+              return call(route, decoder, body, config.access().authorize(route, caller), slot);
             });
   }
 
   private <Q> CompletableFuture<HttpReply> call(
-      Route<Q, ?> route, RequestDecoder<Q> decoder, byte @Nullable [] body, Caller caller) {
+      Route<Q, ?> route,
+      RequestDecoder<Q> decoder,
+      byte @Nullable [] body,
+      Caller caller,
+      Authorizer.Registration slot) {
     Q fields = decoder.decode(body);
     CallOptions options = decoder.options();
     var context =
@@ -207,6 +228,7 @@ final class HttpRequestExchange {
             options,
             IdempotencyHeader.parse(route, request, body),
             context,
+            slot,
             route.statuses().getFirst(),
             responseHeaders);
     return handle(route, fields, call).thenApply(content -> encode(route, call.status(), content));

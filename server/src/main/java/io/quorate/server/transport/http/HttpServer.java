@@ -34,7 +34,7 @@ public final class HttpServer implements AutoCloseable {
   private final HttpConfig config;
   private final KvAndClusterApiHolder group;
   private final List<Route<?, ?>> routes = new ArrayList<>();
-  private final WatchRoutes watches;
+  private final WatchRoutes watches = new WatchRoutes();
   private final ExchangeHandler exchanges;
   private @Nullable JettyListener listener;
   private volatile @Nullable Supplier<CompletableFuture<ReloadResult>> reloader;
@@ -101,10 +101,8 @@ public final class HttpServer implements AutoCloseable {
     routes.addAll(KeyRoutesV1.all());
     routes.addAll(TransactionRoutes.all());
     routes.addAll(LeaseRoutes.all());
-    var longRequests = new LongRequestLimiter(JettyListener.MAX_CONNECTIONS / 2);
-    this.watches = new WatchRoutes(longRequests);
     routes.addAll(watches.all());
-    routes.addAll(new LockRoutes(group::locks, longRequests).all());
+    routes.addAll(new LockRoutes(group::locks).all());
     routes.addAll(new KeyRoutes(requests).all());
     routes.addAll(new UnversionedCollectionRoutes(requests).all());
     routes.addAll(new UnversionedDocumentWriteRoutes(requests).all());

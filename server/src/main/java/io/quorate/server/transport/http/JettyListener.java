@@ -1,6 +1,7 @@
 package io.quorate.server.transport.http;
 
 import io.quorate.server.api.StartupException;
+import io.quorate.server.security.PortGuard;
 import io.quorate.server.storage.disk.FileDescriptorBudget;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.eclipse.jetty.http.UriCompliance;
@@ -14,11 +15,8 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
 /** A running Jetty server, configured with limits on connections, header size and idle time. */
 final class JettyListener implements AutoCloseable {
-  /**
-   * The connection limit, which keeps HTTP clients from exhausting the process's file descriptors.
-   */
-  static final int MAX_CONNECTIONS =
-      Math.toIntExact(Math.min(1000, FileDescriptorBudget.ofThisProcess().limit() / 16));
+  private static final int MAX_THREADS = 1000;
+  private static final int ACCEPT_QUEUE_SIZE = 1000;
 
   /**
    * The maximum size of the request line and headers. A 4 KiB key can take three times that space
@@ -56,7 +54,11 @@ final class JettyListener implements AutoCloseable {
    */
   static JettyListener open(HttpConfig config, Handler handler, Request.Handler errors) {
     Server server = new Server(createThreadPool());
-    ProtocolDetector detector = ProtocolDetector.create(config, Math.max(1, MAX_CONNECTIONS / 2));
+    long fileLimit = FileDescriptorBudget.ofThisProcess().limit();
+    int maxConnections = HttpConnectionLimit.maxConnections(config.connections(), fileLimit);
+    ProtocolDetector detector =
+        ProtocolDetector.create(
+            config, Math.clamp(maxConnections / 2, 1, PortGuard.MAX_HANDSHAKES));
     HttpConfiguration http = createHttpConfiguration();
     ServerConnector connector =
         new ServerConnector(
@@ -71,11 +73,11 @@ final class JettyListener implements AutoCloseable {
     connector.setHost(config.host());
     connector.setPort(config.port());
     // With the default of 50, the kernel drops a probe's connection during a burst of others.
-    connector.setAcceptQueueSize(MAX_CONNECTIONS);
+    connector.setAcceptQueueSize(ACCEPT_QUEUE_SIZE);
     connector.setIdleTimeout(config.clientTimeout().toMillis());
     server.addConnector(connector);
-    var connectionLimit = new HttpConnectionLimit(MAX_CONNECTIONS, connector);
-    server.addBean(connectionLimit);
+    var connectionLimit = new HttpConnectionLimit(config.connections(), fileLimit, connector);
+    connector.addBean(connectionLimit);
     http.addCustomizer(connectionLimit);
     // A server whose handler can be replaced treats every handler as blocking.
     server.setDynamic(false);
@@ -101,14 +103,14 @@ final class JettyListener implements AutoCloseable {
   private static QueuedThreadPool createThreadPool() {
     QueuedThreadPool threads =
         new QueuedThreadPool(
-            MAX_CONNECTIONS + ACCEPTORS + SELECTORS,
+            MAX_THREADS + ACCEPTORS + SELECTORS,
             ACCEPTORS + SELECTORS,
             THREAD_IDLE_MS,
             0,
             new LinkedBlockingQueue<>(),
             null);
     // By default, Jetty stops only one thread per idle timeout, so those of a burst stay for hours.
-    threads.setMaxEvictCount(MAX_CONNECTIONS);
+    threads.setMaxEvictCount(MAX_THREADS);
     threads.setName("quorate-http");
     threads.setDaemon(true);
     return threads;
@@ -117,6 +119,8 @@ final class JettyListener implements AutoCloseable {
   private static HttpConfiguration createHttpConfiguration() {
     HttpConfiguration http = new HttpConfiguration();
     http.setSendServerVersion(false);
+    // The cache would take about 100 KiB for each connection, and each watch has its own.
+    http.setHeaderCacheSize(0);
     http.setRequestHeaderSize(MAX_HEADER_BYTES);
     http.setMaxResponseHeaderSize(MAX_HEADER_BYTES);
     // Allow ambiguous URIs, because a key in the path can contain any character. This is safe

@@ -57,6 +57,7 @@ interface KeyRange {
     return DeleteRange.newBuilder()
         .setStart(bounds.start)
         .setEnd(bounds.end)
-        .setLimit(limit == null ? 0 : (int) JsonFields.inRange("limit", limit, 1, 1000));
+        .setLimit(
+            limit == null ? 0 : (int) JsonFields.inRange("limit", limit, 1, Integer.MAX_VALUE));
   }
 }

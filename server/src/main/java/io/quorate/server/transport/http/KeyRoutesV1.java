@@ -33,7 +33,6 @@ final class KeyRoutesV1 {
       "the version that the key must have; 0 means that the key must not exist";
   private static final String PREVIOUS = "whether to return the record that the key had before";
   private static final int DEFAULT_PAGE_KEYS = 1000;
-  private static final int MAX_PAGE_KEYS = 10_000;
 
   private KeyRoutesV1() {}
 
@@ -92,7 +91,7 @@ final class KeyRoutesV1 {
       @JsonPropertyDescription(END) @Nullable String end,
       @Nullable String endBase64,
       @JsonPropertyDescription(
-              "the maximum number of keys, at most 10000; default: 1000; a page also ends after"
+              "the maximum number of keys; default: 1000; a page also ends after 32768 keys or"
                   + " 1 MiB")
           @Nullable Long limit,
       @JsonPropertyDescription("next_page from the previous response") @Nullable String page,
@@ -262,7 +261,7 @@ final class KeyRoutesV1 {
         ScanRequest.newBuilder()
             .setStart(bounds.start())
             .setEnd(bounds.end())
-            .setLimit((int) JsonFields.inRange("limit", limit, 1, MAX_PAGE_KEYS))
+            .setLimit((int) JsonFields.inRange("limit", limit, 1, Integer.MAX_VALUE))
             .setPage(JsonFields.decodeBase64("page", Objects.requireNonNullElse(request.page, "")))
             .setKeysOnly(keysOnly)
             .setPin(Boolean.TRUE.equals(request.snapshot));

@@ -68,7 +68,7 @@ final class LeaseRoutes {
   record GetLeaseResponse(@JsonUnwrapped Lease lease, ReadHeader header) {}
 
   record ListLeases(
-      @JsonPropertyDescription("the maximum number of leases; default and maximum: 1000")
+      @JsonPropertyDescription("the maximum number of leases; a page ends after 1000")
           @Nullable Long limit,
       @JsonPropertyDescription("next_page from the previous response") @Nullable String page) {}
 
@@ -138,7 +138,7 @@ final class LeaseRoutes {
   private static CompletableFuture<ListLeasesResponse> list(ListLeases request, ApiCall call) {
     LeaseList.Builder list = LeaseList.newBuilder();
     if (request.limit != null) {
-      list.setLimit((int) JsonFields.inRange("limit", request.limit, 1, 1000));
+      list.setLimit((int) JsonFields.inRange("limit", request.limit, 1, Integer.MAX_VALUE));
     }
     if (request.page != null) {
       list.setFrom(JsonFields.parseUnsigned("page", request.page));

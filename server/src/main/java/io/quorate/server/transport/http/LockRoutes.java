@@ -7,11 +7,10 @@ import io.quorate.proto.v1.AcquireLockRequest;
 import io.quorate.proto.v1.KeyValue;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReleaseLockRequest;
+import io.quorate.server.api.LimitExceededException;
 import io.quorate.server.api.LockApi;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.Rule;
-import io.quorate.server.transport.rpc.AsyncCalls;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -23,9 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param locks the supplier of the lock API; throws RequestException while it is unavailable
  */
-record LockRoutes(Supplier<LockApi> locks, LongRequestLimiter limiter) {
-  private static final int MAX_WAIT_MS = 60_000;
-
+record LockRoutes(Supplier<LockApi> locks) {
   record AcquireLock(
       String name,
       @JsonPropertyDescription("the ID of the lease whose end releases the lock") String lease,
@@ -98,15 +95,20 @@ record LockRoutes(Supplier<LockApi> locks, LongRequestLimiter limiter) {
             .setName(fields.name)
             .setLeaseId(JsonFields.parseUnsigned("lease", fields.lease))
             .setValue(Objects.requireNonNullElse(value, ByteString.EMPTY))
-            .setWaitMs((int) JsonFields.inRange("wait_ms", waitMs, 0, MAX_WAIT_MS))
+            .setWaitMs((int) JsonFields.inRange("wait_ms", waitMs, 0, Integer.MAX_VALUE))
             .build();
     if (waitMs == 0) {
       return locks.get().acquire(request, call.context()).thenApply(AcquireLockResponse::of);
     }
-    Authorizer.Registration slot = limiter.open(call.context().caller());
-    return call.cancelOnDisconnect(
-            AsyncCalls.call(() -> locks.get().acquire(request, call.context())))
-        .whenComplete((_, _) -> slot.close())
+    try {
+      call.beginLongRequest(HttpConnectionLimit.LongRequest.LOCK_WAIT);
+    } catch (LimitExceededException e) {
+      return locks
+          .get()
+          .acquireIfFree(request, call.context(), e)
+          .thenApply(AcquireLockResponse::of);
+    }
+    return call.cancelOnDisconnect(locks.get().acquire(request, call.context()))
         .thenApply(AcquireLockResponse::of);
   }
 

@@ -6,8 +6,6 @@ import io.quorate.proto.v1.Empty;
 import io.quorate.proto.v1.WatchRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WatchApi.WatchStream;
-import io.quorate.server.security.Authorizer;
-import io.quorate.server.transport.rpc.AsyncCalls;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -18,12 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Defines the endpoint for watches, and keeps track of its open streams. Thread-safe. */
 final class WatchRoutes {
-  private final LongRequestLimiter limiter;
   private final Set<WatchEventSource> open = ConcurrentHashMap.newKeySet();
-
-  WatchRoutes(LongRequestLimiter limiter) {
-    this.limiter = limiter;
-  }
 
   record Watch(
       @Nullable String key,
@@ -62,27 +55,15 @@ final class WatchRoutes {
 
   private CompletableFuture<WatchEventSource> watch(Watch fields, ApiCall call) {
     WatchRequest request = toRequest(fields, call);
-    Authorizer.Registration slot = limiter.open(call.context().caller());
-    return AsyncCalls.call(() -> call.api().watches().watch(request, call.context()))
-        .whenComplete(
-            (_, failure) -> {
-              if (failure != null) {
-                slot.close();
-              }
-            })
-        .thenApply(stream -> register(stream, request.getKeysOnly(), slot, call));
+    call.beginLongRequest(HttpConnectionLimit.LongRequest.WATCH);
+    return call.api()
+        .watches()
+        .watch(request, call.context())
+        .thenApply(stream -> register(stream, request.getKeysOnly(), call));
   }
 
-  private WatchEventSource register(
-      WatchStream stream, boolean keysOnly, Authorizer.Registration slot, ApiCall call) {
-    var source =
-        new WatchEventSource(
-            stream,
-            keysOnly,
-            closed -> {
-              open.remove(closed);
-              slot.close();
-            });
+  private WatchEventSource register(WatchStream stream, boolean keysOnly, ApiCall call) {
+    var source = new WatchEventSource(stream, keysOnly, open::remove);
     open.add(source);
     try {
       // If the node stopped serving in the meantime, endStreams has missed this stream.

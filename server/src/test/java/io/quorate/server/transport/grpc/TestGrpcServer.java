@@ -42,7 +42,7 @@ final class TestGrpcServer implements AutoCloseable {
   final ManagedChannel channel;
 
   TestGrpcServer() {
-    this(KvService.SCAN_IDLE_TIMEOUT);
+    this(Duration.ofMinutes(1));
   }
 
   TestGrpcServer(Duration scanIdleTimeout) {

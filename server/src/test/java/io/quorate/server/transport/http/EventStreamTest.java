@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -15,11 +14,9 @@ import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.WatchEvent;
 import io.quorate.proto.v1.WatchResponse;
-import io.quorate.server.api.Caller;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WatchApi.WatchStream;
-import io.quorate.server.security.Authorizer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -173,32 +170,14 @@ class EventStreamTest {
   }
 
   @Test
-  void aClientWithTooManyWatchesIsRejectedWhileOtherRequestsSucceed() throws Exception {
+  void watchesDoNotUseUpTheConnections() throws Exception {
     List<EventReader> readers = new ArrayList<>();
-    while (readers.size() < JettyListener.MAX_CONNECTIONS / 4) {
+    while (readers.size() <= FakeNode.MAX_CONNECTIONS) {
       readers.add(new EventReader(http, watch()));
     }
-    var rejected = http.send(watch().build(), BodyHandlers.ofString());
-    assertEquals(429, rejected.statusCode());
-    assertTrue(rejected.body().contains("OVERLOADED"), rejected.body());
     assertEquals(
         200, http.send(request("/v1/leases").build(), BodyHandlers.ofString()).statusCode());
     assertFalse(streams.stream().anyMatch(stream -> stream.closed));
-  }
-
-  @Test
-  void oneClientGetsHalfOfTheLimit() {
-    var limiter = new LongRequestLimiter(2);
-    Authorizer.Registration first = limiter.open(client("10.0.0.1:1"));
-    assertThrows(HttpException.class, () -> limiter.open(client("10.0.0.1:2")));
-    limiter.open(client("10.0.0.2:1"));
-    assertThrows(HttpException.class, () -> limiter.open(client("10.0.0.3:1")));
-    first.close();
-    limiter.open(client("10.0.0.3:1"));
-  }
-
-  private static Caller client(String address) {
-    return new Caller(Caller.Origin.CLIENT, address);
   }
 
   /** Opens a watch with hundreds of megabytes of events, and never reads them. */

@@ -15,6 +15,7 @@ import io.quorate.server.api.AuthApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.ConfigException;
+import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
@@ -27,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** Provides fakes for everything that the HTTP server needs from a node named n1. */
 final class FakeNode implements NodeHealth {
+  static final int MAX_CONNECTIONS = 500;
   static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(2);
   static final AccessControl LOCAL_ACCESS =
       new AccessControl(Authorizer.DISABLED, true, false, List.of("n1.test"));
@@ -70,6 +72,7 @@ final class FakeNode implements NodeHealth {
         access,
         clientTimeout,
         1 << 20,
+        new NodeConfig.ClientLimits(MAX_CONNECTIONS, MAX_CONNECTIONS),
         "0.0.0.0:7400",
         1_000_000,
         true,

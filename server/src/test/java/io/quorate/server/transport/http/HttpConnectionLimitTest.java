@@ -1,6 +1,6 @@
 package io.quorate.server.transport.http;
 
-import static io.quorate.server.transport.http.JettyListener.MAX_CONNECTIONS;
+import static io.quorate.server.transport.http.FakeNode.MAX_CONNECTIONS;
 import static io.quorate.server.transport.http.RawHttpClient.put;
 import static io.quorate.server.transport.http.RawHttpClient.putHeaders;
 import static io.quorate.server.transport.http.RawHttpClient.send;
@@ -14,12 +14,18 @@ import com.google.protobuf.ByteString;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.api.KvApi;
+import io.quorate.server.api.LimitExceededException;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.transport.http.HttpConnectionLimit.LongRequest;
 import java.io.IOException;
 import java.net.Socket;
+import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -120,6 +126,20 @@ class HttpConnectionLimitTest {
       assertEquals(-1, status(idle));
       sendPutUntilReset(idle);
       assertEquals(List.of(), keys.writes);
+    }
+  }
+
+  @Test
+  void watchesLeaveFileDescriptorsForLockWaits() throws IOException {
+    try (var connector = new ServerConnector(new Server());
+        var channel = SocketChannel.open()) {
+      var limit = new HttpConnectionLimit(NodeConfig.Limits.DEFAULT_CONNECTIONS, 8, connector);
+      for (var kind : List.of(LongRequest.WATCH, LongRequest.WATCH, LongRequest.LOCK_WAIT)) {
+        limit.beginExemption(channel, kind);
+      }
+      for (var kind : LongRequest.values()) {
+        assertThrows(LimitExceededException.class, () -> limit.beginExemption(channel, kind));
+      }
     }
   }
 

@@ -181,7 +181,17 @@ class JettyTlsTest {
     HttpConfig plain = FakeNode.config(0, FakeNode.LOCAL_ACCESS);
     var config =
         new HttpConfig(
-            plain.host(), 0, security, plain.access(), clientTimeout, 1024, "", 0, true, List.of());
+            plain.host(),
+            0,
+            security,
+            plain.access(),
+            clientTimeout,
+            1024,
+            plain.connections(),
+            "",
+            0,
+            true,
+            List.of());
     port = resources.add(FakeNode.startServer(config, NodeStatus.getDefaultInstance())).port();
   }
 

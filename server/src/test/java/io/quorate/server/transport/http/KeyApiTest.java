@@ -414,7 +414,7 @@ class KeyApiTest {
         "GET /v1/keys?page=AAAA                               | page",
         "GET /v1/watch?key=a&prefix=a                         | exactly one of",
         "GET /v1/watch?key=a&cursor=x                         | cursor",
-        "PUT /v1/locks/x {'lease':'1','wait_ms':60001}        | must be from 0 to 60000",
+        "PUT /v1/locks/x {'lease':'1','wait_ms':60001}        | must be at most 60000",
         "DELETE /v1/locks/x                                   | lease\\\" is missing",
         "POST /v1/leases {}                                   | ttl_ms\\\" is missing",
         "POST /v1/transactions {'compare':[{'key':'a'}]}      | exactly one of revision",

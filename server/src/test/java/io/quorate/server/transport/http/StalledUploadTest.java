@@ -60,7 +60,7 @@ class StalledUploadTest {
   @Test
   void stalledUploadsAreEvictedWhenOthersNeedTheirMemory() throws IOException {
     long uploads = Runtime.getRuntime().maxMemory() / 16 / BODY_BYTES + 2;
-    assertTrue(uploads < JettyListener.MAX_CONNECTIONS / 2, "run this test with -Xmx2g");
+    assertTrue(uploads < FakeNode.MAX_CONNECTIONS / 2, "run this test with -Xmx2g");
     String incomplete = putHeaders("k", BODY_BYTES) + "\r\n" + " ".repeat(BODY_BYTES - 1);
     Socket first = client.connect(incomplete);
     for (int i = 1; i < uploads; i++) {
