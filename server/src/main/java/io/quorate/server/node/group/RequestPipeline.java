@@ -105,6 +105,12 @@ final class RequestPipeline {
             readIndex
                 .handle(frame.getReadIndexRequest())
                 .thenApply(PeerFrame.newBuilder()::setReadIndex));
+    core.dispatcher.onRequest(
+        KindCase.PAGE_REQUEST,
+        (_, frame) ->
+            reader
+                .readForwardedPage(frame.getPageRequest())
+                .thenApply(PeerFrame.newBuilder()::setPage));
     core.statusFields.add(
         status -> {
           writeQuorumStatus().ifPresent(status::setReplication);

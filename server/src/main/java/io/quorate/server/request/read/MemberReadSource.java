@@ -1,8 +1,13 @@
 package io.quorate.server.request.read;
 
+import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.v1.Consistency;
+import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ResponseHeader;
+import io.quorate.proto.v1.ScanRequest;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.ExceptionCauses;
+import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.LeaderChangeNotifier;
 import io.quorate.server.raft.Leadership;
@@ -16,6 +21,7 @@ import java.util.function.LongSupplier;
  */
 public final class MemberReadSource implements ReadSource {
   private final Consensus consensus;
+  private final PeerTransport transport;
   private final LeaderReadIndex local;
   private final RemoteReadIndex remote;
   private final ReadIndexResolver resolver;
@@ -27,6 +33,7 @@ public final class MemberReadSource implements ReadSource {
       LeaderChangeNotifier leaderChanges,
       LongSupplier nanoTime) {
     this.consensus = consensus;
+    this.transport = transport;
     this.local = local;
     this.remote = new RemoteReadIndex(consensus, transport, nanoTime);
     this.resolver = new ReadIndexResolver(this::attempt, leaderChanges::next, this::leaderAddress);
@@ -62,6 +69,26 @@ public final class MemberReadSource implements ReadSource {
       case BOUNDED -> local.recent();
       default -> local.confirm();
     };
+  }
+
+  @Override
+  public CompletableFuture<ReadReply> forwardPage(
+      String nodeId, ScanRequest request, Deadline deadline) {
+    if (consensus.membership().peer(nodeId).isEmpty()) {
+      return ReadSource.super.forwardPage(nodeId, request, deadline);
+    }
+    return transport
+        .request(nodeId, PeerFrame.newBuilder().setPageRequest(request).build(), deadline)
+        .thenApply(PeerFrame::getPage)
+        .exceptionally(
+            failure -> {
+              throw ExceptionCauses.of(failure) instanceof RequestException rejection
+                  ? rejection
+                  : ScanCursorTable.expired(
+                      "the scan's snapshot is on "
+                          + consensus.membership().nameOf(nodeId)
+                          + ", which does not respond");
+            });
   }
 
   private String leaderAddress() {

@@ -13,10 +13,12 @@ import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.proto.v1.ScanPage;
 import io.quorate.proto.v1.ScanRequest;
+import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.RequestTrace;
 import io.quorate.server.api.RequestTrace.Phase;
 import io.quorate.server.concurrent.NodeThreads;
@@ -283,6 +285,17 @@ public final class ReadService implements ReadApi, AutoCloseable {
         });
   }
 
+  /**
+   * Serves {@link ReadSource#forwardPage} for another member, which has authorized the request and
+   * checks the client's access again before it responds.
+   */
+  public CompletableFuture<ReadReply> readForwardedPage(ScanRequest request) {
+    RequestMemoryLimiter.Reservation memory = RequestMemoryLimiter.ofThisProcess().open();
+    var call = new RequestContext(Deadline.after(Deadline.DEFAULT), Caller.SELF, memory);
+    return read(ReadRequest.newBuilder().setScan(request).build(), call)
+        .whenComplete((_, _) -> memory.close());
+  }
+
   private CompletableFuture<ReadReply> readPage(
       ScanRequest request, ReadOptions options, RequestContext call) {
     ScanRange range = ScanRange.of(source.groupId(), request);
@@ -293,6 +306,13 @@ public final class ReadService implements ReadApi, AutoCloseable {
           new FirstPageScan.OfRead(range, range.start(), request.getPin(), cursors, call.memory()));
     }
     PageToken token = PageToken.decode(request.getPage(), range);
+    if (token.isPinned() && !token.node().equals(source.nodeId())) {
+      if (!request.getRelease()) {
+        return source.forwardPage(token.node(), request, call.deadline());
+      }
+      // If this fails, the snapshot is released when it has been idle for too long.
+      var _ = source.forwardPage(token.node(), request, call.deadline());
+    }
     if (request.getRelease()) {
       cursors.release(token);
       return CompletableFuture.completedFuture(

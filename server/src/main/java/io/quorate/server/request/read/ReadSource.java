@@ -1,7 +1,9 @@
 package io.quorate.server.request.read;
 
 import io.quorate.proto.v1.Consistency;
+import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ResponseHeader;
+import io.quorate.proto.v1.ScanRequest;
 import io.quorate.server.api.Deadline;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +34,19 @@ public interface ReadSource {
    */
   default @Nullable ConfirmedReadIndex latestReadIndex() {
     return null;
+  }
+
+  /**
+   * Reads the next page of a scan on the node that holds its snapshot. Behind a load balancer, each
+   * page can arrive at another node.
+   */
+  default CompletableFuture<ReadReply> forwardPage(
+      String nodeId, ScanRequest request, Deadline deadline) {
+    return CompletableFuture.failedFuture(
+        ScanCursorTable.expired(
+            "the scan's snapshot is on another node, and only members of a cluster can read pages"
+                + " from each other; send all pages to one node, or use session affinity in the"
+                + " load balancer"));
   }
 
   /** Returns whether this node is the leader in the given term and still holds its lease. */

@@ -91,9 +91,6 @@ final class ScanCursorTable implements AutoCloseable {
 
   /** Returns the pinned snapshot that a page token refers to, or throws {@code PAGE_EXPIRED}. */
   Pin find(PageToken token) {
-    if (!token.node().equals(self)) {
-      throw expired("the scan is pinned on another node");
-    }
     if (!state.isReadable(token.generation())) {
       throw expired("this node's state was replaced after the scan started");
     }

@@ -96,9 +96,7 @@ final class KeyRoutesV1 {
           @Nullable Long limit,
       @JsonPropertyDescription("next_page from the previous response") @Nullable String page,
       @JsonPropertyDescription("whether to omit the values") @Nullable Boolean keysOnly,
-      @JsonPropertyDescription(
-              "whether all pages show the same state; they must then be read from the same node")
-          @Nullable Boolean snapshot)
+      @JsonPropertyDescription("whether all pages show the same state") @Nullable Boolean snapshot)
       implements KeyRange {}
 
   record ListKeysResponse(

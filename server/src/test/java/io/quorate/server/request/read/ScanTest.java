@@ -32,6 +32,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(60)
 class ScanTest {
@@ -59,6 +61,7 @@ class ScanTest {
 
   private ReadService newService(FakeGroup node) {
     var transport = new FakePeerTransport();
+    transport.onRequest = request -> request.failConnection(false);
     return new ReadService(
         new MemberReadSource(
             node,
@@ -243,16 +246,19 @@ class ScanTest {
     assertEquals(ErrorCode.PAGE_EXPIRED, pageError(page));
   }
 
-  @Test
-  void rejectsAPageTokenPinnedOnAnotherNode() {
+  @ParameterizedTest
+  @CsvSource({"a, which does not respond", "d, session affinity"})
+  void rejectsAPageTokenPinnedOnAnUnreachableMemberOrAnotherNode(String peer, String reason) {
     ByteString page = pinnedPage();
-    try (ReadService other = newService(new FakeGroup("b", "a", "b", "c"))) {
+    try (ReadService other = newService(new FakeGroup("b", peer, "b", "c"))) {
       var request =
           ReadRequest.newBuilder()
               .setOptions(EVENTUAL)
               .setScan(range("", "").setPage(page))
               .build();
-      assertEquals(ErrorCode.PAGE_EXPIRED, Failures.of(other.read(request, context)).getCode());
+      var error = Failures.of(other.read(request, context));
+      assertEquals(ErrorCode.PAGE_EXPIRED, error.getCode());
+      assertTrue(error.getMessage().contains(reason), error.getMessage());
     }
   }
 
