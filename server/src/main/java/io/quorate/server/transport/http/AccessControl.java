@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record AccessControl(
     Authorizer authorizer, boolean local, boolean insecure, List<String> hosts) {
+  private static final Pattern SCHEME = Pattern.compile("^https?://");
   private static final Pattern PORT = Pattern.compile(":[0-9]*$");
   private static final CharMatcher BRACKETS = CharMatcher.anyOf("[]");
 
@@ -75,23 +76,29 @@ public record AccessControl(
   }
 
   /**
-   * Rejects cross-origin requests from browsers. An Origin header that matches the Host header is
-   * not sufficient, because an attacker can point any DNS name at this node (DNS rebinding).
+   * Rejects cross-origin requests from browsers. A proxy may change the Host header, so it is
+   * compared with the origin only if the browser has not sent its own verdict in Sec-Fetch-Site.
+   * The origin must also be a known name, because an attacker can point any DNS name at this node
+   * (DNS rebinding).
    */
   private void checkOrigin(
       @Nullable String hostHeader, @Nullable String origin, @Nullable String site) {
-    boolean crossOrigin =
-        (site != null && !List.of("same-origin", "none").contains(site))
-            || (origin != null
-                && (hostHeader == null
-                    || !List.of("http://" + hostHeader, "https://" + hostHeader).contains(origin)));
-    if (crossOrigin) {
+    if (site != null && !List.of("same-origin", "none").contains(site)) {
       throw forbidden("cross-origin requests are not allowed to modify state");
     }
-    if (origin != null && hostHeader != null && !isOwnHost(hostHeader)) {
+    if (origin == null) {
+      return;
+    }
+    String authority = SCHEME.matcher(origin).replaceFirst("");
+    if (!"same-origin".equals(site) && !authority.equals(hostHeader)) {
+      throw forbidden(
+          "cross-origin requests are not allowed to modify state: Origin is %s, but Host is %s; a proxy must pass on the client's Host header with its port"
+              .formatted(origin, hostHeader));
+    }
+    if (!isOwnHost(authority)) {
       throw forbidden(
           "pages from %s are not allowed to modify state; if that is a name of this node, add it to listen.http_allowed_hosts"
-              .formatted(hostName(hostHeader)));
+              .formatted(hostName(authority)));
     }
   }
 

@@ -265,6 +265,15 @@ class KeyRoutesTest {
     String page = "%s\r\nOrigin: https://%<s\r\nSec-Fetch-Site: same-origin";
     assertEquals("200", statusOf("DELETE /kv/del/k", page.formatted("db.example")));
     assertEquals("403", statusOf("DELETE /kv/del/k", page.formatted("other.example")));
+
+    // A proxy has dropped the port from Host, or replaced the header.
+    String proxied = "%s\r\nOrigin: https://%s:8443\r\nSec-Fetch-Site: same-origin";
+    assertEquals(
+        "200", statusOf("DELETE /kv/del/k", proxied.formatted("db.example", "db.example")));
+    assertEquals(
+        "403", statusOf("DELETE /kv/del/k", proxied.formatted("n1.test", "other.example")));
+    assertEquals(
+        "403", statusOf("DELETE /kv/del/k", "db.example\r\nOrigin: http://db.example:8080"));
   }
 
   @Test
