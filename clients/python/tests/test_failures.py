@@ -220,3 +220,32 @@ def test_both_interfaces_have_the_same_documented_members(name: str) -> None:
 
     assert members(getattr(quorate, name)) == members(getattr(quorate, f"Async{name}"))
     assert inspect.signature(Client) == inspect.signature(AsyncClient)
+
+
+@pytest.mark.parametrize("status", [413, 414, 431])
+def test_a_request_that_is_too_large_for_a_proxy_is_not_applied(status: int) -> None:
+    script = Script(httpx.Response(status, text="<html>"))
+    with Client(A, transport=script) as client, pytest.raises(quorate.TooLargeError) as raised:
+        client.put("k", "v")
+    assert raised.value.outcome is Outcome.NOT_APPLIED
+
+
+@pytest.mark.parametrize(
+    ("response", "outcome"),
+    [
+        (error("UNAVAILABLE", status=503, Server="nginx"), Outcome.UNKNOWN),
+        (error("OVERLOADED", status=429, Via="1.1 proxy"), Outcome.UNKNOWN),
+        (error("DISK_FULL", status=507, Server="nginx"), Outcome.UNKNOWN),
+        (error("INVALID_ARGUMENT", status=400, Server="nginx"), Outcome.NOT_APPLIED),
+        (error("PRECONDITION_FAILED", status=412, Server="nginx"), Outcome.NOT_APPLIED),
+    ],
+)
+def test_a_proxy_may_have_sent_a_write_to_another_node_first(
+    response: Step, outcome: Outcome
+) -> None:
+    with (
+        Client(A, transport=Script(response), timeout=0.2) as client,
+        pytest.raises(quorate.QuorateError) as raised,
+    ):
+        client.put("k", "v")
+    assert raised.value.outcome is outcome

@@ -19,6 +19,7 @@ from .errors import (
     PreconditionFailedError,
     QuorateError,
     RequestTimeoutError,
+    TooLargeError,
     UnavailableError,
 )
 
@@ -220,7 +221,22 @@ def _combine(earlier: Outcome, error: QuorateError, response: httpx.Response | N
     replayed = response is not None and "Idempotency-Replayed" in response.headers
     if replayed or isinstance(error, PreconditionFailedError):
         return error.outcome
+    if response is not None and _may_follow_another_attempt(response):
+        earlier = max(earlier, Outcome.UNKNOWN, key=_CERTAINTY.index)
     return max(earlier, error.outcome, key=_CERTAINTY.index)
+
+
+def _may_follow_another_attempt(response: httpx.Response) -> bool:
+    """Returns whether a proxy may have sent the write to a node that would not have rejected it.
+
+    By default, nginx repeats a PUT or DELETE on the next node if the first one fails to respond.
+    A node sends neither a Server nor a Via header.
+    """
+    return (
+        ("Server" in response.headers or "Via" in response.headers)
+        and response.request.method in ("PUT", "DELETE")
+        and (response.status_code in (307, 429) or response.is_server_error)
+    )
 
 
 _CERTAINTY = [Outcome.NOT_APPLIED, Outcome.UNKNOWN, Outcome.APPLIED]
@@ -233,6 +249,8 @@ def _error(response: httpx.Response) -> QuorateError:
         # The response comes from a proxy or another service, which may have forwarded the request.
         status = response.status_code
         text = f"{_origin(response.url)} returned status {status} without a Quorate error"
+        if status in (413, 414, 431):
+            return TooLargeError(f"{text}; the request exceeds a size limit of a proxy")
         if status == 307:
             return NotLeaderError(text, Outcome.UNKNOWN)
         retry = status >= 500 or status == 429
