@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.cli.FakeCluster.CliResult;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
@@ -79,6 +81,30 @@ class RestoreMessagesTest {
         () ->
             assertEquals(
                 ExitCode.UNHEALTHY, CliResult.of("backup", "list", repository, former).code()));
+  }
+
+  @Test
+  void replayCountsOnlyTheRecordsThatItWrote() throws Exception {
+    var repository = directory.resolve("backups").toString();
+    var config = NodeConfig.load(writeConfig(), Map.of(), Map.of());
+    var endpoints = "--endpoints=" + config.grpcAddress();
+    try (var _ = start(config)) {
+      CliResult.of("kv", "put", "same", "1", endpoints);
+      CliResult.of("backup", "create", repository, endpoints);
+      CliResult.of("kv", "put", "same", "1", endpoints);
+      CliResult.of("kv", "put", "lost", "1", endpoints);
+      CliResult.of("backup", "restore", repository, "--in-place", "--accept-loss", endpoints);
+
+      var first = CliResult.of("rollback", "replay", endpoints);
+      assertEquals("Restored 1 key or document.", first.out().strip(), first::toString);
+      var name = json("rollback", "list", "-o=json", endpoints).findValue("name");
+      var second = json("rollback", "replay", name.asText(), "-o=json", endpoints);
+      assertEquals(0, second.get("written").asInt(), second::toString);
+    }
+  }
+
+  private static JsonNode json(String... arguments) throws IOException {
+    return new ObjectMapper().readTree(CliResult.of(arguments).out());
   }
 
   @Test

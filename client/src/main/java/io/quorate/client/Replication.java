@@ -218,7 +218,7 @@ public interface Replication {
    * whose status is {@link ReplayStatus#READY}, and marks the rollback as replayed.
    *
    * <p>Each record is a separate conditional write. A record that the cluster rejects does not stop
-   * the others. The call is safe to retry.
+   * the others. The call is safe to retry. A later retry of a replayed write is not applied again.
    *
    * @param rollback a rollback returned by {@link #rollbacks}
    * @return the records that differ from the current state and were not written, each with the
@@ -242,11 +242,24 @@ public interface Replication {
   List<RolledBackRecord> replayIncludingUnverified(Rollback rollback);
 
   /**
+   * Replays a rollback like {@link #replay(Rollback)}, and reports each record that it writes.
+   *
+   * @param rollback a rollback returned by {@link #rollbacks}
+   * @param includeUnverified whether to behave like {@link #replayIncludingUnverified}
+   * @param onWritten receives each record after it was written, also if the call fails later
+   * @return the records that differ from the current state and were not written
+   * @throws QuorateException if the cluster or the node that has the rollback becomes unavailable
+   */
+  List<RolledBackRecord> replay(
+      Rollback rollback, boolean includeUnverified, Consumer<RolledBackRecord> onWritten);
+
+  /**
    * Writes the rolled-back value of one record unconditionally, even over a newer write. A key is
    * written without a lease.
    *
    * @param rolledBack the record to write
-   * @throws IllegalArgumentException if the record's status is {@link ReplayStatus#SETTLED}
+   * @throws IllegalArgumentException if the record is {@link ReplayStatus#SETTLED} by now, or no
+   *     reachable node has it in a rollback
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */

@@ -6,17 +6,19 @@ import static io.quorate.client.ReplayStatus.UNCOMMITTED;
 import static io.quorate.client.ReplayStatus.UNVERIFIED;
 import static io.quorate.client.ReplayStatus.WRITTEN_SINCE;
 import static io.quorate.embedded.ReplicatedNodes.soon;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
 import io.quorate.client.Outcome;
+import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReplayStatus;
@@ -35,12 +37,10 @@ import io.quorate.server.transport.peer.BackupSnapshotDownloader;
 import io.quorate.server.transport.peer.PromotionClient;
 import io.quorate.server.transport.rpc.Dialer;
 import io.quorate.server.transport.rpc.NodeChannels;
-import java.io.ByteArrayInputStream;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -63,7 +63,8 @@ import org.junit.jupiter.api.io.TempDir;
 class RollbackSafetyTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  private final List<AutoCloseable> resources = new ArrayList<>();
+  private final NodeChannels channels = new NodeChannels();
+  private final List<AutoCloseable> resources = new ArrayList<>(List.of(channels));
   @TempDir private Path directory;
   private String address = "";
 
@@ -141,25 +142,96 @@ class RollbackSafetyTest {
   }
 
   @Test
-  void skipsAnOperationWhoseRetryFailedItsComparison() throws Exception {
+  void skipsEveryOperationWhoseRetryChangedNothing() throws Exception {
     var before = start();
-    var session = before.kv().put("guard", "1").write().operationId().sessionId();
+    var documents = before.collection("c");
+    documents.create(CollectionOptions.documents());
+    var session = before.kv().put("stock", "1").write().operationId().sessionId();
     var backup = backup(before);
-    var transaction = WriteRequest.newBuilder().setSessionId(session).setSequence(100);
-    var body = transaction.getOperationBuilder().getTransactionBuilder();
-    body.addComparesBuilder().setKey(utf8("guard")).setExists(true);
-    body.addThenBuilder().getPutBuilder().setKey(utf8("order")).setValue(utf8("paid"));
-    assertTrue(send(transaction).getTransaction().getSucceeded());
+    var retried =
+        List.of(
+            inSession(session, 100, ifInStock("put {key: 'order/1' value: 'paid'}")),
+            keyed("a", ifInStock("put {key: 'order/2' value: 'paid'}")),
+            keyed("b", ifInStock("put_documents {collection: 'c' documents [{id:'x'},{id:'y'}]}")),
+            keyed("c", ifInStock("put_documents {collection: 'c' documents {id: 'updated'}}")),
+            keyed("d", ifInStock("put_documents {collection: 'c' documents {id: 'replaced'}}")));
+    retried.forEach(write -> assertTrue(send(write).getTransaction().getSucceeded()));
+    // An update keeps the effect of the earlier operation, whereas an upsert does not.
+    send(keyed("e", "update_documents {collection: 'c' ids: 'updated' unset: 'field'}"));
+    documents.upsert(Document.of("replaced"));
+    send(keyed("f", "put {key: 'not retried' value: 'lost'}"));
 
     var after = restore(before, backup);
-    after.kv().delete("guard");
-    assertFalse(send(transaction).getTransaction().getSucceeded());
-
+    after.kv().delete("stock");
+    retried.forEach(write -> assertFalse(send(write).getTransaction().getSucceeded()));
     var skipped = replayAll(after);
-    assertEquals(Map.of(), keys(after));
-    assertEquals(List.of(SETTLED), statuses(skipped));
+
+    assertEquals(Map.of("not retried", "lost"), keys(after));
+    assertEquals(Collections.nCopies(5, SETTLED), statuses(skipped));
+    assertTrue(after.collection("c").get("replaced").isPresent());
     assertThrows(
         IllegalArgumentException.class, () -> after.replication().replay(skipped.getFirst()));
+  }
+
+  @Test
+  void aRetryAfterTheReplayReturnsTheOriginalResult() throws Exception {
+    var before = start();
+    var session = before.kv().put("stock", "1").write().operationId().sessionId();
+    var backup = backup(before);
+    var lost = new ArrayList<WriteRequest.Builder>();
+    // These overwrite each other, and are too many for one replay write.
+    for (var i = 0; i < 300; i++) {
+      lost.add(keyed("hot" + i, "put {key: 'hot' value: '%d'}".formatted(i)));
+    }
+    lost.add(inSession(session, 100, "put {key: 'session' value: 'lost'}"));
+    lost.add(keyed("forced", "put {key: 'forced' value: 'lost'}"));
+    lost.add(keyed("order", ifInStock("delete {key: 'stock'}, put {key: 'order' value: 'paid'}")));
+    lost.forEach(this::send);
+
+    var after = restore(before, backup);
+    after.kv().put("forced", "newer");
+    after.replication().replay(replayAll(after).getFirst());
+    var revision = after.kv().get("hot").header().revision();
+
+    assertTrue(send(lost.getLast()).getTransaction().getSucceeded());
+    lost.forEach(this::send);
+    assertEquals(revision, after.kv().get("hot").header().revision(), "a retry was applied");
+    assertEquals(
+        Map.of("hot", "299", "session", "lost", "forced", "lost", "order", "paid"), keys(after));
+  }
+
+  @Test
+  void restoresLifetimesAndDoesNotTakeAnExpiryForANewerWrite() throws Exception {
+    var before = start();
+    var hour = PutOptions.defaults().withTtl(Duration.ofHours(1));
+    before.kv().put("permanent", "v", hour);
+    before.kv().put("temporary", "v");
+    var lease = before.leases().grant(Duration.ofHours(1));
+    before.kv().put("detached", "v", PutOptions.defaults().withLease(lease.id()));
+    // Cluster time is rewound by the restore, so this key expires after it at the latest.
+    before.kv().put("expires", "old", PutOptions.defaults().withTtl(Duration.ofSeconds(2)));
+    var backup = backup(before);
+    before.kv().put("permanent", "v");
+    before.kv().put("temporary", "v", hour);
+    before.kv().put("detached", "v");
+    before.kv().put("expires", "lost");
+    before.kv().put("brief", "lost", PutOptions.defaults().withTtl(Duration.ofSeconds(1)));
+
+    var after = restore(before, backup);
+    soon().until(() -> !after.kv().get("expires").found());
+    assertEquals(List.of(), replayAll(after));
+
+    assertEquals("lost", keys(after).get("expires"));
+    assertTrue(after.kv().get("permanent").kv().orElseThrow().ttl().isEmpty());
+    assertEquals(0, after.leases().get(lease.id()).orElseThrow().keys());
+    var temporary = after.kv().get("temporary").kv().orElseThrow();
+    assertTrue(temporary.ttl().isPresent());
+
+    // A second replay neither renews a time to live nor brings back a key that has expired.
+    soon().until(() -> !after.kv().get("brief").found());
+    replayAll(after);
+    assertFalse(after.kv().get("brief").found());
+    assertEquals(temporary.revision(), after.kv().get("temporary").kv().orElseThrow().revision());
   }
 
   @Test
@@ -184,46 +256,6 @@ class RollbackSafetyTest {
     assertEquals(
         List.of(WRITTEN_SINCE), statuses(after.replication().replayIncludingUnverified(rollback)));
     assertEquals(Map.of("deleted", "lost", "rewritten", "newer"), keys(after));
-  }
-
-  @Test
-  void filesOfAnOlderVersionAreCheckedAndReplayed() throws Exception {
-    var before = start();
-    before.kv().put("session", "open");
-    var backup = backup(before);
-    before.kv().put("deleted", "lost");
-    var operation = before.kv().put("other", "lost").write().operationId();
-
-    var after = restore(before, backup);
-    var rollback = after.replication().rollbacks().getFirst();
-    convertToOldFormat(rollback.name());
-    after.kv().delete("deleted");
-    assertEquals(List.of(WRITTEN_SINCE), statuses(replayAll(after)));
-    assertEquals(Map.of("other", "lost", "session", "open"), keys(after));
-
-    // A rollback file in the old format does not record operation IDs. The replay therefore cannot
-    // check whether a client was told that the write was not applied, and skips the write as
-    // unverified.
-    var again = restore(after, backup);
-    assertFalse(again.resolve(operation).applied());
-    var skipped = again.replication().replay(rollback);
-    assertEquals(List.of(WRITTEN_SINCE, UNVERIFIED), statuses(skipped));
-  }
-
-  private void convertToOldFormat(String name) throws IOException {
-    var files = directory.resolve("n1").resolve("rollback");
-    Files.delete(files.resolve(name + ".changes"));
-    var description = files.resolve(name + ".txt");
-    Files.writeString(
-        description, Files.readString(description).replaceAll("(?m)^(term|first_change):.*$", ""));
-    var records = files.resolve(name + ".keys");
-    var in = new ByteArrayInputStream(Files.readAllBytes(records));
-    try (var out = Files.newOutputStream(records)) {
-      while (in.available() > 0) {
-        var record = io.quorate.proto.v1.RolledBackRecord.parseDelimitedFrom(in);
-        record.toBuilder().clearOrigin().build().writeDelimitedTo(out);
-      }
-    }
   }
 
   @Test
@@ -275,8 +307,8 @@ class RollbackSafetyTest {
 
   /** Makes a replica stop accepting entries from its primary. */
   private static void seal(String replica) {
-    try (var channels = new NodeChannels()) {
-      var promotionClient = new PromotionClient(channels);
+    try (var direct = new NodeChannels()) {
+      var promotionClient = new PromotionClient(direct);
       var request = PromotionStepRequest.newBuilder();
       request.getQueryBuilder().setBrief(true);
       var group = promotionClient.send(replica, request.build(), TIMEOUT).join().getGroup();
@@ -291,8 +323,8 @@ class RollbackSafetyTest {
   }
 
   private static long lastLogIndex(String node) {
-    try (var channels = new NodeChannels()) {
-      var promotionClient = new PromotionClient(channels);
+    try (var direct = new NodeChannels()) {
+      var promotionClient = new PromotionClient(direct);
       var request = PromotionStepRequest.newBuilder();
       request.getQueryBuilder().setBrief(true);
       request.setClusterId(
@@ -303,13 +335,26 @@ class RollbackSafetyTest {
   }
 
   private OperationResult send(WriteRequest.Builder request) {
-    try (var channels = new NodeChannels()) {
-      return KvGrpc.newBlockingStub(channels.to(address)).write(request.build()).getResult();
-    }
+    return KvGrpc.newBlockingStub(channels.to(address)).write(request.build()).getResult();
   }
 
-  private static ByteString utf8(String text) {
-    return ByteString.copyFromUtf8(text);
+  /** Returns a transaction that runs the comma-separated steps if the key "stock" exists. */
+  private static String ifInStock(String steps) {
+    return "transaction {compares {key: 'stock' exists: true} then {%s}}"
+        .formatted(steps.replace("}, ", "}} then {"));
+  }
+
+  private static WriteRequest.Builder keyed(String key, String operation) {
+    return parse(
+        "idempotency_key {key: '%s' request_hash: 'h'} operation {%s}".formatted(key, operation));
+  }
+
+  private static WriteRequest.Builder inSession(long session, long sequence, String operation) {
+    return parse("operation {" + operation + "}").setSessionId(session).setSequence(sequence);
+  }
+
+  private static WriteRequest.Builder parse(String request) {
+    return assertDoesNotThrow(() -> TextFormat.parse(request, WriteRequest.class)).toBuilder();
   }
 
   private QuorateClient start() {

@@ -2,10 +2,11 @@ package io.quorate.change;
 
 import io.quorate.proto.internal.v1.Change;
 import io.quorate.proto.v1.ChangeHeader;
+import io.quorate.proto.v1.RequestId;
 
 /**
- * Reduces a change log record to its header: the log position, the operation ID and the affected
- * keys or documents.
+ * Reduces a change log record to its header: the log position, the request ID and the affected keys
+ * or documents.
  */
 public final class ChangeHeaders {
   private ChangeHeaders() {}
@@ -18,18 +19,24 @@ public final class ChangeHeaders {
     return change.getSession().getKind().equals("abandoned");
   }
 
-  /**
-   * Returns the header of a change. If the change records the cancellation of a timed-out write,
-   * the header carries the operation ID of that write.
-   */
+  /** Returns the request that a change applied, rejected or canceled. */
+  static RequestId request(Change change) {
+    return isAbandonment(change)
+        ? RequestId.newBuilder()
+            .setSessionId(change.getSession().getSessionId())
+            .setSequence(change.getSession().getSequence())
+            .build()
+        : change.getRequest();
+  }
+
   public static ChangeHeader of(Change change) {
-    boolean abandons = isAbandonment(change);
     var header =
         ChangeHeader.newBuilder()
             .setTerm(change.getTerm())
             .setIndex(change.getIndex())
-            .setSessionId(abandons ? change.getSession().getSessionId() : change.getSessionId())
-            .setSequence(abandons ? change.getSession().getSequence() : change.getSequence())
+            .setRequest(request(change))
+            .setExpired(change.getExpired())
+            .setPartial(change.getDocument().getPartial())
             .addAllTargets(change.getDeleteTargetsList());
     if (change.hasPut()) {
       header.addTargetsBuilder().setKey(change.getPut().getKey());

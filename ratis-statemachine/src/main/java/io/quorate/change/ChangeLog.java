@@ -13,6 +13,7 @@ import io.quorate.proto.internal.v1.SessionChange;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.RequestId;
 import io.quorate.proto.v1.WriteTarget;
 import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
@@ -25,6 +26,8 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +51,8 @@ import org.jspecify.annotations.Nullable;
 public final class ChangeLog {
   private static final int SEGMENTS_PER_LIMIT = 64;
   private static final int MAX_SEGMENT_RECORDS = 1024;
+  private static final int MAX_CHECKED_CHANGES = 16_384;
+  private static final long MAX_CHECKED_BYTES = 32 << 20;
 
   /**
    * The maximum number of old change log segments removed while one Raft entry is applied. This is
@@ -237,6 +242,7 @@ public final class ChangeLog {
       String collection,
       Document document,
       boolean deleted,
+      boolean partial,
       Hash128 oldVectorHash,
       Hash128 newVectorHash,
       Batch batch) {
@@ -244,7 +250,8 @@ public final class ChangeLog {
         DocumentChange.newBuilder()
             .setCollection(collection)
             .setDocument(document)
-            .setDeleted(deleted);
+            .setDeleted(deleted)
+            .setPartial(partial);
     // The flag keeps a watcher from erasing the vector by writing the document back. Changes
     // without a revision must keep the size that they had in older releases.
     if (!newVectorHash.equals(Hash128.ZERO) && document.getRevision() != 0) {
@@ -300,22 +307,21 @@ public final class ChangeLog {
   }
 
   /**
-   * Appends the changes of the current operation to the change log. An operation in a client
-   * session gets a record even if it changed nothing. Consumers of the change log need the
-   * operation's result to deduplicate retries.
+   * Appends the changes of the current operation to the change log. An operation that can be
+   * retried gets a record even if it changed nothing, so that a replay of rolled-back writes can
+   * tell that its client has received an answer.
    *
    * @param operation the position of the operation in its log entry
    * @param revision the revision of the state after the operation
-   * @param sessionId the ID of the operation's session, or 0 if it has none
+   * @param request the operation's identity across retries, or null if it has none
    */
   public void endOperation(
       Batch batch,
       int operation,
       long revision,
-      long sessionId,
-      long sequence,
+      @Nullable RequestId request,
       @Nullable OperationResult result) {
-    if (sessionId != 0 && pending.isEmpty()) {
+    if (request != null && pending.isEmpty()) {
       pending.add(Change.newBuilder());
     }
     for (int i = 0; i < pending.size(); i++) {
@@ -329,15 +335,34 @@ public final class ChangeLog {
               .setWallMs(batch.wallMs())
               .setOperation(operation)
               .setRevision(revision)
-              .setSessionId(sessionId)
-              .setSequence(sequence)
               .setLast(last);
+      if (request != null) {
+        change.setRequest(request);
+      }
       if (last && result != null) {
         change.setResult(result);
       }
       append(change.build(), batch);
     }
     pending.clear();
+  }
+
+  /**
+   * Returns true if it is certain that no change from counter {@code from} on has applied, rejected
+   * or canceled one of the requests. The result is false if the changes are too many to read while
+   * an entry is applied.
+   *
+   * @param stored the state before the current entry
+   */
+  public boolean hasNoneOf(Set<RequestId> requests, long from, StateReader stored) {
+    if (from < first || next - from > MAX_CHECKED_CHANGES) {
+      return false;
+    }
+    List<ChangeRecord> earlier =
+        ChangeLogReader.from(stored, from, MAX_CHECKED_CHANGES, MAX_CHECKED_BYTES);
+    return from + earlier.size() + entryChanges.size() == next
+        && Stream.concat(earlier.stream().map(ChangeRecord::change), entryChanges.stream())
+            .noneMatch(change -> requests.contains(ChangeHeaders.request(change)));
   }
 
   private void append(Change change, Batch batch) {

@@ -2,6 +2,7 @@ package io.quorate.command;
 
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** A client operation on keys. */
 public sealed interface KvOperation extends Command.Operation {
@@ -157,15 +158,22 @@ public sealed interface KvOperation extends Command.Operation {
   /**
    * Atomically runs the {@code then} steps if all compares succeed, and the {@code otherwise} steps
    * if any fails. Each step sees the effects of earlier steps.
+   *
+   * @param replay the rolled-back requests that the transaction restores, or null
    */
-  record Transaction(List<Compare> compares, List<Step> then, List<Step> otherwise)
+  record Transaction(
+      List<Compare> compares, List<Step> then, List<Step> otherwise, @Nullable Replay replay)
       implements KvOperation {
+    public Transaction(List<Compare> compares, List<Step> then, List<Step> otherwise) {
+      this(compares, then, otherwise, null);
+    }
+
     public Transaction {
       compares = List.copyOf(compares);
       then = List.copyOf(then);
       otherwise = List.copyOf(otherwise);
       int operations = compares.size() + then.size() + otherwise.size();
-      if (operations == 0) {
+      if (operations == 0 && replay == null) {
         throw new InvalidCommandException("a transaction needs at least one compare or operation");
       }
       if (operations > Limits.TRANSACTION_OPERATIONS) {
@@ -213,7 +221,10 @@ public sealed interface KvOperation extends Command.Operation {
 
     @Override
     public int minEntryVersion() {
-      int version = compares.stream().mapToInt(Compare::minEntryVersion).reduce(1, Math::max);
+      int version =
+          compares.stream()
+              .mapToInt(Compare::minEntryVersion)
+              .reduce(replay == null ? 1 : Entry.IDEMPOTENCY_KEYS, Math::max);
       return Stream.of(then, otherwise)
           .flatMap(List::stream)
           .mapToInt(step -> step instanceof Command operation ? operation.minEntryVersion() : 1)

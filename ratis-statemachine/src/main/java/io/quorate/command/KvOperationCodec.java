@@ -103,6 +103,9 @@ final class KvOperationCodec {
     for (Step step : transaction.otherwise()) {
       wire.addOtherwise(step(step));
     }
+    if (transaction.replay() != null) {
+      wire.setReplay(transaction.replay().encode());
+    }
     return wire.build();
   }
 
@@ -111,7 +114,11 @@ final class KvOperationCodec {
     for (io.quorate.proto.v1.Compare compare : wire.getComparesList()) {
       compares.add(compare(compare));
     }
-    return new Transaction(compares, steps(wire.getThenList()), steps(wire.getOtherwiseList()));
+    return new Transaction(
+        compares,
+        steps(wire.getThenList()),
+        steps(wire.getOtherwiseList()),
+        wire.hasReplay() ? Replay.decode(wire.getReplay()) : null);
   }
 
   private static List<Step> steps(List<TransactionOperation> wire) {

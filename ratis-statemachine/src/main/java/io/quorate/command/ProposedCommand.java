@@ -1,6 +1,7 @@
 package io.quorate.command;
 
 import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.RequestId;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +65,19 @@ public record ProposedCommand(
   /** Returns this command with an idempotency key. Call this method before {@link #by}. */
   public ProposedCommand with(IdempotencyKey key) {
     return new ProposedCommand(sessionId, sequence, acknowledged, command, wire, requester, key);
+  }
+
+  /** Returns the identity that all retries of this command share, or null if it has none. */
+  public @Nullable RequestId requestId() {
+    if (idempotencyKey != null) {
+      return RequestId.newBuilder()
+          .setUser(requester.user())
+          .setIdempotencyKey(idempotencyKey.key())
+          .build();
+    }
+    return sessionId == 0
+        ? null
+        : RequestId.newBuilder().setSessionId(sessionId).setSequence(sequence).build();
   }
 
   /** Returns a copy that has another command, and is deduplicated in the same way. */

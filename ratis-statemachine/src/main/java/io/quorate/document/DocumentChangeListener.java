@@ -13,10 +13,12 @@ public interface DocumentChangeListener {
    * Reports that a document was written. The document includes its version, create index and modify
    * index, but not its vector.
    *
+   * @param partial whether the write is an update, which keeps a part of the previous version
    * @param oldVector the hash of the previous vector, or {@link Hash128#ZERO} if there was none
    * @param newVector the hash of the new vector, or {@link Hash128#ZERO} if there is none
    */
-  void put(String collection, Document document, Hash128 oldVector, Hash128 newVector);
+  void put(
+      String collection, Document document, boolean partial, Hash128 oldVector, Hash128 newVector);
 
   /**
    * Reports that a document was deleted. {@code document} describes the last version of the

@@ -163,7 +163,7 @@ public final class DocumentTable {
       DocumentRecord old = DocumentRecord.find(batch, collection.keyOf(document.getId()));
       Hash128 vector = DistinctVectors.hash(collection, document.getVectorList());
       DocumentRecord written =
-          write(collection, document, old, writeVector(collection, document, old), vector);
+          write(collection, document, false, old, writeVector(collection, document, old), vector);
       versions.add(written.version());
       createIndexes.add(written.createIndex());
       created += old == null ? 1 : 0;
@@ -204,6 +204,7 @@ public final class DocumentTable {
   private DocumentRecord write(
       StoredCollection collection,
       Document document,
+      boolean partial,
       @Nullable DocumentRecord old,
       Hash128 vectorHash,
       Hash128 vector) {
@@ -232,6 +233,7 @@ public final class DocumentTable {
             .setRevision(record.revision())
             .setCreateRevision(record.createRevision())
             .build(),
+        partial,
         vectorBefore,
         vector);
     return record;
@@ -312,7 +314,7 @@ public final class DocumentTable {
         return rejection;
       }
       versions.add(
-          write(collection, document.build(), old, old.vectorHash(), old.vector()).version());
+          write(collection, document.build(), true, old, old.vectorHash(), old.vector()).version());
     }
     return new Result.DocumentsUpdated(versions);
   }

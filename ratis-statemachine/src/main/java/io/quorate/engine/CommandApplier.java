@@ -6,6 +6,7 @@ import io.quorate.change.ChangeLogRetention;
 import io.quorate.change.DeleteTargets;
 import io.quorate.cluster.ClusterTable;
 import io.quorate.cluster.ReplicatedSettings;
+import io.quorate.cluster.TermHistory;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
@@ -17,6 +18,7 @@ import io.quorate.command.KvOperation;
 import io.quorate.command.LeaseOperation;
 import io.quorate.command.Limits;
 import io.quorate.command.ProposedCommand;
+import io.quorate.command.Replay;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.Requester;
 import io.quorate.command.Result;
@@ -38,6 +40,7 @@ import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.RequestId;
 import io.quorate.session.IdempotencyTable;
 import io.quorate.session.SessionCapacity;
 import io.quorate.session.SessionLimits;
@@ -45,10 +48,12 @@ import io.quorate.session.SessionTable;
 import io.quorate.store.Batch;
 import io.quorate.store.Hash128;
 import io.quorate.store.RocksStore;
+import io.quorate.store.StateReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,6 +66,7 @@ import org.jspecify.annotations.Nullable;
  * #sessionCapacity}.
  */
 final class CommandApplier {
+  private final StateReader state;
   private final ChangeLog changes;
   private final SessionTable sessions;
   private final Digest digest;
@@ -76,6 +82,7 @@ final class CommandApplier {
   private String denied = "";
 
   CommandApplier(RocksStore state) {
+    this.state = state;
     changes = ChangeLog.open(state);
     sessions = new SessionTable(changes::session, resource -> denied = resource);
     digest = Digest.load(state);
@@ -235,13 +242,7 @@ final class CommandApplier {
       OperationResult recorded = ResultCodec.encode(applied);
       sessions.record(proposed, recorded, batch);
       recordDeleteTargets(proposed, result);
-      changes.endOperation(
-          batch,
-          ordinal,
-          revisions.current(batch),
-          proposed.sessionId(),
-          proposed.sequence(),
-          recorded);
+      changes.endOperation(batch, ordinal, revisions.current(batch), proposed.requestId(), recorded);
       return applied;
     }
 
@@ -274,15 +275,16 @@ final class CommandApplier {
       if (changes.hasDataChanges()) {
         var _ = revisions.take(batch);
       }
-      changes.endOperation(batch, ordinal, revisions.current(batch), 0, 0, null);
+      changes.endOperation(batch, ordinal, revisions.current(batch), null, null);
       return finished;
     }
 
     private AppliedCommand applyWithoutSession(ProposedCommand proposed, int ordinal) {
       Result result = executeWithinBudget(proposed, ordinal);
       recordDeleteTargets(proposed, result);
+      RequestId answered = result.equals(Result.Rejected.DEFERRED) ? null : proposed.requestId();
       AppliedCommand applied = withRevision(result);
-      changes.endOperation(batch, ordinal, revisions.current(batch), 0, 0, null);
+      changes.endOperation(batch, ordinal, revisions.current(batch), answered, null);
       return applied;
     }
 
@@ -343,8 +345,7 @@ final class CommandApplier {
         case KvOperation.Put put -> kv.put(put);
         case KvOperation.Delete delete -> kv.delete(delete);
         case KvOperation.DeleteRange range -> kv.deleteRange(range);
-        case KvOperation.Transaction transaction ->
-            atomically(() -> TransactionApplier.apply(transaction, batch, kv, documents));
+        case KvOperation.Transaction transaction -> transaction(transaction);
         case LeaseOperation.Grant grant ->
             leases.grant(grant, derivedId(ordinal), requester.user());
         case LeaseOperation.KeepAlive keepAlive -> leases.keepAlive(keepAlive, requester);
@@ -381,6 +382,43 @@ final class CommandApplier {
         case Command.ChangeAuth change -> auth.change(change, requester, batch);
         case Command.Noop() -> new Result.Done();
       };
+    }
+
+    private Result transaction(KvOperation.Transaction transaction) {
+      Replay replay = transaction.replay();
+      if (replay != null && !isStillUnanswered(replay)) {
+        return new Result.TransactionDone(false, List.of());
+      }
+      Result result = atomically(() -> TransactionApplier.apply(transaction, batch, kv, documents));
+      if (replay != null && result instanceof Result.TransactionDone done && done.succeeded()) {
+        replay.requests().forEach(this::recordReplayed);
+      }
+      return result;
+    }
+
+    /** Another epoch may reuse the counters of the change log, so the client must read it again. */
+    private boolean isStillUnanswered(Replay replay) {
+      return replay.epoch() == TermHistory.epochOf(batch.term())
+          && changes.hasNoneOf(
+              replay.requests().stream().map(Replay.Request::id).collect(Collectors.toSet()),
+              replay.nextChange(),
+              state);
+    }
+
+    /** Makes later retries of a request return its original result, with a current revision. */
+    private void recordReplayed(Replay.Request request) {
+      long revision = changes.hasDataChanges() ? batch.revision() : revisions.last();
+      OperationResult result =
+          request.result() == null
+              ? null
+              : ResultCodec.encode(
+                  new AppliedCommand(request.result(), batch.index(), false, revision));
+      RequestId id = request.id();
+      if (request.key() == null) {
+        sessions.recordReplayed(id.getSessionId(), id.getSequence(), result, batch);
+      } else if (result != null) {
+        idempotency.recordIfAbsent(id.getUser(), request.key(), result);
+      }
     }
 
     private void recordDeleteTargets(ProposedCommand proposed, Result result) {
@@ -455,13 +493,18 @@ final class CommandApplier {
     }
 
     @Override
-    public void put(String collection, Document document, Hash128 oldVector, Hash128 newVector) {
-      changes.document(collection, document, false, oldVector, newVector, batch);
+    public void put(
+        String collection,
+        Document document,
+        boolean partial,
+        Hash128 oldVector,
+        Hash128 newVector) {
+      changes.document(collection, document, false, partial, oldVector, newVector, batch);
     }
 
     @Override
     public void deleted(String collection, Document document, Hash128 vector) {
-      changes.document(collection, document, true, vector, Hash128.ZERO, batch);
+      changes.document(collection, document, true, false, vector, Hash128.ZERO, batch);
     }
 
     @Override

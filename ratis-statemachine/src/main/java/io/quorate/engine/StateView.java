@@ -260,6 +260,11 @@ public final class StateView implements AutoCloseable {
         state.get(ColumnFamily.META, Keyspace.ORIGIN_KEY), Bytes.EMPTY);
   }
 
+  /** Returns the term of an applied entry, or 0 if it is older than the recorded term history. */
+  public long termAt(long index) {
+    return head.history().termAt(index);
+  }
+
   /** Returns an upper bound on the last index that this history shares with another position's. */
   public long lastIndexUpTo(TermIndex position) {
     return head.history().lastIndexUpTo(position.term(), position.index());

@@ -1,5 +1,6 @@
 package io.quorate.session;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
@@ -7,6 +8,8 @@ import io.quorate.command.Command;
 import io.quorate.command.IdempotencyKey;
 import io.quorate.command.Result;
 import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.RecordedRequest;
+import io.quorate.proto.v1.RequestId;
 import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.CorruptStateException;
@@ -64,13 +67,9 @@ public final class IdempotencyTable {
    */
   public Optional<AppliedCommand> precheck(String user, IdempotencyKey key) {
     Bytes recordKey = Keyspace.idempotencyRecord(user, key.key());
-    Bytes stored = read(recordKey);
+    Stored stored = findUnexpired(recordKey);
     if (stored != null) {
-      ByteBuffer record = ByteBuffer.wrap(stored.array());
-      if (record.getLong() > batch.timeMs()) {
-        return Optional.of(replay(key, record));
-      }
-      remove(recordKey, stored);
+      return Optional.of(answerRetry(key, stored));
     }
     if (userBytes(Keyspace.idempotencyUsage(recordKey)) >= quota.userBytes) {
       return Optional.of(overQuota("this user's", quota.userBytes));
@@ -81,23 +80,59 @@ public final class IdempotencyTable {
     return Optional.empty();
   }
 
-  /** Answers a retry from a record that is positioned after its expiry time. */
-  private AppliedCommand replay(IdempotencyKey key, ByteBuffer record) {
-    long index = record.getLong();
-    byte[] hash = new byte[record.get()];
-    record.get(hash);
-    if (!key.requestHash().equals(Bytes.wrap(hash))) {
+  /** Returns the record of a key, or removes it and returns null if it has expired. */
+  private @Nullable Stored findUnexpired(Bytes recordKey) {
+    Bytes bytes = read(recordKey);
+    if (bytes == null) {
+      return null;
+    }
+    Stored stored = Stored.decode(bytes);
+    if (stored.expiresMs > batch.timeMs()) {
+      return stored;
+    }
+    remove(recordKey, bytes);
+    return null;
+  }
+
+  /** Returns what is recorded for a request, if the log entry at {@code index} recorded it. */
+  public static Optional<RecordedRequest> recorded(StateReader state, RequestId id, long index) {
+    Bytes recordKey = Keyspace.idempotencyRecord(id.getUser(), id.getIdempotencyKey());
+    return Optional.ofNullable(state.get(ColumnFamily.SESSION, recordKey))
+        .map(Stored::decode)
+        .filter(stored -> stored.index == index)
+        .map(
+            stored ->
+                RecordedRequest.newBuilder()
+                    .setId(id)
+                    .setRequestHash(ByteString.copyFrom(stored.requestHash.array()))
+                    .setResult(stored.result)
+                    .build());
+  }
+
+  private record Stored(long expiresMs, long index, Bytes requestHash, OperationResult result) {
+    static Stored decode(Bytes bytes) {
+      ByteBuffer record = ByteBuffer.wrap(bytes.array());
+      long expiresMs = record.getLong();
+      long index = record.getLong();
+      byte[] hash = new byte[record.get()];
+      record.get(hash);
+      try {
+        return new Stored(expiresMs, index, Bytes.wrap(hash), OperationResult.parseFrom(record));
+      } catch (InvalidProtocolBufferException e) {
+        throw new CorruptStateException(
+            "cannot decode the result of an idempotency key: " + e.getMessage());
+      }
+    }
+  }
+
+  private AppliedCommand answerRetry(IdempotencyKey key, Stored stored) {
+    if (!key.requestHash().equals(stored.requestHash)) {
       return rejected(
           Result.Reason.IDEMPOTENCY_KEY_REUSED,
           "idempotency key \"%s\" was already used for a different request; use a new key for each write"
               .formatted(key.key()));
     }
-    try {
-      return AppliedCommand.duplicateOf(OperationResult.parseFrom(record), index);
-    } catch (InvalidProtocolBufferException e) {
-      throw new CorruptStateException(
-          "cannot decode the result of idempotency key \"" + key.key() + "\": " + e.getMessage());
-    }
+    return AppliedCommand.duplicateOf(stored.result, stored.index);
   }
 
   private AppliedCommand overQuota(String owner, long bytes) {
@@ -129,6 +164,16 @@ public final class IdempotencyTable {
     batch.put(ColumnFamily.SESSION, recordKey, stored);
     batch.put(ColumnFamily.SESSION, Keyspace.idempotencyExpiry(expiresMs, recordKey), Bytes.EMPTY);
     account(recordKey, size(recordKey, stored), expiresMs);
+  }
+
+  /**
+   * Stores the result of a rolled-back operation whose effect has been restored. The quotas do not
+   * apply, because the operation must not be applied again.
+   */
+  public void recordIfAbsent(String user, IdempotencyKey key, OperationResult result) {
+    if (findUnexpired(Keyspace.idempotencyRecord(user, key.key())) == null) {
+      record(user, key, result);
+    }
   }
 
   /**

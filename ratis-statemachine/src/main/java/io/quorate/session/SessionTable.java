@@ -194,6 +194,29 @@ public final class SessionTable {
     }
   }
 
+  /**
+   * Deduplicates the retries of a rolled-back operation whose effect has been restored. Does
+   * nothing if a retry could not be applied anyway.
+   *
+   * @param result the original result, or null if the client had acknowledged it
+   */
+  public void recordReplayed(
+      long sessionId, long sequence, @Nullable OperationResult result, Batch batch) {
+    Session session = find(sessionId, batch);
+    if (session == null
+        || !session.aliveAt(batch.timeMs())
+        || sequence <= session.acknowledged
+        || session.hasResult(sequence)) {
+      return;
+    }
+    if (result == null) {
+      acknowledge(session, sequence, batch);
+      storeAcknowledged(session, batch);
+    } else {
+      addResult(session, sequence, result, batch);
+    }
+  }
+
   private void addResult(
       Session session, long sequence, @Nullable OperationResult result, Batch batch) {
     if (recordPerEntry && result != null) {

@@ -68,7 +68,7 @@ class ChangeLogTest extends EngineFixture {
       ChangeLog log = ChangeLog.open(store);
       var first = new Batch(store, 1, 1, 1, 1, new RecordHasher());
       log.lease(1, 1_000, "granted", first);
-      log.endOperation(first, 0, 0, 0, 0, null);
+      log.endOperation(first, 0, 0, null, null);
       log.endEntry(first, limits);
 
       var second = new Batch(store, 1, 2, 101, 101, new RecordHasher());
@@ -92,8 +92,8 @@ class ChangeLogTest extends EngineFixture {
     List<ChangeRecord> changes = changes(2);
     assertEquals(1, changes.size(), "a duplicate records no change");
     Change change = changes.getFirst().change();
-    assertEquals(session, change.getSessionId());
-    assertEquals(4, change.getSequence());
+    assertEquals(session, change.getRequest().getSessionId());
+    assertEquals(4, change.getRequest().getSequence());
     assertTrue(change.getLast() && change.hasResult());
     assertFalse(change.getResult().getDelete().getDeleted());
     assertEquals(Change.KindCase.KIND_NOT_SET, change.getKindCase());

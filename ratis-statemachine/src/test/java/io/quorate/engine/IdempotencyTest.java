@@ -1,5 +1,6 @@
 package io.quorate.engine;
 
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -13,8 +14,10 @@ import io.quorate.command.EntryCodec;
 import io.quorate.command.IdempotencyKey;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.KvOperation;
+import io.quorate.command.OperationCodec;
 import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
+import io.quorate.command.Replay;
 import io.quorate.command.Requester;
 import io.quorate.command.Result;
 import io.quorate.command.ResultCodec;
@@ -39,6 +42,9 @@ class IdempotencyTest {
   private static final Bytes KEY = Bytes.utf8("key");
   private static final Command PUT = new KvOperation.Put(KEY, Bytes.utf8("v"));
   private static final Command EXPIRE = new Command.ExpireIdempotencyKeys(1000);
+
+  private static final Result ORIGINAL = new Result.PutDone(7, 7, 7, null);
+  private static final Result NOT_REPLAYED = new Result.TransactionDone(false, List.of());
 
   @TempDir Path directory;
   private Driver driver;
@@ -185,8 +191,63 @@ class IdempotencyTest {
         Result.Rejected.DEFERRED, driver.engine.apply(1, ++driver.index, entry).getLast().result());
 
     long before = version();
+    assertEquals(before, driver.engine.operations(), "a replay would take a change for an answer");
     assertFalse(run(puts.getLast()).duplicate());
     assertEquals(before + 1, version());
+  }
+
+  /** Returns a put that restores a rolled-back request, given the change log as of now. */
+  private Command replayOf(ProposedCommand lost, long epoch) {
+    var request =
+        new Replay.Request(requireNonNull(lost.requestId()), lost.idempotencyKey(), ORIGINAL);
+    var replay = new Replay(epoch, driver.engine.operations() + 1, List.of(request));
+    var put = new KvOperation.Put(KEY, Bytes.utf8("restored"));
+    var transaction = new KvOperation.Transaction(List.of(), List.of(put), List.of(), replay);
+    assertEquals(transaction, OperationCodec.decode(OperationCodec.encode(transaction)));
+    return transaction;
+  }
+
+  @Test
+  void aRetryAfterAReplayIsADuplicateOnlyForTheSameUser() {
+    var alice = keyed("a", PUT).by(Requester.of("alice", true));
+    var inSession = new ProposedCommand(driver.openSession(), 1, 0, PUT);
+    for (ProposedCommand lost : List.of(alice, inSession)) {
+      List<AppliedCommand> results = driver.entry(ProposedCommand.of(replayOf(lost, 1)), lost);
+      assertEquals(
+          new AppliedCommand(ORIGINAL, driver.index, true, results.getFirst().revision()),
+          results.getLast());
+    }
+    assertEquals(2, version());
+    assertFalse(run(keyed("a", PUT).by(Requester.of("bob", true))).duplicate());
+  }
+
+  @Test
+  void aReplayFailsIfARetryWasAnsweredAfterItsCheck() {
+    var rejected = new KvOperation.Delete(KEY, Precondition.version(9), false);
+
+    Command replay = replayOf(keyed("same entry", rejected), 1);
+    assertEquals(
+        NOT_REPLAYED,
+        driver.entry(keyed("same entry", rejected), ProposedCommand.of(replay)).getLast().result());
+
+    replay = replayOf(keyed("expired", rejected), 1);
+    run(keyed("expired", rejected));
+    driver.timeMs += 2 * IdempotencyTable.RETENTION_MS;
+    driver.run(EXPIRE);
+    assertEquals(NOT_REPLAYED, driver.run(replay));
+
+    long session = driver.openSession();
+    replay = replayOf(new ProposedCommand(session, 1, 0, rejected), 1);
+    driver.run(new SessionOperation.Resolve(session, 1));
+    driver.run(new SessionOperation.Close(session));
+    assertEquals(NOT_REPLAYED, driver.run(replay));
+
+    assertEquals(NOT_REPLAYED, driver.run(replayOf(keyed("other epoch", rejected), 2)));
+
+    replay = replayOf(keyed("a", rejected).by(Requester.of("alice", true)), 1);
+    run(keyed("a", rejected).by(Requester.of("bob", true)));
+    driver.run(replay);
+    assertEquals(1, version(), "another user's key is another request");
   }
 
   @Test

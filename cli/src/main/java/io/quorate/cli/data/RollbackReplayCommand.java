@@ -13,7 +13,6 @@ import io.quorate.json.Json;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -85,16 +84,8 @@ final class RollbackReplayCommand extends RollbackSubcommand {
       // Skip a rollback that has no records, so that it is not marked as replayed.
       if (hasNoRecords(rollback)) continue;
       try {
-        // Count the records by listing them, which excludes those superseded on another node.
-        var records = new AtomicLong();
-        client.replication().forEachRolledBack(rollback, _ -> records.incrementAndGet());
-        var notReplayed =
-            allowUnverified
-                ? client.replication().replayIncludingUnverified(rollback)
-                : client.replication().replay(rollback);
-        written += records.get() - notReplayed.size();
+        skipped.addAll(client.replication().replay(rollback, allowUnverified, _ -> written++));
         collections += epochs.add(rollback.name()) ? rollback.collections() : 0;
-        skipped.addAll(notReplayed);
       } catch (QuorateException | IllegalArgumentException e) {
         errors.add(
             "Replay of %s from %s did not finish and can be retried: %s"

@@ -1,76 +1,105 @@
 package io.quorate.client.internal;
 
 import com.google.protobuf.ByteString;
-import io.quorate.client.OperationId;
 import io.quorate.proto.v1.ChangeHeader;
-import io.quorate.proto.v1.Rollback;
+import io.quorate.proto.v1.RecordedRequest;
+import io.quorate.proto.v1.RequestId;
 import io.quorate.proto.v1.RolledBackRecord;
 import io.quorate.proto.v1.WriteTarget;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BinaryOperator;
+import java.util.stream.Stream;
 
 /**
  * Detects which rolled-back keys and documents have been changed again since the rollback, so that
  * replaying the lost writes does not overwrite newer data (design 042).
  *
  * <p>Changes are ordered by term and then by log index, because indexes are reused after a restore
- * or a forced promotion, whereas terms are not. Callers must first add the rolled-back records and
- * the writes of earlier replays, and can then pass in changes in any order. Memory use is
- * proportional to the size of the rollback, not to the number of changes. Not thread-safe.
+ * or a forced promotion, whereas terms are not. Callers must first add the writes of earlier
+ * replays, and can then observe changes in any order. Memory use is proportional to the size of the
+ * rollback, not to the number of later changes. Not thread-safe.
  */
 final class ReplayConflictDetector {
   private static final Comparator<ChangeHeader> BY_POSITION =
       Comparator.comparingLong(ChangeHeader::getTerm).thenComparingLong(ChangeHeader::getIndex);
+  private static final BinaryOperator<ChangeHeader> LATER = BinaryOperator.maxBy(BY_POSITION);
 
   private static final class Candidate {
     final ChangeHeader origin;
+
+    /** The changes that the value consists of: the last full write and the updates after it. */
+    final List<ChangeHeader> sources = new ArrayList<>(1);
+
+    /** The requests that changed the record and may still be retried, oldest first. */
+    final List<RecordedRequest> retriable = new ArrayList<>(0);
+
     boolean superseded;
+    boolean replayed;
+    boolean expired;
 
     Candidate(ChangeHeader origin) {
       this.origin = origin;
     }
   }
 
-  /**
-   * The log position of the last rolled-back write. It serves as the default position for records
-   * that have none of their own, such as those in rollback files from older Quorate versions.
-   */
-  private final ChangeHeader end;
-
   /** The rolled-back records, by collection (empty for keys) and then by key or document ID. */
   private final Map<String, NavigableMap<ByteString, Candidate>> candidates = new HashMap<>();
 
-  private final Map<OperationId, ChangeHeader> operations = new HashMap<>();
-  private final Map<OperationId, ChangeHeader> replayWrites = new HashMap<>();
-  private final Set<OperationId> settled = new HashSet<>();
+  private final Map<RequestId, ChangeHeader> replayWrites = new HashMap<>();
 
-  ReplayConflictDetector(Rollback rollback) {
-    end =
-        ChangeHeader.newBuilder()
-            .setTerm(rollback.getLastTerm())
-            .setIndex(rollback.getLastIndex())
-            .build();
-  }
+  /** The last known change of each request that a rolled-back record consists of. */
+  private final Map<RequestId, ChangeHeader> lastAnswers = new HashMap<>();
 
-  void addRecord(RolledBackRecord record) {
-    candidatesOf(record.getCollection()).put(record.getKey(), new Candidate(origin(record)));
-    addOperation(record.getOrigin());
-  }
+  /** The request whose changes are being added, and the records that they affect. */
+  private RequestId request = RequestId.getDefaultInstance();
+
+  private final Set<Candidate> changedByRequest = new HashSet<>();
 
   /**
-   * Registers a rolled-back operation, in order to detect whether its client has since retried it
-   * or asked the cluster for its final outcome. In either case, the operation must not be
-   * reapplied.
+   * Loads a rollback's records and changes.
+   *
+   * @throws io.quorate.client.QuorateException if the node that has the rollback is unavailable
    */
-  void addOperation(ChangeHeader operation) {
-    if (operation.getSessionId() != 0) {
-      operations.put(id(operation), operation);
+  ReplayConflictDetector(RemoteRollbackFiles files) {
+    files.records(
+        record ->
+            candidatesOf(record.getCollection())
+                .put(record.getKey(), new Candidate(record.getOrigin())));
+    files.changes(this::addLostChange);
+    candidates.values().stream()
+        .flatMap(byKey -> byKey.values().stream())
+        .flatMap(
+            candidate -> Stream.concat(Stream.of(candidate.origin), candidate.sources.stream()))
+        .filter(ReplayConflictDetector::hasRequest)
+        .forEach(source -> lastAnswers.merge(source.getRequest(), source, LATER));
+  }
+
+  private void addLostChange(ChangeHeader change) {
+    if (!hasRequest(change) || !change.getRequest().equals(request)) {
+      request = change.getRequest();
+      changedByRequest.clear();
+    }
+    for (var target : change.getTargetsList()) {
+      for (var candidate : within(target)) {
+        if (!change.getPartial()) {
+          candidate.sources.clear();
+        }
+        candidate.sources.add(change);
+        changedByRequest.add(candidate);
+      }
+    }
+    if (change.hasRecorded()) {
+      changedByRequest.forEach(candidate -> candidate.retriable.add(change.getRecorded()));
     }
   }
 
@@ -80,46 +109,68 @@ final class ReplayConflictDetector {
    * mistaken for newer data.
    */
   void addReplayWrite(ChangeHeader write) {
-    replayWrites.put(id(write), write);
+    replayWrites.put(write.getRequest(), write);
   }
 
   void observe(ChangeHeader change) {
-    var original = operations.get(id(change));
-    if (original != null && BY_POSITION.compare(change, original) > 0) {
-      settled.add(id(change));
+    if (change.getUncommitted()) {
+      return;
     }
-    var position = replayWrites.getOrDefault(id(change), change);
+    lastAnswers.computeIfPresent(change.getRequest(), (id, known) -> LATER.apply(known, change));
+    var replayed = replayWrites.get(change.getRequest());
     for (var target : change.getTargetsList()) {
       for (var candidate : within(target)) {
-        candidate.superseded |= BY_POSITION.compare(position, candidate.origin) > 0;
+        var order = BY_POSITION.compare(replayed == null ? change : replayed, candidate.origin);
+        candidate.replayed |= replayed != null && order == 0;
+        candidate.expired |= change.getExpired() && order > 0;
+        candidate.superseded |= !change.getExpired() && order > 0;
       }
     }
   }
 
-  ChangeHeader origin(RolledBackRecord record) {
-    return record.hasOrigin() ? record.getOrigin() : end;
-  }
-
   /**
-   * Returns whether the rolled-back key or document was changed again later. To be safe, also
-   * returns true for a record that was never registered.
+   * Returns whether the rolled-back key or document was changed again later. The expiry of the
+   * value that the rolled-back write replaced does not count, but that of a replayed value does.
    */
   boolean isSuperseded(RolledBackRecord record) {
-    var candidate = candidatesOf(record.getCollection()).get(record.getKey());
-    return candidate == null || candidate.superseded;
+    var candidate = candidate(record);
+    return candidate.superseded || (candidate.replayed && candidate.expired);
   }
 
-  boolean isSettled(RolledBackRecord record) {
-    return settled.contains(id(record.getOrigin()));
+  boolean wasReplayed(RolledBackRecord record) {
+    return candidate(record).replayed;
   }
 
   /**
-   * Returns whether the write behind this rolled-back record might since have received a final
-   * outcome, through a retry or an outcome query by its client. This is uncertain only for records
-   * from older files, which do not identify their write.
+   * Returns whether a request that the rolled-back value consists of was since retried or resolved.
+   * Its client then has a final outcome, which a replay must not change.
    */
-  boolean mayBeSettled(RolledBackRecord record) {
-    return !record.hasOrigin() && !settled.isEmpty();
+  boolean isSettled(RolledBackRecord record) {
+    var candidate = candidate(record);
+    return Stream.concat(Stream.of(candidate.origin), candidate.sources.stream())
+        .anyMatch(
+            source ->
+                BY_POSITION.compare(lastAnswers.getOrDefault(source.getRequest(), source), source)
+                    > 0);
+  }
+
+  /** Returns the requests that a replay of the record takes the place of, oldest first. */
+  List<RecordedRequest> requests(RolledBackRecord record) {
+    var requests = new ArrayList<>(candidate(record).retriable);
+    var last = record.getOrigin().getRequest();
+    if (hasRequest(record.getOrigin())
+        && requests.stream().noneMatch(known -> known.getId().equals(last))) {
+      requests.add(RecordedRequest.newBuilder().setId(last).build());
+    }
+    return requests;
+  }
+
+  private static boolean hasRequest(ChangeHeader change) {
+    return !change.getRequest().equals(RequestId.getDefaultInstance());
+  }
+
+  private Candidate candidate(RolledBackRecord record) {
+    return Objects.requireNonNull(candidatesOf(record.getCollection()).get(record.getKey()));
   }
 
   private Collection<Candidate> within(WriteTarget target) {
@@ -140,9 +191,5 @@ final class ReplayConflictDetector {
   private NavigableMap<ByteString, Candidate> candidatesOf(String collection) {
     return candidates.computeIfAbsent(
         collection, unused -> new TreeMap<>(ByteString.unsignedLexicographicalComparator()));
-  }
-
-  private static OperationId id(ChangeHeader change) {
-    return new OperationId(change.getSessionId(), change.getSequence());
   }
 }

@@ -177,17 +177,23 @@ record ReplicationImpl(UnaryRpcClient unary, KvImpl kv, Duration timeout) implem
 
   @Override
   public List<RolledBackRecord> replay(Rollback rollback) {
-    return new RollbackReplay(kv, rollback, listRollbacks()).replay(/* allowUnverified= */ false);
+    return replay(rollback, /* includeUnverified= */ false, written -> {});
   }
 
   @Override
   public List<RolledBackRecord> replayIncludingUnverified(Rollback rollback) {
-    return new RollbackReplay(kv, rollback, listRollbacks()).replay(/* allowUnverified= */ true);
+    return replay(rollback, /* includeUnverified= */ true, written -> {});
+  }
+
+  @Override
+  public List<RolledBackRecord> replay(
+      Rollback rollback, boolean includeUnverified, Consumer<RolledBackRecord> onWritten) {
+    return new RollbackReplay(kv, rollback, listRollbacks()).replay(includeUnverified, onWritten);
   }
 
   @Override
   public void replay(RolledBackRecord lost) {
-    RollbackReplay.force(kv, lost);
+    RollbackReplay.force(kv, lost, listRollbacks());
   }
 
   private static int seconds(Duration interval) {

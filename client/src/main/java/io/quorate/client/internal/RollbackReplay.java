@@ -19,13 +19,18 @@ import io.quorate.client.TooLargeException;
 import io.quorate.client.Transaction;
 import io.quorate.proto.v1.ChangeHeader;
 import io.quorate.proto.v1.ListChanges;
+import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.RecordedRequest;
+import io.quorate.proto.v1.RequestId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -39,6 +44,16 @@ final class RollbackReplay {
    */
   private static final int WRITES_PER_REPORT = 10_000;
 
+  // The limits on the rolled-back requests that one write takes the place of.
+  private static final int MAX_REQUESTS = 256;
+  private static final int MAX_REQUEST_BYTES = 256 << 10;
+
+  /** How often a record is checked again if the cluster changes between its check and its write. */
+  private static final int MAX_ATTEMPTS = 20;
+
+  private static final String TOO_BUSY =
+      "the cluster's data changes too fast to check the record; retry under less load";
+
   /** A key, or the ID of a document in a collection. */
   private record Name(String collection, ByteString key) {
     static Name of(io.quorate.proto.v1.RolledBackRecord record) {
@@ -51,7 +66,7 @@ final class RollbackReplay {
    *
    * @param modifyIndex the modify index of the current value, or 0 if there is none
    */
-  private record Compared(RolledBackRecord lost, long modifyIndex, ChangeHeader origin) {}
+  private record Compared(RolledBackRecord lost, long modifyIndex) {}
 
   private final KvImpl kv;
   private final RemoteRollbackFiles files;
@@ -65,6 +80,12 @@ final class RollbackReplay {
 
   private final ListChanges.Builder cursor = ListChanges.newBuilder();
   private long cursorEpoch;
+
+  /** The rolled-back requests whose retries the cluster now deduplicates. */
+  private final Set<RequestId> deduplicated = new HashSet<>();
+
+  /** The writes of this replay that have not been reported to the rollback's node yet. */
+  private final List<ChangeHeader> writes = new ArrayList<>();
 
   /**
    * Whether part of the change history since the rollback is unavailable, so that conflicting
@@ -86,20 +107,17 @@ final class RollbackReplay {
    * @param all the sets of rolled-back writes on all reachable nodes, newest first
    */
   RollbackReplay(KvImpl kv, Rollback rollback, List<RemoteRollbackFiles> all) {
+    this(kv, find(rollback, all), all);
+  }
+
+  private RollbackReplay(KvImpl kv, RemoteRollbackFiles files, List<RemoteRollbackFiles> all) {
     this.kv = kv;
-    this.files = find(rollback, all);
+    this.files = files;
     var own = files.rollback();
-    conflicts = new ReplayConflictDetector(own);
-    files.records(conflicts::addRecord);
+    conflicts = new ReplayConflictDetector(files);
     commonIndex = own.getIndex();
-    // A term of 0 means that an older Quorate version wrote the rollback file.
-    if (own.getTerm() == 0) {
-      files.changes(conflicts::addOperation);
-      cursor.setAfterTerm(own.getLastTerm()).setAfterIndex(own.getLastIndex());
-    } else {
-      cursor.setAfterTerm(own.getTerm()).setAfterIndex(own.getIndex());
-      cursor.setFirstChange(own.getFirstChange());
-    }
+    cursor.setAfterTerm(own.getTerm()).setAfterIndex(own.getIndex());
+    cursor.setFirstChange(own.getFirstChange());
     all.forEach(entry -> tolerateFailure(() -> entry.replayWrites(conflicts::addReplayWrite)));
     for (var other : all) {
       var isNewer = all.indexOf(other) < all.indexOf(files);
@@ -107,14 +125,16 @@ final class RollbackReplay {
         // Also check the other saved sets of rolled-back writes for conflicts, because a later
         // conflicting change may itself have been rolled back.
         tolerateFailure(() -> other.changes(conflicts::observe));
-        hasGap |= isNewer && lacksChanges(other.rollback());
+        hasGap |= isNewer && other.rollback().getFirstChange() == 0;
       } else if (isNewer) {
         tolerateFailure(
             () ->
                 other.records(
                     entry ->
                         inLongerCopy.merge(
-                            Name.of(entry), entry.getUncommitted(), Boolean::logicalAnd)));
+                            Name.of(entry),
+                            entry.getOrigin().getUncommitted(),
+                            Boolean::logicalAnd)));
       }
     }
   }
@@ -131,10 +151,6 @@ final class RollbackReplay {
                         .formatted(rollback.node(), rollback.name())));
   }
 
-  private static boolean lacksChanges(io.quorate.proto.v1.Rollback rollback) {
-    return rollback.getTerm() == 0 ? rollback.getIncomplete() : rollback.getFirstChange() == 0;
-  }
-
   private void tolerateFailure(Runnable read) {
     try {
       read.run();
@@ -144,24 +160,22 @@ final class RollbackReplay {
   }
 
   void show(Consumer<RolledBackRecord> consumer) {
-    compare(compared -> consumer.accept(compared.lost));
+    forEachRecord(record -> consumer.accept(compare(record).lost));
   }
 
   /**
    * Reapplies the rolled-back writes. Returns the records that were skipped even though they differ
    * from the cluster's current data.
    */
-  List<RolledBackRecord> replay(boolean allowUnverified) {
+  List<RolledBackRecord> replay(boolean allowUnverified, Consumer<RolledBackRecord> onWritten) {
     var skipped = new ArrayList<RolledBackRecord>();
-    var writes = new ArrayList<ChangeHeader>();
-    compare(
-        compared -> {
-          var status = compared.lost.status();
-          if (status == ReplayStatus.READY
-              || (status == ReplayStatus.UNVERIFIED && allowUnverified)) {
-            write(compared, writes::add).ifPresent(skipped::add);
-          } else if (status != ReplayStatus.NOT_NEEDED) {
-            skipped.add(compared.lost);
+    forEachRecord(
+        record -> {
+          var result = replay(record, allowUnverified);
+          if (result.status() == ReplayStatus.READY) {
+            onWritten.accept(result);
+          } else if (result.status() != ReplayStatus.NOT_NEEDED) {
+            skipped.add(result);
           }
           if (writes.size() == WRITES_PER_REPORT) {
             files.addReplayWrites(writes);
@@ -173,81 +187,185 @@ final class RollbackReplay {
     return skipped;
   }
 
-  /**
-   * Writes one rolled-back key or document back to the cluster, unless the cluster's value has
-   * changed since the two were compared. Returns the record if it was not written.
-   */
-  private Optional<RolledBackRecord> write(Compared compared, Consumer<ChangeHeader> written) {
-    var lost = compared.lost;
-    var unchanged = modifyIndex(lost).equalTo(compared.modifyIndex);
-    try {
-      var result = kv.transaction(Transaction.when(unchanged).then(operation(lost)));
-      if (!result.succeeded()) {
-        return Optional.of(with(lost, ReplayStatus.WRITTEN_SINCE, ""));
+  /** Replays one record. Returns it with the status READY if it was written. */
+  private RolledBackRecord replay(
+      io.quorate.proto.v1.RolledBackRecord record, boolean allowUnverified) {
+    for (var attempt = 1; ; attempt++) {
+      var compared = compare(record);
+      var lost = compared.lost;
+      if (lost.status() != ReplayStatus.READY
+          && !(lost.status() == ReplayStatus.UNVERIFIED && allowUnverified)) {
+        return lost;
       }
-      var id = result.write().operationId();
-      written.accept(
-          compared.origin.toBuilder()
-              .setSessionId(id.sessionId())
-              .setSequence(id.sequence())
-              .build());
+      try {
+        var unchanged = modifyIndex(lost).equalTo(compared.modifyIndex);
+        var written = write(record, Transaction.when(unchanged).then(operation(lost)));
+        if (written.isPresent()) {
+          writes.add(record.getOrigin().toBuilder().setRequest(written.get()).build());
+          return with(lost, ReplayStatus.READY, "");
+        }
+      } catch (InvalidArgumentException
+          | TooLargeException
+          | NotFoundException
+          | PreconditionFailedException
+          | IllegalArgumentException rejected) {
+        return with(lost, ReplayStatus.FAILED, String.valueOf(rejected.getMessage()));
+      }
+      if (attempt == MAX_ATTEMPTS) {
+        return with(lost, ReplayStatus.FAILED, TOO_BUSY);
+      }
+    }
+  }
+
+  /**
+   * Runs a transaction in place of the requests that changed a record. If they do not fit into one
+   * write, the older ones are sent ahead. Returns the transaction's ID, or empty if the record has
+   * to be checked again.
+   */
+  private Optional<RequestId> write(
+      io.quorate.proto.v1.RolledBackRecord record, Transaction transaction) {
+    var requests = new ArrayList<RecordedRequest>();
+    var bytes = 0;
+    for (var request : conflicts.requests(record)) {
+      if (deduplicated.contains(request.getId())) {
+        continue;
+      }
+      requests.add(request);
+      bytes += request.getSerializedSize();
+      if (requests.size() == MAX_REQUESTS || bytes > MAX_REQUEST_BYTES) {
+        if (send(io.quorate.proto.v1.Transaction.getDefaultInstance(), requests).isEmpty()) {
+          return Optional.empty();
+        }
+        requests.clear();
+        bytes = 0;
+      }
+    }
+    return send(ProtoEncoder.transaction(transaction), requests);
+  }
+
+  private Optional<RequestId> send(
+      io.quorate.proto.v1.Transaction transaction, List<RecordedRequest> requests) {
+    var operation = Operation.newBuilder().setTransaction(transaction);
+    if (!requests.isEmpty()) {
+      operation
+          .getTransactionBuilder()
+          .getReplayBuilder()
+          .setEpoch(cursorEpoch)
+          .setNextChange(cursor.getFrom())
+          .addAllRequests(requests);
+    }
+    var request = operation.build();
+    var written =
+        kv.context()
+            .block(
+                kv.callOptions().timeout(),
+                request.getSerializedSize(),
+                scope -> kv.kv().write(kv.callOptions(), request, scope));
+    if (!written.reply().getResult().getTransaction().getSucceeded()) {
       return Optional.empty();
-    } catch (InvalidArgumentException
-        | TooLargeException
-        | NotFoundException
-        | PreconditionFailedException
-        | IllegalArgumentException rejected) {
-      return Optional.of(with(lost, ReplayStatus.FAILED, String.valueOf(rejected.getMessage())));
     }
+    requests.forEach(each -> deduplicated.add(each.getId()));
+    var id = written.info().operationId();
+    return Optional.of(
+        RequestId.newBuilder().setSessionId(id.sessionId()).setSequence(id.sequence()).build());
   }
 
-  static void force(KvImpl kv, RolledBackRecord lost) {
-    if (lost.status() == ReplayStatus.SETTLED) {
-      throw new IllegalArgumentException(
-          "the operation that wrote this record was retried or resolved and cannot be replayed;"
-              + " write the value as a new operation if you want it");
+  /** Writes a record whatever its status is, unless it is settled. */
+  static void force(KvImpl kv, RolledBackRecord lost, List<RemoteRollbackFiles> all) {
+    for (var files : all) {
+      var found = new ArrayList<io.quorate.proto.v1.RolledBackRecord>();
+      files.records(
+          record -> {
+            if (describes(record, lost)) {
+              found.add(record);
+            }
+          });
+      if (!found.isEmpty()) {
+        new RollbackReplay(kv, files, all).force(found.get(0), lost);
+        return;
+      }
     }
-    var unused = kv.transaction(Transaction.when().then(operation(lost)));
+    throw new IllegalArgumentException("no reachable node has a rollback with this record");
   }
 
-  private void compare(Consumer<Compared> consumer) {
+  private static boolean describes(
+      io.quorate.proto.v1.RolledBackRecord record, RolledBackRecord lost) {
+    if (lost instanceof RolledBackDocument document) {
+      return Name.of(record)
+              .equals(new Name(document.collection(), ByteString.copyFromUtf8(document.id())))
+          && lostDocument(record).equals(document.rolledBack());
+    }
+    var key = (RolledBackKey) lost;
+    return record.getCollection().isEmpty()
+        && ProtoDecoder.bytes(record.getKey()).equals(key.key())
+        && lostValue(record).equals(key.rolledBack());
+  }
+
+  private void force(io.quorate.proto.v1.RolledBackRecord record, RolledBackRecord lost) {
+    for (var attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      readNewChanges();
+      if (lost.status() == ReplayStatus.SETTLED || conflicts.isSettled(record)) {
+        throw new IllegalArgumentException(
+            "the operation that wrote this record was retried or resolved and cannot be replayed;"
+                + " write the value as a new operation if you want it");
+      }
+      if (write(record, Transaction.when().then(operation(lost))).isPresent()) {
+        return;
+      }
+    }
+    throw new IllegalArgumentException(TOO_BUSY);
+  }
+
+  /** Visits the records for which no other node has saved a newer value. */
+  private void forEachRecord(Consumer<io.quorate.proto.v1.RolledBackRecord> consumer) {
     files.records(
         record -> {
           var longerIsUncommitted = inLongerCopy.get(Name.of(record));
-          if (longerIsUncommitted == null || (longerIsUncommitted && !record.getUncommitted())) {
-            consumer.accept(record.getCollection().isEmpty() ? key(record) : document(record));
+          if (longerIsUncommitted == null
+              || (longerIsUncommitted && !record.getOrigin().getUncommitted())) {
+            consumer.accept(record);
           }
         });
+  }
+
+  private Compared compare(io.quorate.proto.v1.RolledBackRecord record) {
+    return record.getCollection().isEmpty() ? key(record) : document(record);
+  }
+
+  private static Optional<Bytes> lostValue(io.quorate.proto.v1.RolledBackRecord record) {
+    return record.hasValue()
+        ? Optional.of(ProtoDecoder.bytes(record.getValue()))
+        : Optional.empty();
+  }
+
+  private static Optional<Document> lostDocument(io.quorate.proto.v1.RolledBackRecord record) {
+    return record.hasDocument()
+        ? Optional.of(DocumentCodec.document(record.getDocument()))
+        : Optional.empty();
   }
 
   private Compared key(io.quorate.proto.v1.RolledBackRecord record) {
     var key = ProtoDecoder.bytes(record.getKey());
     var current = kv.get(key).kv();
-    var lost =
-        record.hasValue()
-            ? Optional.of(ProtoDecoder.bytes(record.getValue()))
-            : Optional.<Bytes>empty();
     var status = record.getLeaseId() == 0 ? ReplayStatus.READY : ReplayStatus.LEASED;
     return check(
         record,
         new RolledBackKey(
             key,
-            lost,
+            lostValue(record),
             current.map(KeyValue::value),
             ProtoDecoder.nonZero(record.getLeaseId()),
             Optional.of(record.getTtlMs()).filter(ms -> ms != 0).map(Duration::ofMillis),
             status,
             ""),
-        current.map(KeyValue::modifyIndex).orElse(0L));
+        current.map(KeyValue::modifyIndex).orElse(0L),
+        record.getTtlMs() != 0
+            || current.filter(it -> it.ttl().isPresent() || it.leaseId().isPresent()).isPresent());
   }
 
   private Compared document(io.quorate.proto.v1.RolledBackRecord record) {
     var name = record.getCollection();
     var id = record.getKey().toStringUtf8();
-    var lost =
-        record.hasDocument()
-            ? Optional.of(DocumentCodec.document(record.getDocument()))
-            : Optional.<Document>empty();
     var exists = true;
     var current = Optional.<Document>empty();
     try {
@@ -260,15 +378,28 @@ final class RollbackReplay {
     var status = exists ? ReplayStatus.READY : ReplayStatus.NO_COLLECTION;
     return check(
         record,
-        new RolledBackDocument(name, id, lost, current, exists, status, ""),
-        current.map(Document::modifyIndex).orElse(0L));
+        new RolledBackDocument(name, id, lostDocument(record), current, exists, status, ""),
+        current.map(Document::modifyIndex).orElse(0L),
+        /* expires= */ false);
   }
 
+  /**
+   * Determines a record's status.
+   *
+   * @param expires whether the lost or the current value has a limited lifetime, in which case a
+   *     write is needed even if the values are equal
+   */
   private Compared check(
-      io.quorate.proto.v1.RolledBackRecord record, RolledBackRecord lost, long modifyIndex) {
-    var status =
-        lost.matchesCurrent() ? ReplayStatus.NOT_NEEDED : status(record, lost, modifyIndex);
-    return new Compared(with(lost, status, ""), modifyIndex, conflicts.origin(record));
+      io.quorate.proto.v1.RolledBackRecord record,
+      RolledBackRecord lost,
+      long modifyIndex,
+      boolean expires) {
+    var isEqual = lost.matchesCurrent();
+    var status = isEqual && !expires ? ReplayStatus.NOT_NEEDED : status(record, lost, modifyIndex);
+    if (isEqual && (status != ReplayStatus.READY || conflicts.wasReplayed(record))) {
+      status = ReplayStatus.NOT_NEEDED;
+    }
+    return new Compared(with(lost, status, ""), modifyIndex);
   }
 
   private ReplayStatus status(
@@ -282,12 +413,10 @@ final class RollbackReplay {
     if (conflicts.isSuperseded(record) || (hasGap && modifyIndex > commonIndex)) {
       return ReplayStatus.WRITTEN_SINCE;
     }
-    if (record.getUncommitted()) {
+    if (record.getOrigin().getUncommitted()) {
       return ReplayStatus.UNCOMMITTED;
     }
-    return lost.status() == ReplayStatus.READY && (hasGap || conflicts.mayBeSettled(record))
-        ? ReplayStatus.UNVERIFIED
-        : lost.status();
+    return lost.status() == ReplayStatus.READY && hasGap ? ReplayStatus.UNVERIFIED : lost.status();
   }
 
   private void readNewChanges() {
@@ -305,6 +434,7 @@ final class RollbackReplay {
         // The cluster has entered a new epoch (after a promotion or a restore), which may reuse
         // the sequence numbers of the change log. Read the change log again from the beginning.
         cursor.setFrom(0);
+        deduplicated.clear();
         continue;
       }
       var page = reply.getChanges();

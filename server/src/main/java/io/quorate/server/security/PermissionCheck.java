@@ -112,7 +112,9 @@ record PermissionCheck(Identity caller) {
   }
 
   private boolean transaction(Transaction transaction) {
-    return transaction.getComparesList().stream().allMatch(this::compare)
+    // A replay records results in the sessions and under the idempotency keys of other users.
+    return (!transaction.hasReplay() || rule(Rule.CLUSTER_ADMIN))
+        && transaction.getComparesList().stream().allMatch(this::compare)
         && transaction.getThenList().stream().allMatch(this::step)
         && transaction.getOtherwiseList().stream().allMatch(this::step);
   }

@@ -165,6 +165,7 @@ final class AccessCases {
         OK,
         READ_DOCUMENTS);
     branches("get { key: 'a/k' }", READ_KEYS);
+    write("transaction { replay {} }", OK, ADMIN_CLUSTER);
   }
 
   private void locks() {

@@ -20,6 +20,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.ratis.log.LogSegmentFile;
 import io.quorate.store.DurableFiles;
+import io.quorate.store.Keyspace;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -28,7 +29,6 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -107,6 +107,7 @@ public final class RollbackStore {
     boolean isFirst = firstChange == 1 || firstChange > state.firstChange();
     Rollback rollback =
         Rollback.newBuilder()
+            .setFormat(Keyspace.FORMAT)
             .setName(name)
             .setNode(node)
             .setEpoch(former.epoch())
@@ -156,11 +157,13 @@ public final class RollbackStore {
     boolean isFirst = firstChange == 1 || firstChange > state.firstChange();
     Rollback rollback =
         Rollback.newBuilder()
+            .setFormat(Keyspace.FORMAT)
             .setName(name)
             .setNode(node)
             .setEpoch(state.epoch())
             .setContinuedIn(continuedIn)
             .setIndex(commonIndex)
+            .setTerm(state.termAt(commonIndex))
             .setFirstChange(isFirst ? firstChange : 0)
             .setWrittenMs(System.currentTimeMillis())
             .setKeys(changed.keys())
@@ -244,12 +247,17 @@ public final class RollbackStore {
   }
 
   /**
-   * Reads a rollback's description file. Returns empty if the file is damaged, so that the other
-   * rollbacks can still be listed.
+   * Reads a rollback's description file. Returns empty if the file is damaged or has another
+   * format, so that the other rollbacks can still be listed.
    */
   private Optional<Rollback> load(Path description) {
     try {
-      return Optional.of(withOperations(read(description)));
+      Rollback rollback = read(description);
+      if (rollback.getFormat() == Keyspace.FORMAT) {
+        return Optional.of(withOperations(rollback));
+      }
+      LOG.warn("skipping rollback {}, which another version of Quorate saved", description);
+      return Optional.empty();
     } catch (UncheckedIOException e) {
       LOG.warn("skipping rollback {}, which cannot be read", description, e);
       return Optional.empty();
@@ -292,7 +300,11 @@ public final class RollbackStore {
                   RolledBackRecord.parser(),
                   reply::addRecords);
           case ROLLED_BACK_CHANGES ->
-              page(changes(rollback), from, ChangeHeader.parser(), reply::addChanges);
+              page(
+                  directory.resolve(rollback.getName() + CHANGES),
+                  from,
+                  ChangeHeader.parser(),
+                  reply::addChanges);
           case REPLAY_WRITES ->
               Files.exists(replays)
                   ? page(replays, from, ChangeHeader.parser(), reply::addChanges)
@@ -321,43 +333,6 @@ public final class RollbackStore {
       }
     }
     return read < size ? read : 0;
-  }
-
-  /**
-   * Returns the file that lists the log position and affected keys of each rolled-back change.
-   * Older Quorate releases did not write this file, so it is rebuilt from the rollback's other
-   * files if it is missing. In that case every record gets the position of the last rolled-back
-   * operation.
-   */
-  private Path changes(Rollback rollback) throws IOException {
-    Path file = directory.resolve(rollback.getName() + CHANGES);
-    if (!Files.exists(file)) {
-      var changes =
-          new ArrayList<>(RolledBackOperationsFile.operations(Path.of(rollback.getFile())));
-      Consumer<RolledBackRecord> add =
-          record -> {
-            var change =
-                ChangeHeader.newBuilder()
-                    .setTerm(rollback.getLastTerm())
-                    .setIndex(rollback.getLastIndex());
-            change
-                .addTargetsBuilder()
-                .setCollection(record.getCollection())
-                .setKey(record.getKey());
-            changes.add(change.build());
-          };
-      long from = 0;
-      do {
-        from =
-            page(
-                directory.resolve(rollback.getName() + RECORDS),
-                from,
-                RolledBackRecord.parser(),
-                add);
-      } while (from != 0);
-      append(file, changes);
-    }
-    return file;
   }
 
   /**

@@ -13,13 +13,18 @@ import io.quorate.proto.v1.ChangeHeader;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.GetDocuments;
 import io.quorate.proto.v1.KeyValue;
+import io.quorate.proto.v1.RecordedRequest;
+import io.quorate.proto.v1.RequestId;
 import io.quorate.proto.v1.RolledBackRecord;
+import io.quorate.session.IdempotencyTable;
+import io.quorate.session.SessionInfo;
 import io.quorate.store.DurableFiles;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -51,6 +56,10 @@ final class RolledBackChanges {
   private final Predicate<TermIndex> mayHaveCommitted;
   private final Map<Name, LastChange> records = new LinkedHashMap<>();
   private final Set<String> collections = new HashSet<>();
+
+  /** The sequence number up to which each session's client no longer retries. */
+  private final Map<Long, Long> acknowledged = new HashMap<>();
+
   private boolean hasAbandonments;
 
   RolledBackChanges(StateView state, Predicate<TermIndex> mayHaveCommitted) {
@@ -60,20 +69,21 @@ final class RolledBackChanges {
 
   /**
    * Collects the rolled-back changes from the change log, starting at sequence number {@code from}.
-   * For each change that may have been committed, the log position and affected keys are written to
-   * the file {@code headers}.
+   * Their headers are written to the file {@code headers}.
    */
   void collect(long from, Path headers) throws IOException {
     try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(headers))) {
       List<ChangeRecord> page = state.changes(from, PAGE_SIZE);
       while (!page.isEmpty()) {
         for (ChangeRecord record : page) {
-          ChangeHeader header = ChangeHeaders.of(record.change());
-          add(record.change(), header.toBuilder().clearTargets().build());
-          if (mayHaveCommitted(header)) {
-            header.writeDelimitedTo(out);
-            hasAbandonments |= ChangeHeaders.isAbandonment(record.change());
-          }
+          Change change = record.change();
+          boolean committed =
+              mayHaveCommitted.test(new TermIndex(change.getTerm(), change.getIndex()));
+          var header = ChangeHeaders.of(change).toBuilder().setUncommitted(!committed);
+          add(change, header.clone().clearTargets().build());
+          recorded(change).ifPresent(header::setRecorded);
+          header.build().writeDelimitedTo(out);
+          hasAbandonments |= committed && ChangeHeaders.isAbandonment(change);
         }
         page = state.changes(page.getLast().counter() + 1, PAGE_SIZE);
       }
@@ -81,8 +91,23 @@ final class RolledBackChanges {
     DurableFiles.sync(headers);
   }
 
-  private boolean mayHaveCommitted(ChangeHeader change) {
-    return mayHaveCommitted.test(new TermIndex(change.getTerm(), change.getIndex()));
+  /** Returns the answer that a retry would have received, given a request's last change. */
+  private Optional<RecordedRequest> recorded(Change change) {
+    RequestId id = change.getRequest();
+    if (!change.hasRequest() || !change.getLast() || ChangeHeaders.isAbandonment(change)) {
+      return Optional.empty();
+    }
+    if (id.getSessionId() == 0) {
+      return state.read(reader -> IdempotencyTable.recorded(reader, id, change.getIndex()));
+    }
+    long upTo =
+        acknowledged.computeIfAbsent(
+            id.getSessionId(),
+            session ->
+                state.session(session).map(SessionInfo::acknowledged).orElse(Long.MAX_VALUE));
+    return id.getSequence() <= upTo
+        ? Optional.empty()
+        : Optional.of(RecordedRequest.newBuilder().setId(id).setResult(change.getResult()).build());
   }
 
   private void add(Change change, ChangeHeader origin) {
@@ -144,8 +169,7 @@ final class RolledBackChanges {
             .setCollection(name.collection)
             .setKey(name.key)
             .setLeaseId(last.leaseId)
-            .setOrigin(last.origin)
-            .setUncommitted(!mayHaveCommitted(last.origin));
+            .setOrigin(last.origin);
     if (name.collection.isEmpty()) {
       state
           .get(Bytes.wrap(name.key.toByteArray()))

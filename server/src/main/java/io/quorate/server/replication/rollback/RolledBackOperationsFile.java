@@ -10,13 +10,11 @@ import io.quorate.command.Entry;
 import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.TermIndex;
-import io.quorate.proto.v1.ChangeHeader;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.EmbedderConfig;
 import io.quorate.server.api.DocumentJson;
 import io.quorate.server.raft.ratis.log.OfflineLogEditor;
 import io.quorate.store.DurableFiles;
-import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -27,7 +25,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -105,29 +102,6 @@ final class RolledBackOperationsFile implements AutoCloseable {
     }
   }
 
-  /**
-   * Reads the log position and ID of each operation in the file. Returns an empty list if the file
-   * does not exist.
-   */
-  static List<ChangeHeader> operations(Path file) throws IOException {
-    var operations = new ArrayList<ChangeHeader>();
-    if (Files.exists(file)) {
-      try (BufferedReader in = Files.newBufferedReader(file)) {
-        for (String text = in.readLine(); text != null; text = in.readLine()) {
-          JsonNode line = JSON.readTree(text);
-          operations.add(
-              ChangeHeader.newBuilder()
-                  .setTerm(line.path("term").asLong())
-                  .setIndex(line.path("index").asLong())
-                  .setSessionId(line.path("session").asLong())
-                  .setSequence(line.path("sequence").asLong())
-                  .build());
-        }
-      }
-    }
-    return operations;
-  }
-
   private void entry(TermIndex position, Entry entry) {
     for (ProposedCommand proposed : entry.commands()) {
       Command command = proposed.command();
@@ -138,6 +112,10 @@ final class RolledBackOperationsFile implements AutoCloseable {
         line.put("time", Instant.ofEpochMilli(entry.wallMs()).toString());
         line.put("session", proposed.sessionId());
         line.put("sequence", proposed.sequence());
+        if (proposed.idempotencyKey() != null) {
+          line.put("user", proposed.requester().user());
+          line.put("idempotency_key", proposed.idempotencyKey().key());
+        }
         switch (command) {
           case KvOperation.Transaction transaction -> describe(transaction, line);
           case KvOperation.Step step -> describe(step, line);

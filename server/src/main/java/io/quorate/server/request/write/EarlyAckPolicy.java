@@ -75,6 +75,8 @@ public final class EarlyAckPolicy {
         case SessionOperation.Close close -> sequences.put(close.sessionId(), UNKNOWN);
         case SessionOperation.Resolve resolve -> sequences.put(resolve.sessionId(), UNKNOWN);
         case Command.Configure _ -> changesLimits = true;
+        // A replay adds results to other sessions.
+        case KvOperation.Transaction transaction -> changesLimits |= transaction.replay() != null;
         default -> {}
       }
     }

@@ -93,7 +93,7 @@ record NodeRoutes(AdminCalls admin) {
           JsonFields.unsignedUnlessZero(record.getLeaseId()),
           record.getTtlMs() == 0 ? null : record.getTtlMs(),
           record.hasDocument() ? StoredDocument.of(record.getDocument()) : null,
-          record.getUncommitted());
+          record.getOrigin().getUncommitted());
     }
   }
 

@@ -33,6 +33,7 @@ class RollbackFormatTest {
         last_index: 38
         term: 7
         first_change: 9
+        format: 6
         """;
     assertEquals(
         stored, TextFormat.printer().printToString(TextFormat.parse(stored, Rollback.class)));
