@@ -2,6 +2,7 @@ package io.quorate.embedded;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -18,18 +19,28 @@ import io.quorate.client.RestorePoint;
 import io.quorate.client.RolledBackException;
 import io.quorate.client.Transaction;
 import io.quorate.client.WriteLostException;
+import io.quorate.server.backup.BackupStore;
+import io.quorate.server.backup.ProgressListener;
+import io.quorate.server.backup.RestoreJob;
+import io.quorate.server.backup.RestorePlan;
+import io.quorate.server.backup.RestorePlanner;
+import io.quorate.server.config.NodeConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests revisions and the time to live of keys through the client of a real node. */
 @Timeout(120)
@@ -148,7 +159,68 @@ class RevisionsTest {
       }
 
       var _ = writer.replication().replay(writer.replication().rollbacks().getFirst());
-      assertTrue(writer.kv().get("session").kv().orElseThrow().ttl().isPresent());
+      var replayed = writer.kv().get("session").kv().orElseThrow();
+      assertTrue(replayed.ttl().isPresent());
+      assertTrue(replayed.revision() > rewritten.revision());
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false,false", "false,true", "true,false", "true,true"})
+  void aRestoreKeepsRevisionsTimesToLiveAndIdempotencyKeys(boolean inPlace, boolean fromArchive)
+      throws Exception {
+    var repository = tempDir.resolve("backups");
+    var store = BackupStore.open(repository.toString(), null, ProgressListener.NONE);
+    if (fromArchive) {
+      node.close();
+      node =
+          Quorate.embedded()
+              .name("n1")
+              .dataDir(tempDir.resolve("n1"))
+              .set("backup.repository", repository.toString())
+              .set("backup.archive", "true")
+              .set("backup.archive_interval", "100ms")
+              .start();
+      soon().until(() -> !RestorePlanner.of(store).ranges().isEmpty());
+    }
+    var kv = node.client().kv();
+    assertTrue(KeyedPuts.isApplied(node.address(), "kept"));
+    var lasting = kv.put("lasting", "v", PUT.withTtl(Duration.ofHours(1)));
+    var index = kv.put("brief", "v", PUT.withTtl(Duration.ofMillis(500))).write().token().index();
+    var plan =
+        fromArchive
+            ? soon().until(() -> RestorePlanner.of(store).atIndex(index), it -> it.entries() > 0)
+            : RestorePlan.of(TestBackups.create(node.client(), repository));
+    assertTrue(KeyedPuts.isApplied(node.address(), "lost"));
+    var lostRevision = kv.get("lost").kv().orElseThrow().revision();
+
+    if (inPlace) {
+      var target = plan.target();
+      var point =
+          new RestorePoint(
+              repository.toString(), plan.backup().id(), target.term(), target.index());
+      assertTrue(node.client().admin().restore(point, _ -> {}).done());
+    } else {
+      node.close();
+      var restored = tempDir.resolve("restored");
+      var settings = Map.of("node.name", "n1", "node.data_dir", restored.toString());
+      new RestoreJob(store, plan).into(List.of(NodeConfig.load(null, Map.of(), settings)));
+      node = Quorate.embedded().name("n1").dataDir(restored).start();
+    }
+
+    try (var client = connect()) {
+      // Keys expire although no client has written yet.
+      soon().until(() -> !client.kv().get("brief").found());
+      var found = client.kv().get("lasting").kv().orElseThrow();
+      assertEquals(lasting.revision(), found.revision());
+      assertEquals(59, found.ttl().orElseThrow().minusMillis(1).toMinutes());
+      assertFalse(KeyedPuts.isApplied(node.address(), "kept"));
+      assertTrue(KeyedPuts.isApplied(node.address(), "lost"));
+      assertTrue(client.kv().get("lost").kv().orElseThrow().revision() > lostRevision);
+    }
+  }
+
+  private static ConditionFactory soon() {
+    return await().atMost(Duration.ofMinutes(1)).ignoreExceptions();
   }
 }

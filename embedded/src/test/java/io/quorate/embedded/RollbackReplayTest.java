@@ -2,6 +2,7 @@ package io.quorate.embedded;
 
 import static io.quorate.embedded.ReplicatedNodes.soon;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.DataLoss;
 import io.quorate.client.QuorateClient;
@@ -32,7 +33,7 @@ class RollbackReplayTest {
   void longestTailWinsRegardlessOfRejoinOrder() {
     try (var nodes = new ReplicatedNodes(tempDir, "async", 4)) {
       nodes.startAll();
-      writeTails(nodes);
+      var lostRevision = writeTails(nodes);
       var starting = CompletableFuture.runAsync(() -> nodes.start("n4"));
       try (var client = nodes.client("n4").build()) {
         soon().ignoreExceptions().until(() -> client.replication().planPromotion("n4") != null);
@@ -42,7 +43,7 @@ class RollbackReplayTest {
         nodes.start("n3");
         assertEquals(List.of(), replay(client, "n3"));
         assertEquals(Map.of("deleted", "1", "back", "1", "on", "1", "taken", "1"), scanAll(client));
-        client.kv().put("taken", "newer");
+        assertTrue(client.kv().put("taken", "newer").revision() > lostRevision);
         var expected = Map.of("back", "0", "on", "3", "taken", "newer");
 
         nodes.start("n1");
@@ -61,9 +62,10 @@ class RollbackReplayTest {
 
   /**
    * Writes a sequence of operations and stops the nodes one at a time, so that n4 has none of the
-   * operations, n3 has the first few, n2 has more, and n1 has all.
+   * operations, n3 has the first few, n2 has more, and n1 has all. Returns the last revision.
    */
-  private static void writeTails(ReplicatedNodes nodes) {
+  private static long writeTails(ReplicatedNodes nodes) {
+    long revision;
     try (var client = nodes.client("n1").build()) {
       client.kv().withWriteConcern(WriteConcern.parse("all")).put("back", "0");
       nodes.stop("n4");
@@ -76,9 +78,10 @@ class RollbackReplayTest {
       client.kv().delete("deleted");
       client.kv().put("back", "0");
       client.kv().put("on", "3");
-      client.kv().put("taken", "3");
+      revision = client.kv().put("taken", "3").revision();
     }
     nodes.stop("n1");
+    return revision;
   }
 
   /**

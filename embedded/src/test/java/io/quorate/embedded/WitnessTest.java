@@ -2,11 +2,13 @@ package io.quorate.embedded;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.DataLoss;
 import io.quorate.client.NodeStatus;
+import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
@@ -69,9 +71,11 @@ class WitnessTest {
     soon().until(() -> n1.client().admin().status().health().failureTolerance() == 1);
     // Use a long timeout, because the witness may be elected leader during these writes.
     var kv = n1.client().kv().withTimeout(Duration.ofSeconds(30));
+    soon().ignoreExceptions().untilAsserted(() -> KeyedPuts.isApplied(n1.address(), "keyed"));
+    kv.put("expiring", "1", PutOptions.defaults().withTtl(Duration.ofHours(1)));
     kv.withWriteConcern(WriteConcern.parse("all:applied")).put("both", "1");
     stop(n2);
-    kv.put("alone", "lost");
+    var lostRevision = kv.put("alone", "lost").revision();
     stop(n1);
 
     var admin = witness.client().admin().withTimeout(Duration.ofSeconds(30));
@@ -103,7 +107,10 @@ class WitnessTest {
                       .done());
       starting.join();
       assertEquals("1", client.kv().get("both").valueString().orElse("lost"));
-      client.kv().withTimeout(Duration.ofSeconds(30)).put("after", "1");
+      var after = client.kv().withTimeout(Duration.ofSeconds(30)).put("after", "1");
+      assertTrue(after.revision() > lostRevision);
+      assertTrue(client.kv().get("expiring").kv().orElseThrow().ttl().isPresent());
+      assertFalse(KeyedPuts.isApplied("127.0.0.1:" + port, "keyed"));
       // The node remains a witness without data, even though it is now configured as a replica.
       start("w", Quorate.embedded().replicaOf(n1.address()).listen("127.0.0.1", witnessPort));
       var lost = client.replication().rollbacks().getFirst();

@@ -8,8 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
+import io.quorate.command.IdempotencyKey;
 import io.quorate.command.KvOperation;
 import io.quorate.command.LeaseOperation;
+import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.CorruptStateException;
@@ -58,6 +60,26 @@ class CheckpointTest {
         // same digest as the source engine.
         engine.apply(1, created.applied().index() + 1, laterWrite(source));
         assertEquals(source.engine.digest(), engine.digest());
+      }
+    }
+  }
+
+  @Test
+  void aCheckpointCarriesRevisionsTimesToLiveAndIdempotencyKeys() {
+    var put = new KvOperation.Put(Bytes.utf8("k"), Bytes.EMPTY, Precondition.NONE, 0, false, 10);
+    var keyed = ProposedCommand.of(put).with(new IdempotencyKey("a", Bytes.EMPTY));
+    try (var source = populatedDriver("source")) {
+      long revision = source.entry(keyed).getFirst().revision();
+      new StateDirectory(directory.resolve("target"))
+          .install(source.engine.checkpoint(directory.resolve("checkpoint")));
+      try (var target = new Driver(directory.resolve("target"))) {
+        target.timeMs = source.timeMs + 10;
+        assertEquals(target.timeMs, target.engine.nextKeyExpiryMs());
+        assertEquals(
+            source.engine.nextIdempotencyExpiryMs(), target.engine.nextIdempotencyExpiryMs());
+        var results = target.entry(keyed, ProposedCommand.of(new Command.ExpireKeys(1)));
+        assertTrue(results.getFirst().duplicate());
+        assertEquals(revision + 1, results.getLast().revision());
       }
     }
   }
