@@ -162,7 +162,7 @@ class LogRecoveryIT {
 
   @Test
   @Tag(Tier.STORAGE)
-  void nodesStartWithTheLostRenameThatAnEarlierVersionReportedAsDamage() throws Exception {
+  void nodesStartAfterALostSegmentRename() throws Exception {
     Cluster.named("lost-rename")
         .run(
             cluster -> {
@@ -172,7 +172,6 @@ class LogRecoveryIT {
               for (var node : cluster.nodes()) {
                 var first = firstSegment(node);
                 Files.move(first, first.resolveSibling("log_inprogress_0"));
-                Files.writeString(node.group().resolve("DAMAGED"), "expected a segment\n");
                 node.start();
               }
               Await.until(

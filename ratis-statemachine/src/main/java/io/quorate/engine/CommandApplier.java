@@ -242,7 +242,8 @@ final class CommandApplier {
       OperationResult recorded = ResultCodec.encode(applied);
       sessions.record(proposed, recorded, batch);
       recordDeleteTargets(proposed, result);
-      changes.endOperation(batch, ordinal, revisions.current(batch), proposed.requestId(), recorded);
+      changes.endOperation(
+          batch, ordinal, revisions.current(batch), proposed.requestId(), recorded);
       return applied;
     }
 
