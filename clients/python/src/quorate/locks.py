@@ -47,8 +47,7 @@ class AsyncLock:
     def __init__(
         self, calls: Calls, name: str, ttl: float, value: str | bytes, on_lost: LossCallback | None
     ) -> None:
-        # Renewals need a majority too, or an isolated primary could keep extending the lease.
-        self._calls = Calls(calls.transport, calls.timeout, "linearizable", "majority")
+        self._calls = Calls(calls.transport, calls.timeout, "linearizable")
         self._keys = KeyMethods(self._calls)
         self._name = name
         self._path = f"/v1/locks/{segment(name)}"

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.client.CancelledException;
+import io.quorate.client.ConcernNotMetException;
 import io.quorate.client.DistributedLock;
 import io.quorate.client.InvalidArgumentException;
 import io.quorate.client.KeyValue;
@@ -17,16 +18,27 @@ import io.quorate.client.LockHolder;
 import io.quorate.client.LockLoss;
 import io.quorate.client.Locks;
 import io.quorate.client.Op;
+import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ScanOptions;
 import io.quorate.client.TooLargeException;
 import io.quorate.client.Transaction;
+import io.quorate.client.WriteConcern;
 import io.quorate.proto.v1.AcquireLockReply;
 import io.quorate.proto.v1.AcquireLockRequest;
+import io.quorate.proto.v1.Concern;
+import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.LockGrpc;
 import io.quorate.proto.v1.ReleaseLockRequest;
+import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.transport.rpc.NodeChannels;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -245,13 +257,75 @@ class LocksTest {
     }
   }
 
+  @Test
+  void onlyALeaseThatHoldsOrAwaitsALockIsRenewedWithAMajority(@TempDir Path directory)
+      throws Exception {
+    try (var nodes = new ReplicatedNodes(directory, "async", 2)) {
+      nodes.set("replication.forward_writes", "true");
+      nodes.startAll();
+      try (var primary = nodes.client("n1").build()) {
+        long holder = primary.leases().grant(LONG).id();
+        long waiter = primary.leases().grant(LONG).id();
+        long former = primary.leases().grant(LONG).id();
+        String address = nodes.address("n1");
+        assertTrue(acquire(address, "other", former, 0).getAcquired());
+        assertTrue(acquire(address, "job", holder, 0).getAcquired());
+        assertFalse(acquire(address, "job", waiter, 1).getAcquired());
+        var _ = primary.kv().delete("other/.lock");
+        primary.kv().put("plain", "v", PutOptions.defaults().withLease(former));
+
+        var forwarded = WriteRequest.newBuilder();
+        forwarded.getConcernBuilder().setKind(Concern.Kind.LOCAL);
+        forwarded.getOperationBuilder().getLeaseKeepAliveBuilder().setLeaseId(holder);
+        var replica = KvGrpc.newBlockingStub(channels.to(nodes.address("n2")));
+        assertEquals(
+            Concern.Kind.MAJORITY, replica.write(forwarded.build()).getConcern().getKind());
+
+        nodes.stop("n2");
+        String http = nodes.httpAddress("n1");
+        for (long lease : List.of(holder, waiter)) {
+          // The last request is a deduplicated retry.
+          for (var concern : List.of("", "&concern=local", "&concern=1", "&concern=1")) {
+            var response = renew(http, lease, "timeout_ms=300" + concern);
+            assertTrue(response.contains("CONCERN_NOT_MET"), response);
+          }
+        }
+        var response = renew(http, former, "");
+        assertTrue(response.contains("remaining_ms"), response);
+
+        var local = primary.kv().withWriteConcern(WriteConcern.PRIMARY);
+        var claim = Transaction.when().then(Op.put("direct/.lock", "", former));
+        assertThrows(
+            ConcernNotMetException.class,
+            () -> local.withTimeout(Duration.ofSeconds(1)).transaction(claim));
+      }
+    }
+  }
+
+  /** Renews a lease over HTTP, with an idempotency key that depends only on the arguments. */
+  private static String renew(String address, long lease, String query)
+      throws IOException, InterruptedException {
+    var url = URI.create("http://%s/v1/leases/%d/keep-alive?%s".formatted(address, lease, query));
+    var request = HttpRequest.newBuilder(url).header("Idempotency-Key", lease + query);
+    try (var http = HttpClient.newHttpClient()) {
+      return http.send(request.POST(BodyPublishers.noBody()).build(), BodyHandlers.ofString())
+          .body();
+    }
+  }
+
   private long lease() {
     return client.leases().grant(LONG).id();
   }
 
   private static AcquireLockReply acquire(String name, long lease, int waitMs) {
+    return acquire(node.address(), name, lease, waitMs);
+  }
+
+  private static AcquireLockReply acquire(String address, String name, long lease, int waitMs) {
     var request = AcquireLockRequest.newBuilder().setName(name).setLeaseId(lease).setWaitMs(waitMs);
-    return LockGrpc.newBlockingStub(channels.to(node.address())).acquire(request.build());
+    return LockGrpc.newBlockingStub(channels.to(address))
+        .withWaitForReady()
+        .acquire(request.build());
   }
 
   private static boolean release(String name, long lease) {

@@ -30,8 +30,23 @@ public sealed interface Result {
 
   record Found(@Nullable KeyValue record) implements Result {}
 
-  record LeaseDone(long leaseId, long ttlMs, long remainingMs, long keysDeleted, boolean more)
-      implements Result {}
+  /**
+   * The result of an operation on leases.
+   *
+   * @param usedByLock whether the lease holds or waits for a lock
+   */
+  record LeaseDone(
+      long leaseId,
+      long ttlMs,
+      long remainingMs,
+      long keysDeleted,
+      boolean more,
+      boolean usedByLock)
+      implements Result {
+    public LeaseDone(long leaseId, long ttlMs, long remainingMs, long keysDeleted, boolean more) {
+      this(leaseId, ttlMs, remainingMs, keysDeleted, more, false);
+    }
+  }
 
   record SessionOpened(long sessionId, long ttlMs) implements Result {}
 

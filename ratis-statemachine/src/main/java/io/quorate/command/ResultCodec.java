@@ -73,7 +73,8 @@ public final class ResultCodec {
               .setTtlMs(lease.ttlMs())
               .setRemainingMs(lease.remainingMs())
               .setKeysDeleted(lease.keysDeleted())
-              .setMore(lease.more());
+              .setMore(lease.more())
+              .setUsedByLock(lease.usedByLock());
       case Result.SessionOpened(long sessionId, long ttlMs) ->
           wire.getSessionBuilder().setSessionId(sessionId).setTtlMs(ttlMs);
       case Result.Resolved(boolean applied, Result inner, long index, long innerRevision) -> {
@@ -141,7 +142,8 @@ public final class ResultCodec {
             lease.getTtlMs(),
             lease.getRemainingMs(),
             lease.getKeysDeleted(),
-            lease.getMore());
+            lease.getMore(),
+            lease.getUsedByLock());
       }
       case SESSION ->
           new Result.SessionOpened(wire.getSession().getSessionId(), wire.getSession().getTtlMs());

@@ -13,10 +13,12 @@ import org.jspecify.annotations.Nullable;
  * @param expiresMs the cluster time at which the lease expires, which is also its key in the expiry
  *     index
  * @param state whether the lease is active, or why its keys are being deleted
+ * @param lockKeys how many of the attached keys hold or wait for a lock
  * @param owner the user who was granted the lease, or an empty string if it has no owner
  */
-record Lease(long id, long ttlMs, long expiresMs, State state, long keys, String owner) {
-  private static final int FIXED_BYTES = 25;
+record Lease(
+    long id, long ttlMs, long expiresMs, State state, long keys, long lockKeys, String owner) {
+  private static final int FIXED_BYTES = 33;
 
   /** The stage of a lease's life. Only an active lease can be renewed. */
   enum State {
@@ -49,6 +51,7 @@ record Lease(long id, long ttlMs, long expiresMs, State state, long keys, String
         buffer.getLong(),
         State.of(buffer.get()),
         buffer.getLong(),
+        buffer.getLong(),
         stored.from(FIXED_BYTES).utf8());
   }
 
@@ -60,6 +63,7 @@ record Lease(long id, long ttlMs, long expiresMs, State state, long keys, String
             .putLong(expiresMs)
             .put(state.stored)
             .putLong(keys)
+            .putLong(lockKeys)
             .put(name.array())
             .array());
   }
@@ -74,15 +78,17 @@ record Lease(long id, long ttlMs, long expiresMs, State state, long keys, String
   }
 
   Lease withExpiry(long newExpiresMs) {
-    return new Lease(id, ttlMs, newExpiresMs, state, keys, owner);
+    return new Lease(id, ttlMs, newExpiresMs, state, keys, lockKeys, owner);
   }
 
-  Lease withKeys(long newKeys) {
-    return new Lease(id, ttlMs, expiresMs, state, newKeys, owner);
+  /** Returns the lease after a key was attached (change 1) or detached (change -1). */
+  Lease withKey(Bytes key, int change) {
+    long newLockKeys = LockKeyFormat.matches(key) ? lockKeys + change : lockKeys;
+    return new Lease(id, ttlMs, expiresMs, state, keys + change, newLockKeys, owner);
   }
 
   Lease withState(State next) {
-    return new Lease(id, ttlMs, expiresMs, next, keys, owner);
+    return new Lease(id, ttlMs, expiresMs, next, keys, lockKeys, owner);
   }
 
   LeaseInfo infoAt(long timeMs) {

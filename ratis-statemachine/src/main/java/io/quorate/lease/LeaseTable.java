@@ -46,7 +46,8 @@ public final class LeaseTable {
           Result.Reason.ALREADY_EXISTS, "lease " + id + " exists already", 0);
     }
     var lease =
-        new Lease(id, grant.ttlMs(), batch.timeMs() + grant.ttlMs(), Lease.State.ACTIVE, 0, owner);
+        new Lease(
+            id, grant.ttlMs(), batch.timeMs() + grant.ttlMs(), Lease.State.ACTIVE, 0, 0, owner);
     batch.putNew(ColumnFamily.LEASE, Keyspace.leaseExpiry(lease.expiresMs(), id), Bytes.EMPTY);
     write(lease);
     effects.changed(id, grant.ttlMs(), "granted");
@@ -182,7 +183,7 @@ public final class LeaseTable {
   public void attach(long leaseId, Bytes key) {
     Lease lease = Objects.requireNonNull(Lease.read(batch, leaseId));
     batch.put(ColumnFamily.LEASE, Keyspace.leaseKey(leaseId, key), Bytes.EMPTY);
-    write(lease.withKeys(lease.keys() + 1));
+    write(lease.withKey(key, 1));
   }
 
   /** Detaches a key from a lease. The key must be attached to that lease. */
@@ -190,7 +191,7 @@ public final class LeaseTable {
     Lease lease =
         Objects.requireNonNull(Lease.read(batch, leaseId), "key is attached to a missing lease");
     batch.delete(ColumnFamily.LEASE, Keyspace.leaseKey(leaseId, key));
-    write(lease.withKeys(lease.keys() - 1));
+    write(lease.withKey(key, -1));
   }
 
   /** Reads a lease, or returns null if it does not exist or the requester may not use it. */
@@ -219,7 +220,12 @@ public final class LeaseTable {
 
   private Result.LeaseDone toResult(Lease lease, long keysDeleted, boolean more) {
     return new Result.LeaseDone(
-        lease.id(), lease.ttlMs(), lease.infoAt(batch.timeMs()).remainingMs(), keysDeleted, more);
+        lease.id(),
+        lease.ttlMs(),
+        lease.infoAt(batch.timeMs()).remainingMs(),
+        keysDeleted,
+        more,
+        lease.lockKeys() > 0 && !lease.ending());
   }
 
   private static Result.Rejected notFound(long leaseId) {

@@ -12,7 +12,7 @@ import java.nio.charset.StandardCharsets;
  * <pre>
  * kv       user key                       → hash:16 version:8 createIndex:8 modifyIndex:8 leaseId:8 [revision:8 createRevision:8] value; see KvRecord
  * default  user key                       → the header and size of some kv records; see HeaderIndex and RecordHeader
- * lease    'h' leaseId:8                  → ttl:8 expires:8 ending:1 keys:8 owner
+ * lease    'h' leaseId:8                  → ttl:8 expires:8 ending:1 keys:8 lockKeys:8 owner
  *          'k' leaseId:8 user key         → (empty)          keys attached to the lease
  *          'e' expires:8 leaseId:8        → (empty)          leases by expiration time
  *          't' expires:8 user key         → (empty)          keys with a time to live, by expiration time

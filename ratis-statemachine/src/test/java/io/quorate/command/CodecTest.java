@@ -119,7 +119,7 @@ class CodecTest {
           new Result.RangeDeleted(0, false, Bytes.EMPTY),
           new Result.TransactionDone(
               true, List.of(new Result.Found(null), new Result.Found(RECORD))),
-          new Result.LeaseDone(1, 2, 3, 4, true),
+          new Result.LeaseDone(1, 2, 3, 4, true, true),
           new Result.SessionOpened(1, 2),
           new Result.Resolved(false, null, 0, 0),
           new Result.Resolved(true, new Result.Deleted(true, null), 8, 9),

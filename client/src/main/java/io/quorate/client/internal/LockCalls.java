@@ -22,7 +22,7 @@ record LockCalls(ClientContext context, KvCalls kvCalls, CallOptions options, Du
   static LockCalls of(ClientContext context, KvCalls kvCalls, CallOptions defaults) {
     var options =
         defaults
-            .with(WriteConcern.MAJORITY)
+            .with(WriteConcern.DEFAULT)
             .with(Consistency.LINEARIZABLE)
             .with(ReadPreference.PRIMARY_PREFERRED);
     return new LockCalls(context, kvCalls, options, DEFAULT_TTL);
@@ -60,15 +60,10 @@ record LockCalls(ClientContext context, KvCalls kvCalls, CallOptions options, Du
     return new UnaryRpcClient(context);
   }
 
-  /**
-   * Starts renewing a lease. The renewals need a majority too, or else an isolated async primary
-   * could keep renewing a lock that its successor has already given to another client.
-   */
+  /** Starts renewing a lease. */
   LeaseRenewer keepAlive(Lease lease) {
     // The loss of a lock must not wait for the callback executor, which the application can block.
-    var renewer =
-        new LeaseRenewer(
-            context, new LeaseCalls(kvCalls), options, WriteConcern.MAJORITY, lease, Runnable::run);
+    var renewer = new LeaseRenewer(context, new LeaseCalls(kvCalls), options, lease, Runnable::run);
     renewer.start();
     return renewer;
   }

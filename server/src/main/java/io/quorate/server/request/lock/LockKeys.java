@@ -1,6 +1,7 @@
 package io.quorate.server.request.lock;
 
 import com.google.protobuf.ByteString;
+import io.quorate.lease.LockKeyFormat;
 import io.quorate.proto.v1.Compare;
 import io.quorate.proto.v1.Delete;
 import io.quorate.proto.v1.Get;
@@ -34,14 +35,14 @@ record LockKeys(ByteString prefix, ByteString holder, ByteString waiters) {
           "lock name must have 1 to %d bytes; found %d".formatted(MAX_NAME_BYTES, size));
     }
     // The keys of such a lock would be mistaken for waiters of another lock.
-    if ((name + "/").contains("/.waiters/")) {
+    if ((name + "/").contains(LockKeyFormat.WAITERS)) {
       throw RequestException.invalid(
           "lock name \"" + name + "\" contains the reserved path segment \".waiters\"");
     }
     return new LockKeys(
         ByteString.copyFromUtf8(name + "/."),
-        ByteString.copyFromUtf8(name + "/.lock"),
-        ByteString.copyFromUtf8(name + "/.waiters/"));
+        ByteString.copyFromUtf8(name + LockKeyFormat.HOLDER),
+        ByteString.copyFromUtf8(name + LockKeyFormat.WAITERS));
   }
 
   ByteString waiter(long lease) {

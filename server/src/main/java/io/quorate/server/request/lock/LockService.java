@@ -1,5 +1,7 @@
 package io.quorate.server.request.lock;
 
+import static io.quorate.lease.LockKeyFormat.MAX_VALUE_BYTES;
+
 import io.quorate.proto.v1.AcquireLockReply;
 import io.quorate.proto.v1.AcquireLockRequest;
 import io.quorate.proto.v1.Get;
@@ -28,7 +30,6 @@ import java.util.concurrent.CompletableFuture;
 /** The entry point for lock requests on a node, shared by gRPC and HTTP. Thread-safe. */
 public final class LockService implements LockApi, AutoCloseable {
   private static final int MAX_WAIT_MS = 60_000;
-  private static final int MAX_VALUE_BYTES = 4096;
 
   /** The estimated memory of a request and its virtual thread. */
   private static final int REQUEST_BYTES = 8 << 10;

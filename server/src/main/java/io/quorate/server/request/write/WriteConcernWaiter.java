@@ -93,6 +93,20 @@ public final class WriteConcernWaiter {
     return consensus.commitPolicy().defaultConcern();
   }
 
+  /** Returns the write concern if it covers a majority, and the concern MAJORITY otherwise. */
+  Concern atLeastMajority(Concern concern) {
+    return switch (concern.getKind()) {
+      case MAJORITY, ALL -> concern;
+      case MEMBERS ->
+          consensus.commitPolicy().commitsByMajority()
+                  || 2 * concern.getMembers() > memberIds(consensus.membership()).size()
+              ? concern
+              : concern.toBuilder().setKind(Concern.Kind.MAJORITY).clearMembers().build();
+      case LOCAL, DEFAULT, UNRECOGNIZED ->
+          Concern.newBuilder().setKind(Concern.Kind.MAJORITY).build();
+    };
+  }
+
   /**
    * Returns whether the write concern specified in the request is satisfied once the leader alone
    * has persisted the write.

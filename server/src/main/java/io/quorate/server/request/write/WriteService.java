@@ -160,7 +160,9 @@ public final class WriteService implements WriteApi {
                   }
                   return awaitReply(
                       write.hasIdempotencyKey() ? this.replies.original(proposal) : proposal,
-                      concern,
+                      LockWrites.needsMajority(proposed.command(), proposal.applied().result())
+                          ? concerns.atLeastMajority(concern)
+                          : concern,
                       deadline,
                       trace);
                 }));
