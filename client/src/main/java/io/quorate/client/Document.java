@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Float becomes the Double with the same decimal digits: 0.1f is stored as 0.1.
  *   <li>BigDecimal becomes Long or Double, if one of them preserves all of its digits.
  *   <li>UUID, Character and LocalDate become their string form, and an enum constant its name.
- *   <li>Instant becomes a string that sorts in time order: {@code 2024-02-29T12:00:00.000000000Z}.
+ *   <li>Instant, OffsetDateTime, ZonedDateTime, Date and Calendar become the time in UTC: {@code
+ *       2024-02-29T12:00:00.000000000Z}. LocalDateTime has the same form without the Z.
  *   <li>A {@link java.util.Collection} or an array, except byte[] and char[], becomes a list.
  * </ul>
  *

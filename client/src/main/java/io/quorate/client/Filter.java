@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * any value, not even null. Numbers are compared numerically, regardless of their type. Values of
  * different kinds, such as a string and a number, are never equal, less or greater.
  *
+ * <p>Strings that are ISO 8601 times are compared chronologically, regardless of their offset and
+ * precision. A time without an offset is in UTC, and a date stands for its midnight in UTC.
+ *
  * <p>Values are converted as described for {@link Document}; an unsupported value causes an {@link
  * IllegalArgumentException}. A filter may be at most 8 levels deep, with at most 256 comparisons
  * and 1,000 values in lists.

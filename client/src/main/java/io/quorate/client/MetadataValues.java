@@ -7,10 +7,16 @@ import java.math.MathContext;
 import java.math.RoundingMode;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.OffsetDateTime;
+import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
+import java.time.temporal.TemporalAccessor;
 import java.util.ArrayList;
+import java.util.Calendar;
 import java.util.Collections;
+import java.util.Date;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -35,9 +41,11 @@ final class MetadataValues {
   /** The server's limit on the maps and lists that enclose a value within a metadata field. */
   private static final int MAX_METADATA_DEPTH = 16;
 
-  /** Formats instants with a fixed width, so that the strings sort in time order. */
   private static final DateTimeFormatter INSTANT =
       new DateTimeFormatterBuilder().appendInstant(9).toFormatter(Locale.ROOT);
+
+  private static final DateTimeFormatter LOCAL_DATE_TIME =
+      DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSSSSS", Locale.ROOT);
 
   private MetadataValues() {}
 
@@ -141,12 +149,24 @@ final class MetadataValues {
     if (value instanceof Enum<?> constant) {
       return constant.name();
     }
-    if (value instanceof Instant instant) {
-      var text = INSTANT.format(instant);
-      if (!Character.isDigit(text.charAt(0))) {
-        throw invalid(field, "is " + text + "; only the years 0000 to 9999 sort correctly");
+    if (value instanceof Instant
+        || value instanceof OffsetDateTime
+        || value instanceof ZonedDateTime) {
+      return time(field, INSTANT.format((TemporalAccessor) value));
+    }
+    if (value instanceof LocalDateTime local) {
+      return time(field, LOCAL_DATE_TIME.format(local));
+    }
+    if (value instanceof Calendar calendar) {
+      return scalar(field, calendar.toInstant());
+    }
+    if (value instanceof Date date) {
+      try {
+        return scalar(field, date.toInstant());
+      } catch (UnsupportedOperationException e) {
+        // A java.sql.Date or java.sql.Time is not an instant. Its string form is ISO 8601.
+        return value.toString();
       }
-      return text;
     }
     throw invalid(
         field,
@@ -154,6 +174,13 @@ final class MetadataValues {
             ? "has a list or map where a single value is required"
             : "must be a string, a number, a boolean, null, or a list or map of these; found "
                 + value.getClass().getTypeName());
+  }
+
+  private static String time(String field, String text) {
+    if (!Character.isDigit(text.charAt(0))) {
+      throw invalid(field, "is " + text + "; only the years 0000 to 9999 sort correctly");
+    }
+    return text;
   }
 
   /**

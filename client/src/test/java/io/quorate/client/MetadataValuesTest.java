@@ -8,10 +8,15 @@ import com.google.gson.JsonArray;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.file.Path;
+import java.sql.Timestamp;
 import java.time.DayOfWeek;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.OffsetDateTime;
 import java.util.ArrayList;
+import java.util.Date;
+import java.util.GregorianCalendar;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -62,6 +67,24 @@ class MetadataValuesTest {
     assertStoredAs(List.of(1L, 2L), new int[] {1, 2});
     assertStoredAs(List.of("x"), Set.of("x"));
     assertEquals(Filter.in("f", 1, 2), Filter.in("f", new int[] {1, 2}));
+  }
+
+  @Test
+  @SuppressWarnings("JavaUtilDate") // Frameworks still pass dates.
+  void timesAreConverted() {
+    var time = OffsetDateTime.parse("2024-01-01T01:00+01:00");
+    for (var value :
+        List.<Object>of(
+            time,
+            time.toZonedDateTime(),
+            Date.from(time.toInstant()),
+            GregorianCalendar.from(time.toZonedDateTime()),
+            Timestamp.from(time.toInstant()))) {
+      assertStoredAs("2024-01-01T00:00:00.000000000Z", value);
+    }
+    assertStoredAs("2024-01-01T01:00:00.000000000", time.toLocalDateTime());
+    assertStoredAs("2024-01-01", java.sql.Date.valueOf("2024-01-01"));
+    assertRejected(LocalDateTime.MAX);
   }
 
   @Test

@@ -161,7 +161,7 @@ public sealed interface Filter {
    */
   record Comparison(String field, Operator operator, List<Value> values) implements Filter {
     public Comparison {
-      values = MetadataValueOrder.sorted(values);
+      values = operator == Operator.CONTAINS ? values : MetadataValueOrder.sorted(values);
     }
 
     @Override
@@ -173,7 +173,7 @@ public sealed interface Filter {
         case GT, GTE, LT, LTE -> found != null && anyInRange(found);
         case EXISTS -> (found != null) == values.getFirst().getBoolean();
         case ALL -> found != null && countCommon(found) == values.size();
-        case CONTAINS -> found != null && found.stream().anyMatch(this::containsOperand);
+        case CONTAINS -> metadata.storedValues(field).stream().anyMatch(this::containsOperand);
       };
     }
 

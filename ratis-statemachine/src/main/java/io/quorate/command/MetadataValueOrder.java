@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Defines the ordering of metadata values, which is the same on all nodes: null, false, true,
  * numbers, strings. Integers and floating-point numbers are compared exactly with each other.
- * Strings are compared by code point.
+ * Strings are compared by code point, after {@link #comparable} has normalized times.
  */
 public final class MetadataValueOrder {
   /** The ordering of scalar values. Lists and objects sort last, and are equal to each other. */
@@ -47,10 +47,19 @@ public final class MetadataValueOrder {
     return value.hasList() ? value.getList().getValuesList() : List.of(value);
   }
 
-  /** Returns the values sorted and without duplicates. */
+  /** Returns the form in which a value is compared, sorted and indexed. */
+  public static Value comparable(Value value) {
+    String normal = TimeStrings.normalize(value.getText());
+    return normal.equals(value.getText()) ? value : Value.newBuilder().setText(normal).build();
+  }
+
+  /** Returns the comparable forms of the values, sorted and without duplicates. */
   static List<Value> sorted(List<Value> values) {
+    if (values.size() == 1) {
+      return List.of(comparable(values.getFirst()));
+    }
     var sorted = new TreeSet<>(ORDER);
-    sorted.addAll(values);
+    values.forEach(value -> sorted.add(comparable(value)));
     return List.copyOf(sorted);
   }
 

@@ -21,18 +21,23 @@ public final class SortedMetadata {
   }
 
   /**
-   * Returns the values at a dotted path, sorted and without duplicates, or null if the path does
-   * not exist.
+   * Returns the comparable forms of the values at a dotted path, sorted and without duplicates, or
+   * null if the path does not exist.
    */
   @Nullable List<Value> values(String path) {
     List<Value> found = lists.get(path);
     if (found == null) {
       found = paths.values(path);
-      if (found != null && found.size() > 1) {
+      if (found != null) {
         found = MetadataValueOrder.sorted(found);
         lists.put(path, found);
       }
     }
     return found;
+  }
+
+  /** Returns the values at a dotted path as they are stored. */
+  List<Value> storedValues(String path) {
+    return paths.scalars(path);
   }
 }

@@ -356,7 +356,7 @@ public final class DocumentQuery {
       Field.Builder sortKey = Field.newBuilder().setName(id);
       List<Value> values = new MetadataPaths(metadata).scalars(field);
       if (!values.isEmpty()) {
-        sortKey.setValue(truncated(values.getFirst()));
+        sortKey.setValue(truncated(MetadataValueOrder.comparable(values.getFirst())));
       }
       return sortKey.build();
     }

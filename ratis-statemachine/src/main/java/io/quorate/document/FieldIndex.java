@@ -6,6 +6,7 @@ import io.quorate.command.Filter;
 import io.quorate.command.Filter.Comparison;
 import io.quorate.command.Limits;
 import io.quorate.command.MetadataPaths;
+import io.quorate.command.MetadataValueOrder;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.Value;
 import io.quorate.store.Batch;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * An index key consists of the collection prefix, the field's position, the value's type, the
  * value, a zero byte, and the document ID. Keys sort approximately like values: numbers are encoded
  * as doubles, and strings are truncated. A lookup can therefore return false positives, but no
- * false negatives.
+ * false negatives. Times are indexed in the normal form in which filters compare them.
  *
  * An index can be added to a collection whose documents have too many values in that field. Such a
  * document gets a single overflow key instead, and is a candidate for every lookup.
@@ -98,7 +99,8 @@ final class FieldIndex {
     if (values.size() > Limits.INDEXED_VALUES) {
       keys.add(typePrefix(field, OVERFLOW).concat(sortable("")).concat(id));
     } else {
-      values.forEach(value -> keys.add(prefix(field, value).concat(id)));
+      values.forEach(
+          value -> keys.add(prefix(field, MetadataValueOrder.comparable(value)).concat(id)));
     }
     return keys;
   }

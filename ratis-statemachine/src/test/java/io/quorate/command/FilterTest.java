@@ -6,14 +6,21 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.Seeds;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Random;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -37,6 +44,81 @@ class FilterTest {
     assertTrue(matches(Long.MAX_VALUE, Map.of("$lt", 0x1p63)));
     assertTrue(matches(-3, Map.of("$gt", -3.5)));
     assertTrue(matches(-3, Map.of("$lt", -2.5)));
+  }
+
+  @Test
+  void comparesTimesChronologically() {
+    Seeds.check(1, FilterTest::compareRandomTimes);
+  }
+
+  private static void compareRandomTimes(Random random) {
+    var midnights = List.of("2023-12-31", "2024-01-01", "2024-02-29", "2024-03-01", "2100-03-01");
+    var steps = List.of(1L, 1_000_000L, 500_000_000L, 60_000_000_000L, 3_600_000_000_000L);
+    for (int i = 0; i < 5_000; i++) {
+      Instant base = Instant.parse(midnights.get(i % midnights.size()) + "T00:00:00Z");
+      Instant left = base.plusNanos(steps.get(random.nextInt(5)) * random.nextInt(-2, 3));
+      Instant right = base.plusNanos(steps.get(random.nextInt(5)) * random.nextInt(-2, 3));
+      String stored = format(left, random);
+      String operand = format(right, random);
+      int order = left.compareTo(right);
+      Map.of(
+              "$eq",
+              order == 0,
+              "$ne",
+              order != 0,
+              "$gt",
+              order > 0,
+              "$gte",
+              order >= 0,
+              "$lt",
+              order < 0,
+              "$lte",
+              order <= 0)
+          .forEach(
+              (operator, expected) ->
+                  assertEquals(
+                      expected,
+                      matches(stored, Map.of(operator, operand)),
+                      stored + operator + operand));
+      for (String operator : List.of("$in", "$nin", "$all")) {
+        assertEquals(
+            (order == 0) != operator.equals("$nin"),
+            matches(List.of(stored, "x"), Map.of(operator, List.of(operand))),
+            stored + operator + operand);
+      }
+    }
+  }
+
+  private static String format(Instant time, Random random) {
+    var offset = ZoneOffset.ofTotalSeconds(random.nextInt(-24, 25) * 1800);
+    return switch (random.nextInt(6)) {
+      case 0 -> time.toString();
+      case 1 -> time.atOffset(offset).toString();
+      case 2 -> time.atZone(ZoneId.of("America/New_York")).toString();
+      case 3 ->
+          time.atOffset(ZoneOffset.UTC)
+              .toLocalDateTime()
+              .toString()
+              .replace('T', ' ')
+              .replaceFirst(" 00:00$", "");
+      default ->
+          DateTimeFormatter.ofPattern(
+                  "uuuu-MM-dd'T'HH:mm:ss.SSSSSSSSS" + (random.nextBoolean() ? "XXX" : "X"),
+                  Locale.ROOT)
+              .format(time.atOffset(offset));
+    };
+  }
+
+  @Test
+  void stringsThatResembleTimesRemainText() {
+    for (String text : List.of("2024-02-30T00:00Z", "2024-01-01T25:00", "2024-01-01T00:00Z#7")) {
+      assertTrue(matches(text, text));
+      assertTrue(matches(text, Map.of("$gte", "2024-01-01", "$lt", "2024-03")));
+      assertTrue(
+          matches(text, Map.of("$nin", List.of("2024-03-01", "2024-01-02T01", "2024-01-01"))));
+    }
+    assertTrue(matches("9999-12-31T23:59:59-05:00", Map.of("$gt", "9999-12-31T23:00Z")));
+    assertTrue(matches("2024-01-01T00:00+01:00", Map.of("$contains", "2024-01-01T00:00+01")));
   }
 
   @Test
