@@ -242,6 +242,10 @@ def test_documents(client: Client, name: str) -> None:
     assert client.count(name, {"n": 0}) == 2
     assert client.delete_where(name, {"n": {"$gte": 10}}) == 140
     assert client.delete_documents(name, ["d/0", "missing"]) == 1
+    for n in range(4):
+        client.insert(name, [Document(f"large/{n}", {"raw": "x" * 900_000}, [1, 0])])
+    with pytest.raises(quorate.ResultTooLargeError):
+        client.search(name, vector=[1, 0])
     client.drop_collection(name)
     assert client.get_collection(name) is None
 

@@ -64,9 +64,15 @@ class InvalidArgumentError(QuorateError):
 
 
 class TooLargeError(QuorateError):
-    """The request or its result exceeds a size limit."""
+    """The request exceeds a size limit."""
 
     code = "TOO_LARGE"
+
+
+class ResultTooLargeError(TooLargeError):
+    """The result does not fit in a response. Request fewer keys or documents."""
+
+    code = "RESULT_TOO_LARGE"
 
 
 class NotFoundError(QuorateError):

@@ -330,7 +330,7 @@ class LargestRequestsIT {
                           .forEach(i -> read.getMultiGetBuilder().addKeys(longKey(i)))));
           grpc(
               "multi-get of large values",
-              TOO_LARGE,
+              "RESULT_TOO_LARGE",
               read(
                   read ->
                       IntStream.range(0, 100)

@@ -162,7 +162,7 @@ public final class CommandFailure extends RuntimeException {
    */
   private static int exitCode(String errorCode) {
     return switch (errorCode) {
-      case "INVALID_ARGUMENT", "TOO_LARGE" -> ExitCode.USAGE;
+      case "INVALID_ARGUMENT", "TOO_LARGE", "RESULT_TOO_LARGE" -> ExitCode.USAGE;
       case "NOT_LEADER",
           "UNAVAILABLE",
           "OVERLOADED",

@@ -464,6 +464,7 @@ public interface DocumentCollection {
    * @param vector the query vector, of the collection's dimension
    * @param options the number of hits, the filter and the other search options
    * @return the hits, best first
+   * @throws ResultTooLargeException if the hits exceed 3 MiB; see {@link #searchAll}
    * @throws QuorateException if the call fails or times out
    */
   SearchResult search(float[] vector, SearchOptions options);

@@ -73,6 +73,8 @@ public enum ErrorCode {
   EMBEDDER_FAILED,
   /** A watch's start revision is higher than the cluster's next revision. */
   FUTURE_REVISION,
+  /** The request is valid, but its result does not fit in a response. */
+  RESULT_TOO_LARGE,
   /** The calling thread was interrupted. Only the client uses this code. */
   CANCELLED
 }

@@ -1,7 +1,7 @@
 package io.quorate.client;
 
 /** Indicates that a key, a value, a transaction or a message exceeds its size limit. */
-public final class TooLargeException extends QuorateException {
+public sealed class TooLargeException extends QuorateException permits ResultTooLargeException {
   private static final long serialVersionUID = 1;
 
   /**

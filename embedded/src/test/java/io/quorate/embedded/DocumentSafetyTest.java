@@ -1,5 +1,6 @@
 package io.quorate.embedded;
 
+import static io.quorate.embedded.ReplicatedNodes.soon;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -10,6 +11,7 @@ import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
 import io.quorate.client.DocumentCollection;
+import io.quorate.client.DocumentQuery;
 import io.quorate.client.Embedder;
 import io.quorate.client.EmbedderConfig;
 import io.quorate.client.Filter;
@@ -19,6 +21,7 @@ import io.quorate.client.Op;
 import io.quorate.client.OpResult;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.ResultTooLargeException;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.Transaction;
 import java.io.IOException;
@@ -26,11 +29,13 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -219,12 +224,62 @@ class DocumentSafetyTest {
     }
     assertContains(
         "withIdsOnly",
-        assertThrows(InvalidArgumentException.class, () -> documents.search(VECTOR, 5)));
+        assertThrows(ResultTooLargeException.class, () -> documents.search(VECTOR, 5)));
     var hits = documents.search(VECTOR, SearchOptions.nearest(5).withIdsOnly()).hits();
     assertEquals(5, hits.size());
     var hit = hits.getFirst().document();
     assertEquals(Map.of(), hit.metadata());
     assertThrows(IllegalArgumentException.class, () -> documents.upsert(hit.withVector(VECTOR)));
+  }
+
+  @Test
+  void searchAllRepeatsOnlyASearchWhoseResultIsTooLarge() {
+    for (var i = 0; i < 4; i++) {
+      documents.insert("large" + i, VECTOR, Map.of("text", "x".repeat(900_000)));
+    }
+    var errors = new CopyOnWriteArrayList<String>();
+    var builder = QuorateClient.builder().endpoints(node.address());
+    try (var other =
+        builder
+            .requestListener(request -> request.error().ifPresent(code -> errors.add(code.name())))
+            .build()) {
+      var same = other.collection(documents.name());
+      assertThrows(
+          InvalidArgumentException.class,
+          () -> same.searchAll(VECTOR, SearchOptions.nearest(1001)));
+      assertEquals(5, same.searchAll(VECTOR, SearchOptions.nearest(5)).hits().size());
+    }
+    // The second oversized result is that of reading all documents at once.
+    assertEquals(List.of("INVALID_ARGUMENT", "RESULT_TOO_LARGE", "RESULT_TOO_LARGE"), errors);
+    assertContains("RESULT_TOO_LARGE", post(422, "search", "'vector':[1,2],'k':5"));
+  }
+
+  @Test
+  void timesAreFilteredSortedAndDeletedChronologically() {
+    var times =
+        List.<Object>of(
+            "2024-01-01T08:59+09:00",
+            Instant.parse("2024-01-01T00:00:00Z"),
+            "2024-01-01T00:00:00.5Z",
+            "2023-12-31T20:00-05:00");
+    documents.addIndex("indexed");
+    for (var i = 0; i < times.size(); i++) {
+      documents.insert("t" + i, VECTOR, Map.of("indexed", times.get(i), "plain", times.get(i)));
+    }
+    soon().until(() -> documents.describe().orElseThrow().buildingIndexes().isEmpty());
+    var midnight = "2024-01-01T01:00:00+01:00";
+    for (var field : List.of("indexed", "plain")) {
+      assertEquals(1, documents.count(Filter.eq(field, midnight)));
+      assertEquals(1, documents.count(Filter.lt(field, midnight)));
+      assertEquals(2, documents.count(Filter.gt(field, midnight)));
+      assertEquals(4, documents.count(Filter.in(field, times)));
+    }
+    var sorted =
+        documents.query(DocumentQuery.where(Filter.exists("plain")).ascending("plain")).documents();
+    assertEquals(List.of("t0", "t1", "t2", "t3"), sorted.stream().map(Document::id).toList());
+    assertEquals(times.getFirst(), sorted.getFirst().get("plain"));
+    assertEquals(3, documents.deleteWhere(Filter.gte("indexed", midnight)).deleted());
+    assertTrue(documents.get("t0").isPresent());
   }
 
   @Test

@@ -8,7 +8,6 @@ import io.quorate.command.InvalidCommandException;
 import io.quorate.command.Limits;
 import io.quorate.command.MetadataPaths;
 import io.quorate.command.MetadataValueOrder;
-import io.quorate.command.TooLargeException;
 import io.quorate.proto.v1.CollectionList;
 import io.quorate.proto.v1.CountDocuments;
 import io.quorate.proto.v1.Document;
@@ -148,7 +147,7 @@ public final class DocumentQuery {
                 : full(state, collection, id, record, request.getVectors());
         size.add(document, document);
         if (size.isTooLarge()) {
-          throw new TooLargeException(
+          throw new ResultTooLargeException(
               "the documents exceed the reply limit of "
                   + ReplySizeLimit.LIMITS
                   + "; request fewer IDs");

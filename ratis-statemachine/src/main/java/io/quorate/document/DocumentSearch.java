@@ -137,7 +137,7 @@ public final class DocumentSearch {
                       3L * DecodedSizeEstimator.OBJECT_BYTES * excerpt.getFragmentsCount()));
       size.add(hit, hit.getDocument());
       if (size.isTooLarge()) {
-        throw new InvalidCommandException(
+        throw new ResultTooLargeException(
             "the %d best documents exceed %s; lower k, or request only IDs (SearchOptions.withIdsOnly(), --ids-only or \"ids_only\") and get the documents in batches"
                 .formatted(found.size(), ReplySizeLimit.LIMITS));
       }

@@ -12,10 +12,10 @@ import io.quorate.client.DocumentCollection;
 import io.quorate.client.DocumentPage;
 import io.quorate.client.DocumentQuery;
 import io.quorate.client.Filter;
-import io.quorate.client.InvalidArgumentException;
 import io.quorate.client.Op;
 import io.quorate.client.Precondition;
 import io.quorate.client.ReadPreference;
+import io.quorate.client.ResultTooLargeException;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
 import io.quorate.client.WatchBuilder;
@@ -159,8 +159,7 @@ record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions ca
   public SearchResult searchAll(float[] vector, SearchOptions options) {
     try {
       return search(vector, options);
-    } catch (InvalidArgumentException e) {
-      // An oversized result has no error code of its own. Any other invalid search fails again.
+    } catch (ResultTooLargeException e) {
       var idsOnly = SearchOptions.nearest(options.k()).where(options.filter()).withIdsOnly();
       return withDocuments(search(vector, options.exact() ? idsOnly.withExactSearch() : idsOnly));
     }

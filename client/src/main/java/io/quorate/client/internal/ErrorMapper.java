@@ -25,6 +25,7 @@ import io.quorate.client.PermissionDeniedException;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateTimeoutException;
+import io.quorate.client.ResultTooLargeException;
 import io.quorate.client.RolledBackException;
 import io.quorate.client.SessionExpiredException;
 import io.quorate.client.StalenessNotMetException;
@@ -81,6 +82,7 @@ final class ErrorMapper {
       case STALENESS_NOT_MET -> new StalenessNotMetException(failure);
       case INVALID_ARGUMENT -> new InvalidArgumentException(failure);
       case TOO_LARGE -> new TooLargeException(failure);
+      case RESULT_TOO_LARGE -> new ResultTooLargeException(failure);
       case NOT_FOUND -> new NotFoundException(failure);
       case PRECONDITION_FAILED ->
           new PreconditionFailedException(

@@ -11,9 +11,11 @@ import io.quorate.command.Limits;
 import io.quorate.command.Requester;
 import io.quorate.command.TooLargeException;
 import io.quorate.document.NoSuchCollectionException;
+import io.quorate.document.ResultTooLargeException;
 import io.quorate.document.SearchIndex;
 import io.quorate.engine.StateView;
 import io.quorate.lease.LeaseInfo;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.GetResult;
 import io.quorate.proto.v1.LeaseListResult;
 import io.quorate.proto.v1.ListChanges;
@@ -152,7 +154,9 @@ sealed interface ReadQuery {
           bytes +=
               found.map(record -> (long) record.value().size() + record.key().size()).orElse(0L);
           if (bytes > MAX_BYTES) {
-            throw RequestException.tooLarge(
+            throw RequestException.of(
+                ErrorCode.RESULT_TOO_LARGE,
+                Outcome.NOT_APPLIED,
                 "the values of these keys exceed " + MAX_BYTES + " bytes; request fewer keys");
           }
           results.addResults(result(found, memory));
@@ -185,6 +189,9 @@ sealed interface ReadQuery {
               reply.setSearch(
                   view.search(request.getSearchDocuments(), indexes, this::checkDeadline));
         }
+      } catch (ResultTooLargeException e) {
+        throw RequestException.of(
+            ErrorCode.RESULT_TOO_LARGE, Outcome.NOT_APPLIED, String.valueOf(e.getMessage()));
       } catch (TooLargeException e) {
         throw RequestException.tooLarge(String.valueOf(e.getMessage()));
       } catch (InvalidCommandException e) {

@@ -114,7 +114,7 @@ final class HttpErrors {
       case PERMISSION_DENIED -> 403;
       case NOT_FOUND -> 404;
       case CURSOR_EXPIRED, ROLLED_BACK -> 410;
-      case IDEMPOTENCY_KEY_REUSED -> 422;
+      case IDEMPOTENCY_KEY_REUSED, RESULT_TOO_LARGE -> 422;
       case EMBEDDER_FAILED -> 502;
       case TOO_LARGE -> 413;
       case PRECONDITION_FAILED -> 412;

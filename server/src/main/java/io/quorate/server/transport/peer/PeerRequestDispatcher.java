@@ -360,8 +360,8 @@ public final class PeerRequestDispatcher implements AutoCloseable {
   }
 
   /**
-   * Returns the result of a forwarded write, or a TOO_LARGE error if the result does not fit in the
-   * response message. An oversized message would break the connection and fail all in-flight
+   * Returns the result of a forwarded write, or a RESULT_TOO_LARGE error if the result does not fit
+   * in the response message. An oversized message would break the connection and fail all in-flight
    * requests.
    */
   private static ForwardResult limitSize(ForwardResult result, int remainingBytes) {
@@ -375,7 +375,7 @@ public final class PeerRequestDispatcher implements AutoCloseable {
     return ForwardResult.newBuilder()
         .setError(
             Error.newBuilder()
-                .setCode(ErrorCode.TOO_LARGE)
+                .setCode(ErrorCode.RESULT_TOO_LARGE)
                 .setOutcome(Outcome.APPLIED)
                 .setMessage(message)
                 .setIndex(result.getReply().getToken().getIndex()))

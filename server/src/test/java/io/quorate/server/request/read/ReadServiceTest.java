@@ -650,7 +650,7 @@ class ReadServiceTest {
     replica.put(5, 11, "big", "x".repeat(1 << 20));
     var big = MultiGet.newBuilder().addAllKeys(Collections.nCopies(5, utf8("big")));
     assertEquals(
-        ErrorCode.TOO_LARGE,
+        ErrorCode.RESULT_TOO_LARGE,
         Failures.of(eventual(ReadRequest.newBuilder().setMultiGet(big))).getCode());
   }
 

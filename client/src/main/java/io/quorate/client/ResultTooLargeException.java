@@ -1,0 +1,18 @@
+package io.quorate.client;
+
+/**
+ * Indicates that the result of a valid request does not fit in a response. Request fewer keys or
+ * documents, or use {@link Kv#getAll} or {@link DocumentCollection#searchAll}.
+ */
+public final class ResultTooLargeException extends TooLargeException {
+  private static final long serialVersionUID = 1;
+
+  /**
+   * Creates an exception with the given details.
+   *
+   * @param details the error code, the outcome and the other details of the failure
+   */
+  public ResultTooLargeException(ErrorDetails details) {
+    super(details);
+  }
+}
