@@ -76,7 +76,10 @@ class ClusterControlIT {
     try (var _ = cluster.partition(followers.getFirst()).from(followers.getLast())) {
       put("apart", "1");
       assertEquals(leader, cluster.leader());
+      // The partition must be healed even if the test is interrupted, for example by its timeout.
+      Thread.currentThread().interrupt();
     }
+    assertTrue(Thread.interrupted(), "the interrupt status must stay set");
   }
 
   @Test

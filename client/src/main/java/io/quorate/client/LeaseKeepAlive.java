@@ -31,7 +31,8 @@ public interface LeaseKeepAlive extends AutoCloseable {
 
   /**
    * Stops renewing the lease and revokes it, which deletes its keys immediately. Blocks until the
-   * lease is revoked. Succeeds if the lease has already expired or been revoked.
+   * lease is revoked, even if the thread is interrupted. Succeeds if the lease has already expired
+   * or been revoked.
    *
    * @throws QuorateException if the call fails or times out; the lease is no longer renewed, so it
    *     expires at the end of its time to live

@@ -67,7 +67,8 @@ public interface Leases {
 
   /**
    * Revokes a lease and deletes the keys that are attached to it. One log entry deletes at most
-   * 1,000 keys; the server deletes any remaining keys in the background.
+   * 1,000 keys; the server deletes any remaining keys in the background. An interrupt does not
+   * cancel the call, and the interrupt status stays set.
    *
    * @param id the lease ID
    * @return the number of keys deleted so far

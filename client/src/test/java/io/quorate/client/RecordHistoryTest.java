@@ -72,6 +72,17 @@ class RecordHistoryTest {
   }
 
   @Test
+  void closeOnAnInterruptedThreadCompletesTheFileAndClosesTheSession() throws IOException {
+    var client = cluster.client().recordHistory(HistoryRecording.to(file())).build();
+    client.kv().put("a", "1");
+    Thread.currentThread().interrupt();
+    client.close();
+    assertTrue(Thread.interrupted(), "the interrupt status must stay set");
+    assertEquals(0, cluster.sessions());
+    assertEquals(2, Files.readAllLines(file()).size());
+  }
+
+  @Test
   void recordsPutsAndReadsWithVersions() throws IOException {
     var history =
         record(

@@ -11,6 +11,7 @@ import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.ServerNode;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Runs a Quorate node in this JVM, together with a client of its cluster. Start a node with {@link
@@ -128,10 +129,17 @@ public final class EmbeddedNode implements AutoCloseable {
   /**
    * Stops the node and its threads, and releases its ports. If this node is the leader, it first
    * transfers leadership to another eligible node, if there is one. If the data directory is
-   * temporary, it is deleted. Calling this method again has no effect.
+   * temporary, it is deleted. Calling this method again has no effect. An interrupt does not cancel
+   * the shutdown, and the interrupt status stays set.
    */
   @Override
   public void close() {
-    resources.close();
+    closeUninterruptibly(resources);
+  }
+
+  /** Uses a new thread, because an interrupt would close files and skip the waits for threads. */
+  static void closeUninterruptibly(CloseableStack resources) {
+    CompletableFuture.runAsync(resources::close, Thread.ofPlatform().name("quorate-close")::start)
+        .join();
   }
 }

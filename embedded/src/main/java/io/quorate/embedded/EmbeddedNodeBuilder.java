@@ -231,7 +231,7 @@ public final class EmbeddedNodeBuilder {
     try {
       return start(resources);
     } catch (IOException | InterruptedException | RuntimeException e) {
-      resources.close();
+      EmbeddedNode.closeUninterruptibly(resources);
       throw unchecked(e);
     }
   }

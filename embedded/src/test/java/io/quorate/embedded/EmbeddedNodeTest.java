@@ -1,12 +1,17 @@
 package io.quorate.embedded;
 
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.quorate.client.Bytes;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.Consistency;
@@ -41,6 +46,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 @Timeout(120)
 class EmbeddedNodeTest {
@@ -340,6 +346,53 @@ class EmbeddedNodeTest {
       }
       assertEquals(Optional.of(VALUE), one.client().kv().get(KEY).value());
       assertTrue(one.isLeader());
+    }
+  }
+
+  @Test
+  void cleanupWorksOnAnInterruptedThread() {
+    try (var node = Quorate.embedded().start()) {
+      var leases = node.client().leases();
+      var ttl = Duration.ofMinutes(10);
+      long lease = leases.grant(ttl).id();
+      var renewed = leases.autoKeepAlive(leases.grant(ttl));
+      var lock = node.client().locks().acquire("lock");
+      assertAll(
+          () -> interrupted(() -> assertEquals(0, leases.revoke(lease))),
+          () -> interrupted(renewed::closeAndRevoke),
+          () -> interrupted(lock::close),
+          () -> assertEquals(List.of(), leases.list()));
+    }
+  }
+
+  @Test
+  void closeOnAnInterruptedThreadStopsTheNodeCleanly(@TempDir Path dataDir) {
+    var builder = Quorate.embedded().name("n1").dataDir(dataDir);
+    var log = new ListAppender<ILoggingEvent>();
+    var root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+    try (var node = builder.start()) {
+      node.client().kv().put(KEY, VALUE);
+      log.start();
+      root.addAppender(log);
+      interrupted(node::close);
+    } finally {
+      root.detachAppender(log);
+    }
+    assertEquals(
+        List.of(),
+        log.list.stream().filter(event -> event.getLevel().isGreaterOrEqual(Level.WARN)).toList());
+    try (var node = builder.start()) {
+      assertEquals(Optional.of(VALUE), node.client().kv().get(KEY).value());
+    }
+  }
+
+  private static void interrupted(Runnable cleanup) {
+    Thread.currentThread().interrupt();
+    try {
+      cleanup.run();
+      assertTrue(Thread.currentThread().isInterrupted(), "the interrupt status must stay set");
+    } finally {
+      var _ = Thread.interrupted();
     }
   }
 

@@ -262,22 +262,28 @@ public final class Recorder implements AutoCloseable {
   }
 
   /**
-   * Writes the queued lines and closes the file. Operations that have not completed remain open in
-   * the history. Calling this method again has no effect.
+   * Writes the queued lines and closes the file, even if the thread is interrupted. Operations that
+   * have not completed remain open in the history. Calling this method again has no effect.
    *
    * @throws IOException if the file is incomplete, in which case the history must not be checked
    */
   @Override
   public void close() throws IOException {
     if (closed.compareAndSet(false, true)) {
-      try {
-        while (writer.isAlive() && !lines.offer(END, 100, TimeUnit.MILLISECONDS)) {
-          // The queue is full; wait for the writer to drain it.
+      var ended = false;
+      var interrupted = false;
+      while (writer.isAlive()) {
+        try {
+          ended = ended || lines.offer(END, 100, TimeUnit.MILLISECONDS);
+          if (ended) {
+            writer.join();
+          }
+        } catch (InterruptedException e) {
+          interrupted = true;
         }
-        writer.join();
-      } catch (InterruptedException e) {
+      }
+      if (interrupted) {
         Thread.currentThread().interrupt();
-        throw new IOException("interrupted while writing history file " + file, e);
       }
       if (failed) {
         throw new IOException("history file " + file + " is incomplete because a write failed");

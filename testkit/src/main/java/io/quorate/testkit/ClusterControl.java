@@ -322,7 +322,7 @@ public final class ClusterControl {
    * @param node the name of the node
    */
   public void resume(String node) {
-    signal("CONT", node);
+    Faults.cleanUp(() -> signal("CONT", node));
   }
 
   private void signal(String name, String node) {
@@ -448,7 +448,7 @@ public final class ClusterControl {
     /** Resumes the disk. Does nothing if it has already been resumed. */
     @Override
     public void close() {
-      if (stalledDisks.remove(stall.node(), this)) Faults.run(stall::undo);
+      if (stalledDisks.remove(stall.node(), this)) Faults.cleanUp(stall::undo);
     }
   }
 
@@ -558,7 +558,7 @@ public final class ClusterControl {
     public void close() {
       if (activePartition != this) return;
       activePartition = null;
-      Faults.run(partition::undo);
+      Faults.cleanUp(partition::undo);
     }
   }
 
@@ -571,8 +571,8 @@ public final class ClusterControl {
           try {
             fault.prepare();
             fault.inject();
-          } catch (IOException | RuntimeException e) {
-            fault.undo();
+          } catch (IOException | InterruptedException | RuntimeException e) {
+            Faults.cleanUp(fault::undo);
             throw e;
           }
         });

@@ -1,6 +1,8 @@
 package io.quorate.testkit;
 
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 
 /**
  * Converts the checked exceptions of fault injection into unchecked ones, so that tests need not
@@ -20,6 +22,15 @@ final class Faults {
           action.run();
           return true;
         });
+  }
+
+  /** Runs cleanup on a new thread, so that an interrupt of the test cannot leave a fault behind. */
+  static void cleanUp(Action action) {
+    try {
+      CompletableFuture.runAsync(() -> run(action), Thread.ofPlatform()::start).join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException failure ? failure : e;
+    }
   }
 
   static <T> T call(Callable<T> callable) {

@@ -103,7 +103,7 @@ final class TestCluster implements AutoCloseable {
     try {
       control.healHostFaults();
     } finally {
-      Faults.run(
+      Faults.cleanUp(
           () -> {
             processes.stop(processes.nodes(), SHUTDOWN_GRACE_PERIOD);
             if (!failed) processes.wipe();

@@ -151,6 +151,18 @@ final class ClientContext {
     return begin(timeout, bytes, body).await();
   }
 
+  /** Runs a cleanup call and blocks until it completes, even if the thread is interrupted. */
+  <T> T blockUninterruptibly(Duration timeout, Function<CallScope, CompletableFuture<T>> body) {
+    var scope = newScope(timeout);
+    var result =
+        Uninterruptibly.call(
+            () -> {
+              limiter.acquire(0, scope);
+              return begin(0, scope, body, (value, failure) -> {});
+            });
+    return Uninterruptibly.call(() -> get(result, scope));
+  }
+
   /**
    * A call in progress, whose result a thread can wait for later. The {@code result} future
    * completes on the event loop, so it must not be exposed to application code, which could block

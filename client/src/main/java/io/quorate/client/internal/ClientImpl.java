@@ -179,15 +179,10 @@ public final class ClientImpl implements QuorateClient {
     }
   }
 
-  /**
-   * Waits for the latch until the timeout. If the thread is interrupted, returns early without
-   * throwing.
-   */
+  /** Waits for the latch until the timeout, even if the thread is interrupted. */
   private static void await(CountDownLatch latch, Duration timeout) {
-    try {
-      var unused = latch.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-    }
+    var deadline = System.nanoTime() + timeout.toNanos();
+    var unused =
+        Uninterruptibly.call(() -> latch.await(deadline - System.nanoTime(), TimeUnit.NANOSECONDS));
   }
 }

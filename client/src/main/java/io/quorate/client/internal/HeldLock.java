@@ -172,12 +172,12 @@ final class HeldLock implements Leadership {
     if (closed.compareAndSet(false, true)) {
       var held = ended.complete(Optional.empty());
       watch.close();
-      LockCalls.uninterruptibly(() -> release(held));
+      release(held);
     }
   }
 
   private void release(boolean held) {
-    var released = !held || handOver();
+    var released = !held || Uninterruptibly.call(this::handOver);
     try {
       renewer.closeAndRevoke();
     } catch (QuorateException e) {

@@ -42,7 +42,8 @@ record InPlaceRestore(UnaryRpcClient unary, Duration timeout, RestorePoint backu
       // Discard the downloaded backup only if the restore definitely did not happen. Otherwise the
       // nodes may still need it.
       if (failure.outcome() == Outcome.NOT_APPLIED) {
-        nodes.forEach(node -> sendResync(node, ResyncRequest.newBuilder().setDiscard(true)));
+        var discard = ResyncRequest.newBuilder().setDiscard(true);
+        nodes.forEach(node -> Uninterruptibly.call(() -> sendResync(node, discard)));
       }
       throw failure;
     }

@@ -46,7 +46,8 @@ record LeasesImpl(ClientContext context, LeaseCalls leases, CallOptions callOpti
 
   @Override
   public long revoke(long id) {
-    return run(scope -> leases.revoke(callOptions, id, scope));
+    return context.blockUninterruptibly(
+        callOptions.timeout(), scope -> leases.revoke(callOptions, id, scope));
   }
 
   @Override

@@ -177,7 +177,7 @@ final class LockAcquisition {
     renewer = null;
     try {
       if (current != null) {
-        LockCalls.uninterruptibly(current::closeAndRevoke);
+        current.closeAndRevoke();
       }
       return true;
     } catch (QuorateException e) {

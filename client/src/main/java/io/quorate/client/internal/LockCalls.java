@@ -32,18 +32,6 @@ record LockCalls(ClientContext context, KvCalls kvCalls, CallOptions options, Du
     return name + "/.lock";
   }
 
-  /** Runs a cleanup call that must not be skipped because the thread has been interrupted. */
-  static void uninterruptibly(Runnable call) {
-    var interrupted = Thread.interrupted();
-    try {
-      call.run();
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
-    }
-  }
-
   LockCalls withTtl(Duration other) {
     return new LockCalls(context, kvCalls, options, other);
   }

@@ -1,9 +1,11 @@
 package io.quorate.shedlock;
 
+import io.quorate.client.CancelledException;
 import io.quorate.client.Consistency;
 import io.quorate.client.DeleteOptions;
 import io.quorate.client.KeyValue;
 import io.quorate.client.Kv;
+import io.quorate.client.Outcome;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateClient;
@@ -29,7 +31,8 @@ import net.javacrumbs.shedlock.support.Utils;
  * holder, so a holder whose lock has expired cannot release or extend its successor's lock.
  *
  * <p>A failed request throws {@link LockException}. If it did acquire the lock, the lock expires
- * after {@code lockAtMostFor}.
+ * after {@code lockAtMostFor}. A lock is released or extended even if the thread is interrupted,
+ * and the interrupt status stays set.
  */
 public final class QuorateLockProvider implements ExtensibleLockProvider {
   private static final Duration MIN_TTL = Duration.ofMillis(1);
@@ -69,6 +72,29 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
     return PutOptions.defaults().withTtl(remaining.compareTo(MIN_TTL) < 0 ? MIN_TTL : remaining);
   }
 
+  /**
+   * Repeats idempotent requests if an interrupt cancels them, and preserves the interrupt status.
+   */
+  private static boolean uninterruptibly(BooleanSupplier requests) {
+    boolean interrupted = false;
+    try {
+      while (true) {
+        interrupted |= Thread.interrupted();
+        try {
+          return requests.getAsBoolean();
+        } catch (CancelledException e) {
+          if (!Thread.currentThread().isInterrupted()) {
+            throw e;
+          }
+        }
+      }
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
   private final class HeldLock extends AbstractSimpleLock {
     private final String key;
     private final String holder;
@@ -83,8 +109,15 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
       return attempt(
           "acquire",
           () -> {
-            kv.put(key, holder, expiringAt(lockConfiguration.getLockAtMostUntil()).ifAbsent());
-            return true;
+            try {
+              kv.put(key, holder, expiringAt(lockConfiguration.getLockAtMostUntil()).ifAbsent());
+              return true;
+            } catch (CancelledException e) {
+              if (e.outcome() != Outcome.NOT_APPLIED) {
+                updateIfHeld("release", this::delete);
+              }
+              throw e;
+            }
           });
     }
 
@@ -97,9 +130,13 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
             if (atLeastUntil.isAfter(ClockProvider.now())) {
               kv.put(key, holder, expiringAt(atLeastUntil).ifUnchanged(current));
             } else {
-              kv.delete(key, DeleteOptions.defaults().ifUnchanged(current));
+              delete(current);
             }
           });
+    }
+
+    private void delete(KeyValue current) {
+      kv.delete(key, DeleteOptions.defaults().ifUnchanged(current));
     }
 
     @Override
@@ -121,12 +158,14 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
     private boolean updateIfHeld(String action, Consumer<KeyValue> write) {
       return attempt(
           action,
-          () -> {
-            Optional<KeyValue> held =
-                kv.get(key).kv().filter(current -> current.valueString().equals(holder));
-            held.ifPresent(write);
-            return held.isPresent();
-          });
+          () ->
+              uninterruptibly(
+                  () -> {
+                    Optional<KeyValue> held =
+                        kv.get(key).kv().filter(current -> current.valueString().equals(holder));
+                    held.ifPresent(write);
+                    return held.isPresent();
+                  }));
     }
 
     private boolean attempt(String action, BooleanSupplier requests) {

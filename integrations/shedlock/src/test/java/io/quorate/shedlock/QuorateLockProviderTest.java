@@ -4,10 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.quorate.client.CancelledException;
+import io.quorate.client.ErrorCode;
+import io.quorate.client.ErrorDetails;
+import io.quorate.client.Kv;
+import io.quorate.client.Outcome;
 import io.quorate.client.QuorateClient;
 import io.quorate.testkit.QuorateCluster;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import net.javacrumbs.shedlock.core.DefaultLockingTaskExecutor;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.LockException;
@@ -60,6 +69,50 @@ class QuorateLockProviderTest extends AbstractExtensibleLockProviderIntegrationT
     assertThat(provider.lock(lockConfig(LOCK_NAME1))).isPresent();
 
     assertThat(first.extend(Duration.ofMinutes(1), Duration.ZERO)).isEmpty();
+  }
+
+  @Test
+  void anInterruptedTaskReleasesItsLock() {
+    Runnable task = () -> Thread.currentThread().interrupt();
+    new DefaultLockingTaskExecutor(provider)
+        .executeWithLock(task, lockConfig(LOCK_NAME1, Duration.ofHours(1), Duration.ZERO));
+    assertThat(Thread.interrupted()).isTrue();
+    assertUnlocked(LOCK_NAME1);
+  }
+
+  @Test
+  void anInterruptDuringARequestLeavesNoLockBehind() {
+    var configuration = lockConfig(LOCK_NAME1, Duration.ofHours(1), Duration.ZERO);
+    assertThatThrownBy(() -> interruptedDuring(1).lock(configuration))
+        .isInstanceOf(LockException.class);
+    assertThat(Thread.interrupted()).isTrue();
+    assertUnlocked(LOCK_NAME1);
+    // Acquiring takes one request, and releasing takes two.
+    for (int request = 2; request <= 3; request++) {
+      interruptedDuring(request).lock(configuration).orElseThrow().unlock();
+      assertThat(Thread.interrupted()).isTrue();
+      assertUnlocked(LOCK_NAME1);
+    }
+  }
+
+  /** Returns a provider whose thread is interrupted before it gets the result of a request. */
+  private QuorateLockProvider interruptedDuring(int request) {
+    var requests = new AtomicInteger();
+    InvocationHandler handler =
+        (proxy, method, arguments) -> {
+          if (method.getName().equals("withConsistency")) {
+            return proxy;
+          }
+          Object result = method.invoke(client.kv(), arguments);
+          if (requests.incrementAndGet() == request) {
+            Thread.currentThread().interrupt();
+            throw new CancelledException(
+                ErrorDetails.of(ErrorCode.CANCELLED, Outcome.UNKNOWN, "interrupted"));
+          }
+          return result;
+        };
+    var kv = Proxy.newProxyInstance(Kv.class.getClassLoader(), new Class<?>[] {Kv.class}, handler);
+    return new QuorateLockProvider((Kv) kv, "shedlock/");
   }
 
   @Test
