@@ -13,10 +13,13 @@ import dev.langchain4j.store.embedding.EmbeddingSearchResult;
 import dev.langchain4j.store.embedding.EmbeddingStore;
 import dev.langchain4j.store.embedding.RelevanceScore;
 import dev.langchain4j.store.embedding.filter.Filter;
+import io.quorate.client.CollectionChanges;
+import io.quorate.client.CollectionInfo;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
 import io.quorate.client.DocumentCollection;
+import io.quorate.client.QuorateException;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
 import java.util.ArrayList;
@@ -26,15 +29,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Stores each embedding as a document, with the text and metadata of its segment. Thread-safe.
  *
  * <p>Adding an existing ID replaces its document. A large batch is written in several requests, and
  * is not atomic. A search returns at most 1,000 matches, whose score is {@code (cosine + 1) / 2}. A
- * failed request throws {@link io.quorate.client.QuorateException}.
+ * failed request throws {@link QuorateException}.
  */
 public final class QuorateEmbeddingStore implements EmbeddingStore<TextSegment> {
+  private static final Logger log = LoggerFactory.getLogger(QuorateEmbeddingStore.class);
+  private static final int MAX_RESULTS = 1000;
+
   private final DocumentCollection collection;
   private final String textField;
 
@@ -98,7 +106,7 @@ public final class QuorateEmbeddingStore implements EmbeddingStore<TextSegment> 
     var fields = new HashMap<String, Object>();
     if (segment != null) {
       fields.putAll(segment.metadata().toMap());
-      if (fields.put(textField, segment.text()) != null) {
+      if (fields.put(textField, wellFormed(segment.text())) != null) {
         throw new IllegalArgumentException(
             "metadata key \"%s\" is reserved for the text; rename it, or set another textField"
                 .formatted(textField));
@@ -126,7 +134,8 @@ public final class QuorateEmbeddingStore implements EmbeddingStore<TextSegment> 
 
   @Override
   public EmbeddingSearchResult<TextSegment> search(EmbeddingSearchRequest request) {
-    SearchOptions options = SearchOptions.nearest(request.maxResults()).withVectors();
+    SearchOptions options =
+        SearchOptions.nearest(Math.min(request.maxResults(), MAX_RESULTS)).withVectors();
     if (request.filter() != null) {
       options = options.where(FilterConverter.convert(request.filter()));
     }
@@ -163,6 +172,31 @@ public final class QuorateEmbeddingStore implements EmbeddingStore<TextSegment> 
     return TextSegment.from(text, Metadata.from(metadata));
   }
 
+  /** Adds the indexes that the collection lacks. Filters work without them, so this may fail. */
+  private static void addIndexes(
+      DocumentCollection collection, CollectionInfo info, List<String> keys) {
+    var missing =
+        keys.stream().distinct().filter(key -> !info.options().indexes().contains(key)).toList();
+    try {
+      if (!missing.isEmpty()) {
+        collection.alter(CollectionChanges.NONE.withAddedIndexes(missing.toArray(String[]::new)));
+      }
+    } catch (QuorateException e) {
+      log.warn("cannot index {} in collection {}: {}", missing, collection.name(), e.getMessage());
+    }
+  }
+
+  /** Replaces unpaired surrogates, which a splitter leaves if it cuts a character in two. */
+  private static String wellFormed(String text) {
+    var result = new StringBuilder(text.length());
+    text.codePoints()
+        .forEach(
+            point ->
+                result.appendCodePoint(
+                    Character.getType(point) == Character.SURROGATE ? 0xFFFD : point));
+    return result.toString();
+  }
+
   /** Builds a {@link QuorateEmbeddingStore}. Not thread-safe. */
   public static final class Builder {
     private final DocumentCollection collection;
@@ -177,7 +211,8 @@ public final class QuorateEmbeddingStore implements EmbeddingStore<TextSegment> 
      * Makes {@link #build} create the collection unless it exists. By default, it must exist.
      *
      * @param dimension the dimension of the embedding model, 1 to 4,096
-     * @param indexedKeys the metadata keys to index, which speeds up the filters that use them
+     * @param indexedKeys the metadata keys to index, which speeds up the filters that use them; an
+     *     existing collection gets the indexes that it lacks
      * @return this builder
      */
     public Builder createIfAbsent(int dimension, String... indexedKeys) {
@@ -203,12 +238,12 @@ public final class QuorateEmbeddingStore implements EmbeddingStore<TextSegment> 
      * @return the new store
      * @throws IllegalStateException if the collection does not exist, or does not hold vectors with
      *     the cosine metric
-     * @throws io.quorate.client.QuorateException if the request fails, or if the collection exists
-     *     with other options than those of {@link #createIfAbsent}
+     * @throws QuorateException if the request fails, or if the collection exists with another
+     *     dimension or metric than that of {@link #createIfAbsent}
      */
     public QuorateEmbeddingStore build() {
       if (options != null) {
-        collection.createIfAbsent(options);
+        addIndexes(collection, collection.createIfAbsent(options.withIndexes()), options.indexes());
       } else if (collection
           .describe()
           .filter(

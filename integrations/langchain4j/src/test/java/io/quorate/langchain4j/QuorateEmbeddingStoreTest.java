@@ -136,6 +136,43 @@ class QuorateEmbeddingStoreTest {
   }
 
   @Test
+  void comparesTimesChronologically() {
+    var store = emptyStore("times", 2, "at");
+    var later = TextSegment.from("later", Metadata.from("at", "2024-01-01T00:00:00.500Z"));
+    store.add(EAST, later);
+    store.add(EAST, TextSegment.from("earlier", Metadata.from("at", "2024-01-01T01:00+01:00")));
+    store.removeAll(metadataKey("at").isLessThanOrEqualTo("2024-01-01T00:00:00Z"));
+    assertThat(search(store, 5)).extracting(EmbeddingMatch::embedded).containsExactly(later);
+  }
+
+  @Test
+  void replacesSplitSurrogatePairsInTextsButNotInIds() {
+    var store = emptyStore("surrogates", 2);
+    var segments = List.of(TextSegment.from("😀\uD83D"), TextSegment.from("\uDE00😀"));
+    store.addAll(Collections.nCopies(segments.size(), EAST), segments);
+    assertThat(search(store, 5))
+        .extracting(match -> match.embedded().text())
+        .containsExactlyInAnyOrder("😀\uFFFD", "\uFFFD😀");
+    assertThatThrownBy(() -> store.add("\uD83D", EAST)).hasMessageContaining("surrogate");
+  }
+
+  @Test
+  void returnsAtMostAThousandMatches() {
+    var store = emptyStore("many", 2);
+    store.addAll(Collections.nCopies(1001, EAST));
+    assertThat(search(store, Integer.MAX_VALUE)).hasSize(1000);
+  }
+
+  @Test
+  void addsNewIndexesToAnExistingCollection() {
+    emptyStore("grown", 2, "a");
+    emptyStore("grown", 2, "b");
+    assertThat(client.collection("grown").describe().orElseThrow().options().indexes())
+        .containsExactly("a", "b");
+    assertThatThrownBy(() -> emptyStore("grown", 3, "b")).hasMessageContaining("exists with");
+  }
+
+  @Test
   void readsValuesThatOnlyOtherClientsCanWrite() {
     var store = emptyStore("foreign", 2);
     client

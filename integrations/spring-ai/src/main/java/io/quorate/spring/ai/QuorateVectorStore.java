@@ -1,14 +1,20 @@
 package io.quorate.spring.ai;
 
+import io.quorate.client.CollectionChanges;
+import io.quorate.client.CollectionInfo;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.DocumentCollection;
+import io.quorate.client.QuorateException;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.ai.document.Document;
 import org.springframework.ai.document.DocumentMetadata;
 import org.springframework.ai.embedding.EmbeddingModel;
@@ -26,10 +32,13 @@ import org.springframework.util.Assert;
  *
  * <p>Adding an existing ID replaces its document. A large batch is written in several requests, and
  * is not atomic. A search returns at most 1,000 documents, whose score is the cosine similarity. A
- * failed request throws {@link io.quorate.client.QuorateException}.
+ * failed request throws {@link QuorateException}.
  */
 public final class QuorateVectorStore extends AbstractObservationVectorStore
     implements InitializingBean {
+  private static final Logger log = LoggerFactory.getLogger(QuorateVectorStore.class);
+  private static final int MAX_RESULTS = 1000;
+
   private final DocumentCollection collection;
   private final String textField;
   private final boolean initializeSchema;
@@ -64,9 +73,8 @@ public final class QuorateVectorStore extends AbstractObservationVectorStore
   @Override
   public void afterPropertiesSet() {
     if (initializeSchema) {
-      collection.createIfAbsent(
-          CollectionOptions.vectors(embeddingModel.dimensions(), DistanceMetric.COSINE)
-              .withIndexes(indexedKeys.toArray(String[]::new)));
+      var options = CollectionOptions.vectors(embeddingModel.dimensions(), DistanceMetric.COSINE);
+      addIndexes(collection, collection.createIfAbsent(options), indexedKeys);
     } else if (collection
         .describe()
         .filter(
@@ -80,10 +88,11 @@ public final class QuorateVectorStore extends AbstractObservationVectorStore
   }
 
   @Override
-  public void doAdd(List<Document> documents) {
-    if (documents.isEmpty()) {
+  public void doAdd(List<Document> added) {
+    if (added.isEmpty()) {
       return;
     }
+    List<Document> documents = added.stream().map(QuorateVectorStore::wellFormed).toList();
     // Convert first, so that invalid metadata is rejected before the model is called.
     List<io.quorate.client.Document> converted = documents.stream().map(this::toQuorate).toList();
     List<float[]> vectors =
@@ -120,7 +129,7 @@ public final class QuorateVectorStore extends AbstractObservationVectorStore
     if (request.getTopK() == 0) {
       return List.of();
     }
-    SearchOptions options = SearchOptions.nearest(request.getTopK());
+    SearchOptions options = SearchOptions.nearest(Math.min(request.getTopK(), MAX_RESULTS));
     if (request.hasFilterExpression()) {
       options = options.where(FilterConverter.convert(request.getFilterExpression()));
     }
@@ -169,6 +178,35 @@ public final class QuorateVectorStore extends AbstractObservationVectorStore
     return Optional.of((T) collection);
   }
 
+  /** Adds the indexes that the collection lacks. Filters work without them, so this may fail. */
+  private static void addIndexes(
+      DocumentCollection collection, CollectionInfo info, List<String> keys) {
+    var missing =
+        keys.stream().distinct().filter(key -> !info.options().indexes().contains(key)).toList();
+    try {
+      if (!missing.isEmpty()) {
+        collection.alter(CollectionChanges.NONE.withAddedIndexes(missing.toArray(String[]::new)));
+      }
+    } catch (QuorateException e) {
+      log.warn("cannot index {} in collection {}: {}", missing, collection.name(), e.getMessage());
+    }
+  }
+
+  /** Replaces unpaired surrogates, which a splitter leaves if it cuts a character in two. */
+  private static Document wellFormed(Document document) {
+    String text = document.getText();
+    if (text == null || StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
+      return document;
+    }
+    int[] points =
+        text.codePoints()
+            .map(point -> Character.getType(point) == Character.SURROGATE ? 0xFFFD : point)
+            .toArray();
+    Document copy = document.mutate().text(new String(points, 0, points.length)).build();
+    copy.setContentFormatter(document.getContentFormatter());
+    return copy;
+  }
+
   /** Builds a {@link QuorateVectorStore}. Not thread-safe. */
   public static final class Builder extends AbstractVectorStoreBuilder<Builder> {
     private final DocumentCollection collection;
@@ -194,8 +232,8 @@ public final class QuorateVectorStore extends AbstractObservationVectorStore
     }
 
     /**
-     * Sets the metadata keys that {@link #initializeSchema} indexes. An index speeds up the filters
-     * that use its key, but is never required.
+     * Sets the metadata keys that {@link #initializeSchema} indexes, also in an existing
+     * collection. An index speeds up the filters that use its key, but is never required.
      *
      * @param keys the metadata keys
      * @return this builder

@@ -3,10 +3,14 @@ package io.quorate.spring.ai;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.client.DocumentCollection;
 import io.quorate.client.Embedder;
 import io.quorate.client.QuorateClient;
 import io.quorate.testkit.QuorateCluster;
+import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.ArrayList;
+import java.util.Date;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -121,6 +125,67 @@ class QuorateVectorStoreTest extends BaseVectorStoreTests {
     assertThat(ids(store, parser.parse("a <= 2"))).containsExactly("one", "two");
     assertThat(ids(store, parser.parse("'file name' == 'x'"))).containsExactly("one");
     assertThat(ids(store, FILTERS.in("a", Set.of(2, 3)).build())).containsExactly("two");
+  }
+
+  @Test
+  void comparesTimesChronologically() {
+    var midnight = Instant.parse("2024-01-01T00:00:00Z");
+    store.add(
+        List.of(
+            new Document("before", "document", Map.of("a", midnight.minusMillis(1))),
+            new Document("instant", "document", Map.of("a", midnight)),
+            new Document("later", "document", Map.of("a", "2023-12-31T19:00:00.5-05:00")),
+            new Document("text", "document", Map.of("a", "2024-01-01T00:00:00Z"))));
+    var parser = new FilterExpressionTextParser();
+    Map.of(
+            "a == '%s'", List.of("instant", "text"),
+            "a != '%s'", List.of("before", "later"),
+            "a >= '%s'", List.of("instant", "later", "text"),
+            "a > '%s'", List.of("later"),
+            "a <= '%s'", List.of("before", "instant", "text"),
+            "a < '%s'", List.of("before"),
+            "a IN ['%s']", List.of("instant", "text"),
+            "a NIN ['%s']", List.of("before", "later"))
+        .forEach(
+            (filter, expected) -> {
+              for (var time : List.of("2024-01-01T00:00:00Z", "2024-01-01T01:00:00.000+01:00")) {
+                assertThat(ids(store, parser.parse(filter.replace("%s", time))))
+                    .as(filter)
+                    .isEqualTo(expected);
+              }
+            });
+    store.delete("a < '2024-01-01T00:00:00Z'");
+    assertThat(ids(store, parser.parse("a != ''"))).containsExactly("instant", "later", "text");
+  }
+
+  @Test
+  void acceptsAllTypesOfTimes() {
+    var time = OffsetDateTime.parse("2024-01-01T00:00Z");
+    var times =
+        List.<Object>of(
+            time, time.toZonedDateTime(), time.toLocalDateTime(), Date.from(time.toInstant()));
+    store.add(times.stream().map(each -> new Document("document", Map.of("a", each))).toList());
+    for (Object each : times) {
+      assertThat(ids(store, FILTERS.eq("a", each).build())).hasSize(4);
+    }
+  }
+
+  @Test
+  void replacesSplitSurrogatePairsAndClampsTopK() {
+    store.add(List.of(new Document("document 😀\uD83D")));
+    assertThat(store.similaritySearch(SearchRequest.builder().query("document").topK(2000).build()))
+        .extracting(Document::getText)
+        .containsExactly("document 😀\uFFFD");
+  }
+
+  @Test
+  void addsNewIndexesToAnExistingCollectionIfItCan() {
+    DocumentCollection collection = store.<DocumentCollection>getNativeClient().orElseThrow();
+    var builder = QuorateVectorStore.builder(collection, model).initializeSchema(true);
+    builder.indexedKeys("a", "b").build().afterPropertiesSet();
+    var tooMany = IntStream.range(0, 15).mapToObj(i -> "key" + i).toArray(String[]::new);
+    builder.indexedKeys(tooMany).build().afterPropertiesSet();
+    assertThat(collection.describe().orElseThrow().options().indexes()).containsExactly("a", "b");
   }
 
   @Test
