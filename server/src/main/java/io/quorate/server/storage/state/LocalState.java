@@ -84,6 +84,8 @@ public final class LocalState implements StateAccess {
 
   /** Makes a newly opened storage engine available to the rest of the server. */
   public void onOpened(Engine opened) {
+    // The new data must not be readable before its access control policy is enforced.
+    observer.accept(opened);
     synchronized (lock) {
       engine = opened;
       generation++;

@@ -13,6 +13,8 @@ import io.quorate.server.api.RequestException;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
@@ -30,6 +32,17 @@ class LocalStateTest {
     assertEquals(Optional.empty(), state.query(Engine::timeMs));
     assertEquals(
         ErrorCode.UNAVAILABLE, assertThrows(RequestException.class, state::view).error().getCode());
+  }
+
+  /** Otherwise the data of a full sync would briefly be served under the previous policy. */
+  @Test
+  void observersSeeANewEngineBeforeReadersDo() {
+    List<Boolean> open = new ArrayList<>();
+    state.observeWith(_ -> open.add(state.isOpen()));
+    try (Engine engine = Engine.open(directory, StoreOptions.DEFAULT)) {
+      state.onOpened(engine);
+    }
+    assertFalse(open.getFirst());
   }
 
   /**
