@@ -60,8 +60,8 @@ public final class EmbeddingClient {
    *
    * @param http a client from {@link #newHttpClient}
    * @param endpoint the full URL, or a base URL that ends in {@code /v1}
-   * @param quotesResponses whether error messages may quote the service's response, which can
-   *     repeat the credentials
+   * @param quotesResponses whether error messages may quote the URL and the service's response,
+   *     which can contain credentials
    */
   public EmbeddingClient(
       HttpClient http,
@@ -233,7 +233,8 @@ public final class EmbeddingClient {
   }
 
   private IOException failure(String problem) {
-    return new IOException("embedder " + endpoint + " " + problem);
+    return new IOException(
+        (quotesResponses ? "embedder " + endpoint : "the embedder") + " " + problem);
   }
 
   private static float[] numbers(JsonArray array) {

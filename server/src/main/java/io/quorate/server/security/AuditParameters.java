@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
+import io.quorate.server.logging.Redactor;
 import java.util.List;
 import java.util.Set;
 
@@ -36,18 +37,12 @@ public final class AuditParameters {
         .forEach(
             (field, value) -> {
               if (field.getFullName().equals("quorate.v1.EmbedderConfig.url")) {
-                // A rejected request may have a password in the URL.
-                parameters.set("url", toJson(withoutCredentials(value.toString())));
+                parameters.set("url", toJson(Redactor.redact(value.toString())));
               } else if (isRecorded(field)) {
                 parameters.set(field.getName(), toJson(value));
               }
             });
     return parameters;
-  }
-
-  private static String withoutCredentials(String url) {
-    int at = url.lastIndexOf('@');
-    return at < 0 ? url : "..." + url.substring(at);
   }
 
   /** Shortens the texts and lists of an HTTP request, and removes secrets from them. */

@@ -85,7 +85,9 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
                       replies.get(i).thenAccept(AuthorizedKv::requireAccepted));
             }
           }
-          return replies;
+          return access.identity.permissions().isAdmin()
+              ? replies
+              : replies.stream().map(EmbedderUrls::hide).toList();
         });
   }
 
@@ -161,6 +163,7 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
     List<Collection> visible =
         reply.getCollections().getCollectionsList().stream()
             .filter(collection -> permissions.seesCollection(collection.getName()))
+            .map(EmbedderUrls::hide)
             .toList();
     UnaryOperator<CollectionList> prepend =
         rest -> CollectionList.newBuilder().addAllCollections(visible).mergeFrom(rest).build();

@@ -410,6 +410,31 @@ class AccessControlTest {
   }
 
   @Test
+  void onlyAClusterAdministratorSeesTheUrlOfAnEmbedder() throws Exception {
+    String embedder = "embedder { url: 'http://127.0.0.1:1/v1?key=secret' }";
+    write(
+        admin(), "create_collection { collection { name: 'hid' dimension: 1 " + embedder + " } }");
+    TestClient owner = follower().with(createUser("olga", "permission: ADMIN collection: 'hid'"));
+    String session = session(owner);
+    String alter = "sequence: 1 operation { alter_collection { name: 'hid' add_indexes: 'n' } }";
+    var method = KvGrpc.getWriteMethod();
+
+    assertTrue(admin().send("GET /v1/collections/hid").body().contains("key=secret"));
+    for (Result result :
+        List.of(
+            owner.request("GET /v1/collections/hid"),
+            owner.call(KvGrpc.getReadMethod(), "list_collections {}"),
+            owner.request("PUT /v1/collections/hid/documents/d {'text':'a'}"),
+            owner.call(method, "session_id: " + session + " " + alter),
+            owner.call(method, "operation { resolve { session_id: " + session + " sequence: 1 } }"),
+            owner.call(method, "operation { drop_collection { name: 'hid' } }"))) {
+      assertTrue(result.code().matches("OK|EMBEDDER_FAILED"), result.text());
+      assertFalse(result.text().contains("secret"), result.text());
+    }
+    assertFalse(cluster.leader().audit().toString().contains("key=secret"));
+  }
+
+  @Test
   void revocationClosesOpenStreamsAndDelayedCalls() {
     BearerToken token = createUser("carol", Need.ADMIN_CLUSTER.grant);
     TestClient client = follower().with(token);

@@ -11,6 +11,6 @@ class AuditParametersTest {
     var alter = AlterCollection.newBuilder().setName("c");
     alter.getEmbedderBuilder().setUrl("https://user:password@example.com/v1");
     assertEquals(
-        "...@example.com/v1", AuditParameters.of(alter.build()).at("/embedder/url").asText());
+        "https://(hidden)", AuditParameters.of(alter.build()).at("/embedder/url").asText());
   }
 }

@@ -72,8 +72,8 @@ public final class Embedders implements AutoCloseable {
       for (float[] vector : vectors) {
         if (vector.length != collection.getDimension()) {
           throw new IOException(
-              "embedder %s returned a vector of %d dimensions, but the collection requires %d"
-                  .formatted(url, vector.length, collection.getDimension()));
+              "the embedder returned a vector of %d dimensions, but the collection requires %d"
+                  .formatted(vector.length, collection.getDimension()));
         }
       }
       return vectors;
