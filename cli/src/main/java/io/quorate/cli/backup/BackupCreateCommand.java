@@ -116,11 +116,13 @@ final class BackupCreateCommand extends ClientCommand {
     var last = backups.list().reversed().stream().findFirst().map(BackupStore.Listed::backup);
     var previousNode = last.map(BackupManifest::node).orElse("");
     return status.nodes().stream()
-        .filter(node -> node.reachable() && node.state() == NodeStatus.State.RUNNING)
+        // Without a leader, a node with good data may report that it is lagging.
+        .filter(node -> node.reachable() && (isRunning(node) || status.leader().isEmpty()))
         // Skip witnesses, because they store no keys or documents to back up.
         .filter(node -> node.role() != NodeStatus.Role.WITNESS)
         .min(
-            Comparator.comparing((NodeStatus node) -> status.isLeader(node.name()))
+            Comparator.comparing((NodeStatus node) -> !isRunning(node))
+                .thenComparing(node -> status.isLeader(node.name()))
                 .thenComparing(node -> !node.progress().servesReads())
                 .thenComparing(node -> !node.name().equals(previousNode))
                 .thenComparingLong(node -> node.progress().lag().entries().orElse(Long.MAX_VALUE))
@@ -129,6 +131,10 @@ final class BackupCreateCommand extends ClientCommand {
             () ->
                 CommandFailure.of(
                     ExitCode.UNHEALTHY, "UNAVAILABLE", "no running node is available to back up"));
+  }
+
+  private static boolean isRunning(NodeStatus node) {
+    return node.state() == NodeStatus.State.RUNNING;
   }
 
   private void report(BackupJob.Result result, Duration elapsed) {
