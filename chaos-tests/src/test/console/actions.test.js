@@ -130,7 +130,7 @@ test("promotes a replica, and asks for a typed confirmation if writes may be los
   await cluster.start(first);
   await until("the replica serves", () => cluster.api("GET", "/v1/cluster"));
 
-  page = await open(cluster, first, { route, token, failures: [503] });
+  page = await open(cluster, first, { route, token, failures: [403, 503] });
   const dialog = await plan(page, `Promote: ${first}`);
   await dialog.getByText("Risk of data loss").waitFor();
   const confirm = button(dialog, "Promote and accept the loss");
@@ -141,7 +141,10 @@ test("promotes a replica, and asks for a typed confirmation if writes may be los
   await assertAccessible(page);
   await field.fill(first);
   await confirm.click();
-  await dialog.getByText(`${first} was promoted`).waitFor();
+  await dialog.getByText("The node's own certificate is required").waitFor();
+  await assertAccessible(page);
+  const [, ...command] = (await dialog.locator("pre").innerText()).split(" ");
+  await cluster.cli(...command, "--timeout=30s");
   // The record of the first promotion may have been rolled back.
   const { elections } = await cluster.api("GET", "/v1/cluster/elections", undefined, first);
   assert.deepEqual([elections[0].from, elections[0].to], [second, first]);

@@ -20,6 +20,9 @@ const LIMITED_ROLES = {
   replica: "a replica, which is read-only",
 };
 
+/** Splits the refusal of a node that cannot confirm its policy into the reason and the command. */
+const NODE_COMMAND = /^(.*) `(quorate .* --tls-key .*)`$/;
+
 /** A short label. */
 export function Badge({ tone = "neutral", icon, children }) {
   return html`
@@ -61,6 +64,16 @@ export function ErrorBanner({ error, title, write, onRetry, children }) {
   if (!error) return null;
   const outcome = write && OUTCOMES[error.outcome];
   const retry = onRetry && html`<${Button} small icon="refresh" onClick=${onRetry}>Retry<//>`;
+  const refusal = error.code === "PERMISSION_DENIED" && NODE_COMMAND.exec(error.message);
+  if (refusal) {
+    return html`
+      <${Banner} tone="danger" title="The node's own certificate is required" actions=${retry}>
+        <p>${refusal[1]}:</p>
+        <pre>${refusal[2]}</pre>
+        ${outcome && html`<p>${outcome}</p>`} ${children}
+      <//>
+    `;
+  }
   return html`
     <${Banner}
       tone=${outcome && error.outcome !== "NOT_APPLIED" ? "warning" : "danger"}

@@ -22,7 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag(Tier.PRIMARY)
 class MirrorPromotionIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final String PROMOTE = "mirror promote m1 --accept-loss -o json";
+  private static final String PROMOTE =
+      "mirror promote m1 --accept-loss -o json --tls-cert .quorate/tls/m1.pem"
+          + " --tls-key .quorate/tls/m1-key.pem";
 
   @TempDir private Path directory;
 

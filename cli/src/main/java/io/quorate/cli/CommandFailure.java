@@ -226,13 +226,14 @@ public final class CommandFailure extends RuntimeException {
     return exitCode;
   }
 
-  /** Prints this failure to stderr, either as one JSON object or as plain text. */
-  void report(Terminal terminal, boolean json) {
+  /** Prints the failure of a command line to stderr, as one JSON object or as plain text. */
+  void report(Terminal terminal, boolean json, String... args) {
+    var text = RefusedCommand.complete(message, terminal.environment(), args);
     if (json) {
-      var error = Json.fields().addAll(details).add("message", getMessage());
+      var error = Json.fields().addAll(details).add("message", text);
       terminal.err().println(Json.text(Json.fields().add("error", error)));
     } else {
-      terminal.err().println("quorate: " + getMessage());
+      terminal.err().println("quorate: " + text);
       explanation.forEach(line -> terminal.err().println("  " + line));
     }
   }

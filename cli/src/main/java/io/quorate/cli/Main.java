@@ -52,7 +52,7 @@ public final class Main {
     } catch (FastCommandParser.FallbackException e) {
       return parse(terminal, args);
     } catch (Exception e) {
-      return reportFailure(e, terminal, command.output().json());
+      return reportFailure(e, terminal, command.output().json(), args);
     }
   }
 
@@ -79,10 +79,11 @@ public final class Main {
         .setErr(new PrintWriter(terminal.err(), true, UTF_8))
         .setParameterExceptionHandler(new UsageErrorHandler(terminal))
         .setExecutionExceptionHandler(
-            (e, command, parsed) -> reportFailure(e, terminal, root.output().json()));
+            (e, command, parsed) -> reportFailure(e, terminal, root.output().json(), args));
   }
 
-  private static int reportFailure(Throwable thrown, Terminal terminal, boolean json) {
+  private static int reportFailure(
+      Throwable thrown, Terminal terminal, boolean json, String... args) {
     var failure =
         switch (cause(thrown)) {
           case CommandFailure known -> known;
@@ -109,7 +110,7 @@ public final class Main {
             yield CommandFailure.failed("internal error, please report this as a bug: " + bug);
           }
         };
-    failure.report(terminal, json);
+    failure.report(terminal, json, args);
     return failure.exitCode();
   }
 

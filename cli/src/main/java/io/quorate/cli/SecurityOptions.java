@@ -17,7 +17,7 @@ final class SecurityOptions {
   private static final String CACERT = "QUORATE_CACERT";
   private static final String CLIENT_CERT = "QUORATE_CLIENT_CERT";
   private static final String CLIENT_KEY = "QUORATE_CLIENT_KEY";
-  private static final String TOKEN_FILE = "QUORATE_TOKEN_FILE";
+  static final String TOKEN_FILE = "QUORATE_TOKEN_FILE";
 
   @Option(
       names = "--tls",

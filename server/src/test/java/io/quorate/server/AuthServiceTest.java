@@ -109,11 +109,11 @@ class AuthServiceTest {
     AuthToken listed = policy(viaReplica).getTokens(0);
     assertEquals(stored.clearHash().build(), listed.toBuilder().clearCreatedMs().build());
 
-    // Even in async mode, a change is not confirmed without a majority.
+    // Even in async mode, a change needs a majority.
     replicaNode.close();
-    var request = ChangePolicyRequest.newBuilder().setChange(createUser("carol")).setTimeoutMs(500);
-    Error error = errorOf(() -> admin.changePolicy(request.build()));
-    assertTrue(error.getOutcome() != Outcome.NOT_APPLIED, error::toString);
+    assertFails(
+        ErrorCode.PERMISSION_DENIED,
+        () -> change(admin, AuthChange.newBuilder().setSetEnabled(false)));
   }
 
   private static AuthChange.Builder createUser(String name) {

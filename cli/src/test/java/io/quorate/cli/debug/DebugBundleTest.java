@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -174,7 +175,11 @@ class DebugBundleTest {
     var manifest = text(files, "manifest.json");
     assertTrue(manifest.contains("cannot connect to " + cluster.node("n2").http()), manifest);
     assertTrue(text(files, "status.txt").contains("unreachable"));
-    NODE_FILES.forEach(file -> assertFalse(text(files, "nodes/n1/" + file).isEmpty()));
+    // Without a quorum, the settings, log and threads require the node's own certificate.
+    var printed = Pattern.compile("`quorate debug bundle( [^`]+)`").matcher(manifest);
+    assertTrue(printed.find(), manifest);
+    var complete = bundle("own", printed.group(1) + " --timeout 5s");
+    NODE_FILES.forEach(file -> assertFalse(text(complete, "nodes/n1/" + file).isEmpty()));
   }
 
   @Test

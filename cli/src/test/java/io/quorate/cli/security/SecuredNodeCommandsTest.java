@@ -37,7 +37,13 @@ class SecuredNodeCommandsTest {
 
   @BeforeAll
   static void start() throws Exception {
-    var settings = Map.of("disk.ballast_bytes", "1MiB", "election.warm_up", "false");
+    var settings =
+        Map.of(
+            "disk.ballast_bytes", "1MiB",
+            "election.warm_up", "false",
+            "backup.repository", directory.resolve("archive").toString(),
+            "backup.archive", "true",
+            "backup.archive_interval", "200ms");
     var file = ClusterFile.of(directory, 1, 0, PortAllocator.block(), settings).withTls();
     var local = LocalCluster.create(file, Map.of()).nodes().getFirst();
     endpoint = local.grpc();
@@ -195,6 +201,24 @@ class SecuredNodeCommandsTest {
     var backup = "backup create %s --token-file %s".formatted(directory.resolve("backups"), file);
     var denied = local(ExitCode.FAILED, backup);
     assertTrue(denied.err().contains("guest does not have the admin permission"), denied::toString);
+  }
+
+  @Test
+  void aRestoreInPlaceReturnsToThePolicyOfItsPointInTime() {
+    local(ExitCode.OK, "user create before");
+    var index = node.status().getAppliedIndex();
+    local(ExitCode.OK, "user delete before");
+    local(ExitCode.OK, "user create after");
+    var restore =
+        "backup restore %s --in-place --index %d --accept-loss --data %s"
+            .formatted(directory.resolve("archive"), index, directory);
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> run(restore), result -> result.code() == ExitCode.OK);
+
+    local(ExitCode.OK, "token create before");
+    local(ExitCode.FAILED, "token create after");
+    assertEquals("true", json("auth status").text("enabled"));
   }
 
   @Test

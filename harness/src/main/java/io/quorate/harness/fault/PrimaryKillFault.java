@@ -1,6 +1,7 @@
 package io.quorate.harness.fault;
 
 import io.quorate.client.DataLoss;
+import io.quorate.client.QuorateClient;
 import io.quorate.client.Replication;
 import io.quorate.harness.local.LocalCluster;
 import java.io.IOException;
@@ -77,7 +78,21 @@ public final class PrimaryKillFault implements Fault {
       killed.add(kill);
       kill.inject();
       if (time == 1) promotedNanos = OptionalLong.of(System.nanoTime());
-      primary = replication.promote(DataLoss.ACCEPT).to();
+      primary = promote();
+    }
+  }
+
+  /** With TLS, a replica without a primary accepts a loss only with its own certificate. */
+  private String promote() {
+    if (cluster.file().adminTls().isEmpty()) return replication.promote(DataLoss.ACCEPT).to();
+    var replica = cluster.node(replication.planPromotion("").to());
+    var tls = cluster.file().certificates().clientOptions(replica.name());
+    try (var client = QuorateClient.builder().endpoints(replica.grpc()).tls(tls).build()) {
+      return client
+          .replication()
+          .withTimeout(KillFault.START_TIMEOUT)
+          .promote(DataLoss.ACCEPT)
+          .to();
     }
   }
 

@@ -19,6 +19,9 @@ public interface BackupApi {
    */
   BackupPlan start(boolean dryRun, boolean initialize);
 
+  /** Returns the arguments of the CLI command that creates the same backup as {@link #start}. */
+  String command();
+
   /** Lists the backups. Does not block, and reports an unreadable repository in the result. */
   CompletableFuture<BackupList> list(Deadline deadline);
 

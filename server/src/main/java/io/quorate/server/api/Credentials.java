@@ -54,8 +54,8 @@ public sealed interface Credentials {
   record NodeCertificate(String name, X509Certificate certificate) implements Credentials {}
 
   /**
-   * A mirror certificate that was verified during the handshake. It may only read the log, and is
-   * neither a member nor a user.
+   * Another node's mirror certificate that was verified during the handshake. It may only read the
+   * log, and is neither a member nor a user.
    */
   record MirrorCertificate(String name) implements Credentials {}
 

@@ -8,6 +8,7 @@ import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.ExceptionMessages;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.security.CommandText;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -99,6 +100,19 @@ public final class ManualBackups implements BackupApi {
         status.getDataBytes(),
         isNew,
         dryRun ? plan : running);
+  }
+
+  @Override
+  public String command() {
+    String keyFile = scheduler.config.keyFile();
+    return CommandText.of(
+        "backup",
+        "create",
+        repository.isEmpty() ? "REPOSITORY" : repository,
+        "--from",
+        self.get().getId(),
+        keyFile.isEmpty() ? "" : "--key-file",
+        keyFile);
   }
 
   private BackupScheduler.NodeState nodeState(String node) {

@@ -77,8 +77,8 @@ final class SecuritySettings {
           "auth.required",
           SettingTypes.BOOLEAN,
           false,
-          "Whether this node enforces access control from its first start, even if `quorate auth"
-              + " enable` has not been run. Requires tls.mode: require.");
+          "Whether this node enforces access control from its first start. As the leader, it also"
+              + " enables it for the cluster and its mirrors. Requires tls.mode: require.");
   static final Setting<Integer> AUTH_REQUESTS_PER_SECOND =
       constant(
           "auth.requests_per_second",

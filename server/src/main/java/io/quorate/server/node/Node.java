@@ -35,6 +35,7 @@ import io.quorate.server.replication.snapshot.CheckpointServer;
 import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.PeerVerifier;
+import io.quorate.server.security.PolicyConfirmation;
 import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.shipping.LogShipper;
 import io.quorate.server.storage.datadir.DataDirectory;
@@ -142,7 +143,13 @@ public final class Node implements ServerNode {
       this.channels = resources.add(new NodeChannels(Dialer.of(security)));
       this.helloClient = new GrpcHelloClient(channels::to);
       this.bootstrap = new Bootstrap(profile, directory, bootstrapState, helloClient);
-      this.authorizer = NodeComponents.authorizer(config, policies, resources);
+      this.authorizer =
+          NodeComponents.authorizer(
+              config,
+              policies,
+              new PolicyConfirmation(
+                  config, security, () -> member().authApi(), () -> member().clusterApi()),
+              resources);
       this.serving = new NodeServingState(profile, directory, bootstrap, security, authorizer);
       this.peers =
           new PeerVerifier(
@@ -153,7 +160,7 @@ public final class Node implements ServerNode {
           resources.add(
               new CheckpointServer(dataDir, groups::checkpoints, TransferConfig.of(config)));
       CheckpointEndpoints checkpointEndpoints = resources.add(new CheckpointEndpoints(checkpoints));
-      this.admin = new NodeAdmin(config, profile, directory, serving, resources);
+      this.admin = new NodeAdmin(config, profile, directory, serving, authorizer, resources);
       this.nodes =
           new NodeService(
               hello,
@@ -383,6 +390,12 @@ public final class Node implements ServerNode {
   public void ownProcess(Runnable onFatalError) {
     Thread.setDefaultUncaughtExceptionHandler(fatalErrors);
     var _ = serving.fatalError.thenRun(onFatalError);
+  }
+
+  private Group member() {
+    return serving
+        .member()
+        .orElseThrow(() -> RequestException.unavailable(serving.notServingMessage()));
   }
 
   private LogShipper shipper() {

@@ -9,6 +9,7 @@ import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.proto.v1.ResyncReply;
 import io.quorate.proto.v1.ResyncRequest;
+import io.quorate.server.api.Caller;
 import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
@@ -27,6 +28,8 @@ import io.quorate.server.replication.promotion.PromotionAcceptor;
 import io.quorate.server.replication.promotion.PromotionCoordinator;
 import io.quorate.server.replication.promotion.PromotionParticipant;
 import io.quorate.server.replication.rollback.RollbackStore;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.CommandText;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.datadir.MirrorPromotionFile;
 import io.quorate.server.transport.grpc.ClusterService;
@@ -58,6 +61,7 @@ final class NodeAdmin {
   private final NodeProfile profile;
   private final DataDirectory directory;
   private final NodeServingState serving;
+  private final Authorizer authorizer;
   private final ResyncTask resync;
   private volatile @Nullable PromotionAcceptor promotionAcceptor;
   private volatile @Nullable PromotionCoordinator promotionCoordinator;
@@ -67,7 +71,9 @@ final class NodeAdmin {
       NodeProfile profile,
       DataDirectory directory,
       NodeServingState serving,
+      Authorizer authorizer,
       CloseableStack resources) {
+    this.authorizer = authorizer;
     this.profile = profile;
     this.directory = directory;
     this.serving = serving;
@@ -142,18 +148,25 @@ final class NodeAdmin {
     return new NodeHandlers(
         configurator::configure,
         this::promote,
-        rollbacks::handle,
+        NodeComponents.rollbackHandler(rollbacks, authorizer),
         this::resync,
-        _ -> mirrorPromotion());
+        (_, _) -> mirrorPromotion());
   }
 
-  PromotionReply promote(PromotionRequest request) {
+  private PromotionReply promote(PromotionRequest request, Caller caller) {
+    if (request.getDryRun() && !request.getMode().isEmpty()) {
+      throw RequestException.invalid("a mode change does not support a dry run");
+    }
     PromotionCoordinator promotions = promotionCoordinator;
     String cause = serving.retiredReason().orElse(null);
     // This node is still starting or has stopped serving. Report it as unavailable, so that the
     // client can retry on another node.
     if (promotions == null || cause != null) {
       throw RequestException.unavailable(cause == null ? serving.waitingFor() : cause);
+    }
+    // A lossless promotion needs a quorum, and keeps every acknowledged revocation.
+    if (!request.getDryRun() && (request.getAcceptLoss() || request.getRecovery())) {
+      authorizer.confirm(caller, commandOf(request));
     }
     PromotionReply reply = promotions.promote(request);
     if (!request.getMode().isEmpty()) {
@@ -173,6 +186,27 @@ final class NodeAdmin {
     return reply;
   }
 
+  private static String commandOf(PromotionRequest request) {
+    if (request.getRecovery()) {
+      return request.getAcceptLoss() ? "recover apply --accept-loss" : "recover apply";
+    }
+    if (request.getBackupIndex() > 0) {
+      return restoreCommand("REPOSITORY", request.getBackupIndex());
+    }
+    if (request.getMode().isEmpty()) {
+      String node = request.getNode();
+      return CommandText.of(
+          "replication", "promote", node.isEmpty() ? "" : "--node", node, "--accept-loss");
+    }
+    String quorum = request.getSyncQuorum() == 0 ? "" : " --sync-quorum " + request.getSyncQuorum();
+    return CommandText.of("replication", "mode", request.getMode()) + quorum + " --accept-loss";
+  }
+
+  private static String restoreCommand(String repository, long index) {
+    return "backup restore %s --in-place --index %d --accept-loss"
+        .formatted(CommandText.quote(repository), index);
+  }
+
   /** Answers a retry of the promotion that made this node a member, and refuses other requests. */
   private PromoteMirrorReply mirrorPromotion() {
     String groupId = directory.enteredGroup().map(GroupSpec::groupId).orElse("");
@@ -189,10 +223,16 @@ final class NodeAdmin {
     }
   }
 
-  private ResyncReply resync(ResyncRequest request) {
+  private ResyncReply resync(ResyncRequest request, Caller caller) {
     PromotionAcceptor acceptor = promotionAcceptor;
     if (acceptor == null || serving.retiredReason().isPresent()) {
       throw RequestException.unavailable(serving.waitingFor());
+    }
+    // A copy of the leader's data needs no confirmation, because it repairs a halted node.
+    if (request.getDiscard()) {
+      authorizer.confirm(caller, CommandText.UNKNOWN);
+    } else if (!request.getRepository().isEmpty()) {
+      authorizer.confirm(caller, restoreCommand(request.getRepository(), request.getTargetIndex()));
     }
     return resync.handle(request, acceptor);
   }

@@ -1,16 +1,22 @@
 package io.quorate.server.node;
 
+import io.quorate.proto.v1.RollbackReply;
+import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.server.api.AuthPolicySource;
+import io.quorate.server.api.Caller;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.metrics.NodeMetrics;
 import io.quorate.server.metrics.TlsMetrics;
+import io.quorate.server.replication.rollback.RollbackStore;
 import io.quorate.server.security.AuditFile;
 import io.quorate.server.security.AuditLog;
 import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.CommandText;
 import io.quorate.server.security.EnforcementLog;
+import io.quorate.server.security.PolicyConfirmation;
 import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.disk.DiskSpaceConfig;
 import io.quorate.server.storage.disk.DiskSpaceMonitor;
@@ -21,6 +27,7 @@ import io.quorate.tls.TlsConfigException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,13 +49,29 @@ public final class NodeComponents {
 
   /** Opens the audit log, and starts to enforce the given access control policy. */
   public static Authorizer authorizer(
-      NodeConfig config, AuthPolicySource policies, CloseableStack resources) throws IOException {
+      NodeConfig config,
+      AuthPolicySource policies,
+      PolicyConfirmation confirmation,
+      CloseableStack resources)
+      throws IOException {
     AuditLog audit = resources.add(new AuditFile(config.audit(), config.node().name())).log();
     var authorizer =
-        new Authorizer(policies::current, config.auth(), audit, InstantSource.system());
+        new Authorizer(
+            policies::current, config.auth(), audit, InstantSource.system(), confirmation);
     EnforcementLog.start(policies, config.auth().required());
     resources.add(authorizer.startRevocationChecks(policies));
     return authorizer;
+  }
+
+  /** Returns the handler of rollback requests. Only the list of rollbacks reveals no data. */
+  public static BiFunction<RollbackRequest, Caller, RollbackReply> rollbackHandler(
+      RollbackStore rollbacks, Authorizer authorizer) {
+    return (request, caller) -> {
+      if (!request.equals(RollbackRequest.getDefaultInstance())) {
+        authorizer.confirm(caller, CommandText.of("rollback", "show", request.getName()));
+      }
+      return rollbacks.handle(request);
+    };
   }
 
   /** Starts to monitor the free space of the data directory. The caller must close the monitor. */

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * The single authorization point of a node. The gRPC and HTTP servers check each call against its
  * {@link Rule} here, and {@link AuthorizedKv} checks each operation on data. Every check uses the
  * latest policy that the node has applied, and every denial is counted and audited. Thread-safe;
- * never blocks.
+ * only {@link #confirm} blocks.
  */
 public final class Authorizer {
   /** An instance that allows everything, for servers within one process and for tests. */
@@ -36,10 +36,13 @@ public final class Authorizer {
           () -> Optional.of(AuthPolicy.getDefaultInstance()),
           new NodeConfig.Auth(false, 0, 0),
           AuditLog.NONE,
-          InstantSource.system());
+          InstantSource.system(),
+          null);
 
   /** How often open streams are checked for expired tokens. */
   private static final Duration EXPIRY_INTERVAL = Duration.ofSeconds(1);
+
+  private static final String CONFIRM_ACTION = "confirm_policy";
 
   /** Undoes a registration. Closing it again has no effect. */
   public interface Registration extends AutoCloseable {
@@ -53,6 +56,7 @@ public final class Authorizer {
   private final boolean required;
   private final AuditLog audit;
   private final InstantSource clock;
+  private final @Nullable PolicyConfirmation confirmation;
   private final UserLimiter limiter;
   private final Set<Runnable> streamChecks = ConcurrentHashMap.newKeySet();
   private final LongAdder unauthenticated = new LongAdder();
@@ -64,12 +68,15 @@ public final class Authorizer {
    *
    * @param policies supplies the policy as {@link AuthPolicySource#current} does
    * @param clock the wall clock by which tokens expire
+   * @param confirmation null if the policy is always current
    */
   public Authorizer(
       Supplier<Optional<AuthPolicy>> policies,
       NodeConfig.Auth config,
       AuditLog audit,
-      InstantSource clock) {
+      InstantSource clock,
+      @Nullable PolicyConfirmation confirmation) {
+    this.confirmation = confirmation;
     this.policies = policies;
     this.required = config.required();
     this.audit = audit;
@@ -113,6 +120,27 @@ public final class Authorizer {
     } catch (RequestException e) {
       throw denied(known, action, e);
     }
+  }
+
+  /**
+   * Checks an authorized administrator again once this node has confirmed that its policy is
+   * current. If it cannot confirm that within a few seconds, only its own certificate passes.
+   * Blocks.
+   *
+   * @param command the arguments of the CLI command that repeats the request; see {@link
+   *     CommandText}
+   * @throws RequestException under the same conditions as {@link #authorize}
+   */
+  public void confirm(Caller caller, String command) {
+    if (confirmation == null || !isEnforced()) {
+      return;
+    }
+    try {
+      confirmation.require(caller.principal(), command);
+    } catch (RequestException e) {
+      throw denied(caller, CONFIRM_ACTION, e);
+    }
+    var _ = authorize(caller, Rule.CLUSTER_ADMIN, CONFIRM_ACTION);
   }
 
   /**

@@ -78,6 +78,10 @@ final class CompiledPolicy {
    */
   Identity authenticate(Credentials credentials) {
     return switch (credentials) {
+      case Credentials.Anonymous(boolean encrypted) when !encrypted ->
+          reject(
+              "this cluster requires authentication, but the connection is plaintext; connect with"
+                  + " TLS, and set tls.cert_path if this node has no certificate");
       case Credentials.Anonymous _ -> anonymous();
       case Credentials.Token presented when presented.id().isEmpty() ->
           reject("the Authorization header is malformed; expected \"Bearer qt_ID_SECRET\"");

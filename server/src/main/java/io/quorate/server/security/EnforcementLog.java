@@ -43,9 +43,7 @@ public final class EnforcementLog {
     } else if (policy.getEnabled()) {
       state = "is enforced";
     } else if (required) {
-      state =
-          "is enforced only because auth.required is true; run `quorate auth enable` to keep it on"
-              + " without that setting";
+      state = "is enforced only because auth.required is true, until the leader enables it";
     } else if (policy.equals(AuthTable.INITIAL_POLICY)) {
       state = "is not enforced, so all requests are allowed";
     } else {

@@ -31,9 +31,15 @@ public final class NodeCertificates {
   private final X509ExtendedTrustManager clientTrust;
   private final X509ExtendedTrustManager peerTrust;
   private final boolean publiclyIssued;
+  private final NodeConfig.Tls files;
 
   private NodeCertificates(
-      CertifiedKey server, CertifiedKey peer, TrustAnchors clientCa, TrustAnchors peerCa) {
+      NodeConfig.Tls files,
+      CertifiedKey server,
+      CertifiedKey peer,
+      TrustAnchors clientCa,
+      TrustAnchors peerCa) {
+    this.files = files;
     this.server = server;
     this.peer = peer;
     this.clientCa = clientCa;
@@ -64,7 +70,7 @@ public final class NodeCertificates {
             .orElseGet(() -> root(peer, peerFile, "tls.peer_ca_path"));
     checkServes(server.certificate(), serverFile, config.advertiseHost());
     checkServes(peer.certificate(), peerFile, config.advertiseHost());
-    var loaded = new NodeCertificates(server, peer, clientCa, peerCa);
+    var loaded = new NodeCertificates(files, server, peer, clientCa, peerCa);
     if (loaded.publiclyIssued) {
       checkTrusted(
           rejection(loaded.dialAnchors().trustManager(), server.chain(), true),
@@ -195,6 +201,29 @@ public final class NodeCertificates {
     return peer;
   }
 
+  /** Returns the name under which this node's own certificate is authenticated. */
+  String name() {
+    return nameOf(peer.certificate());
+  }
+
+  /** Returns the options with which the CLI trusts this node, and presents its certificate. */
+  String cliOptions() {
+    Path serverFile = files.cert().orElseThrow();
+    Path peerFile = files.peerCert().orElse(serverFile);
+    Path ca =
+        rejection(clientTrust, server.chain(), true).isEmpty()
+            ? files.ca().orElse(serverFile)
+            : files.peerCa().orElse(peerFile);
+    return (publiclyIssued ? "" : option("--cacert", ca) + " ")
+        + option("--tls-cert", peerFile)
+        + " "
+        + option("--tls-key", files.peerKey().or(files::key).orElseThrow());
+  }
+
+  private static String option(String name, Path file) {
+    return CommandText.of(name, file.toAbsolutePath().toString());
+  }
+
   public TrustAnchors clientCa() {
     return clientCa;
   }
@@ -240,7 +269,7 @@ public final class NodeCertificates {
             && !Certificates.hosts(leaf).isEmpty()
             && (!fromClientCa || hasSameOrganization(leaf, peer.certificate()))
             && rejection(peerTrust, chain, false).isEmpty();
-    if (Certificates.isMirror(leaf)) {
+    if (Certificates.isMirror(leaf) && !(isNode && isOwn(leaf))) {
       // A mirror of another cluster must not become the user that has its name.
       return isNode ? new Credentials.MirrorCertificate(nameOf(leaf)) : Credentials.ANONYMOUS;
     }
@@ -250,6 +279,13 @@ public final class NodeCertificates {
     return fromClientCa
         ? new Credentials.ClientCertificate(Certificates.commonName(leaf).orElse(""))
         : Credentials.ANONYMOUS;
+  }
+
+  /** A mirror's certificate is a node certificate on that mirror, also after it was renewed. */
+  private boolean isOwn(X509Certificate leaf) {
+    X509Certificate own = peer.certificate();
+    return leaf.getSubjectX500Principal().equals(own.getSubjectX500Principal())
+        && Certificates.hosts(leaf).equals(Certificates.hosts(own));
   }
 
   private static boolean hasSameOrganization(X509Certificate a, X509Certificate b) {

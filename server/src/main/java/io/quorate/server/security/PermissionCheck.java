@@ -42,7 +42,8 @@ record PermissionCheck(Identity caller) {
     return switch (rule) {
       case PUBLIC, AUTHENTICATED -> true;
       case CLUSTER_READ -> caller.permissions().readsCluster() || deny(READ, "the cluster");
-      case CLUSTER_ADMIN -> caller.permissions().isAdmin() || deny(ADMIN, "the cluster");
+      case CLUSTER_ADMIN, UNCONFIRMED_ADMIN ->
+          caller.permissions().isAdmin() || deny(ADMIN, "the cluster");
     };
   }
 

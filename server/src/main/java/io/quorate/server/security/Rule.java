@@ -14,6 +14,21 @@ public enum Rule {
   /** Requires the read permission on the cluster. */
   CLUSTER_READ,
 
-  /** Requires the admin permission on the cluster. Such calls are written to the audit log. */
-  CLUSTER_ADMIN
+  /**
+   * Requires the admin permission on the cluster, under a policy that the node has confirmed to be
+   * current; see {@link Authorizer#confirm}. New administrative calls should have this rule.
+   */
+  CLUSTER_ADMIN,
+
+  /**
+   * Requires the admin permission on the cluster, under a policy that may be outdated. This suits
+   * calls that are forwarded or have harmless forms, such as a dry run. Their handler must call
+   * {@link Authorizer#confirm} before it changes anything or discloses data on its own.
+   */
+  UNCONFIRMED_ADMIN;
+
+  /** Returns whether calls with this rule are administrative actions, which are audited. */
+  public boolean isAdmin() {
+    return this == CLUSTER_ADMIN || this == UNCONFIRMED_ADMIN;
+  }
 }

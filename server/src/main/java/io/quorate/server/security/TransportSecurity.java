@@ -28,6 +28,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -57,6 +58,7 @@ public final class TransportSecurity {
   private final LongAdder reloadFailures = new LongAdder();
   private volatile @Nullable NodeCertificates certificates;
   private volatile String reloadError = "";
+  private volatile BooleanSupplier refusesPlaintextPeers = () -> false;
 
   /** The hashes of the files at the last successful reload. */
   @GuardedBy("this")
@@ -215,10 +217,17 @@ public final class TransportSecurity {
     }
   }
 
+  /** Stops treating plaintext connections as other nodes while a condition holds. */
+  public void refusePlaintextPeersWhile(BooleanSupplier condition) {
+    refusesPlaintextPeers = condition;
+  }
+
   /** Returns whether a connection with these credentials may make node-to-node calls. */
   public boolean isPeer(Credentials connection) {
     return connection instanceof Credentials.NodeCertificate
-        || (connection.equals(Credentials.PLAINTEXT) && mode().acceptsPlaintext());
+        || (connection.equals(Credentials.PLAINTEXT)
+            && mode().acceptsPlaintext()
+            && !refusesPlaintextPeers.getAsBoolean());
   }
 
   /**

@@ -74,7 +74,11 @@ class AuthorizerTest {
   private final AuditLog audit = new AuditLog("n1", records::add);
   private final Authorizer authorizer =
       new Authorizer(
-          () -> policy, new NodeConfig.Auth(false, 0, 0), audit, () -> Instant.ofEpochMilli(nowMs));
+          () -> policy,
+          new NodeConfig.Auth(false, 0, 0),
+          audit,
+          () -> Instant.ofEpochMilli(nowMs),
+          null);
 
   @Test
   void aRangeMustLieInsideTheUnionOfThePrefixes() {

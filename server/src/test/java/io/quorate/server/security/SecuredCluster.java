@@ -25,16 +25,19 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
 
-/** Runs two voters with TLS and {@code auth.required} in this JVM. */
+/** Runs members with TLS and {@code auth.required} in this JVM. */
 final class SecuredCluster implements AutoCloseable {
   private final Instant expires = Instant.now().plus(Duration.ofDays(365));
 
@@ -56,6 +59,7 @@ final class SecuredCluster implements AutoCloseable {
   }
 
   final List<Member> members = new ArrayList<>();
+  private final Map<String, Map<String, String>> settingsByName = new HashMap<>();
 
   private final CertificateAuthority ca = CertificateAuthority.create("test", expires);
   private final CloseableStack resources = new CloseableStack();
@@ -67,23 +71,37 @@ final class SecuredCluster implements AutoCloseable {
         .pollInterval(Duration.ofMillis(10));
   }
 
+  /** Starts two voters. */
   void start(Path directory) throws Exception {
     start(directory, Map.of());
   }
 
   void start(Path directory, Map<String, String> extraSettings) throws Exception {
+    start(directory, List.of(extraSettings, extraSettings));
+  }
+
+  /** Starts one member for each map of additional settings. They are named n1, n2 and so on. */
+  void start(Path directory, List<Map<String, String>> additions) throws Exception {
     Path caFile = Files.writeString(directory.resolve("ca.pem"), Pem.encode(ca.root().chain()));
-    List<String> ports = freePorts(6);
-    for (int i = 0; i < 2; i++) {
+    List<String> ports = freePorts(3 * additions.size());
+    String addresses =
+        IntStream.range(0, additions.size())
+            .filter(i -> !additions.get(i).containsKey("node.role"))
+            .mapToObj(i -> "n%d=127.0.0.1:%s".formatted(i + 1, ports.get(3 * i)))
+            .collect(Collectors.joining(","));
+    for (int i = 0; i < additions.size(); i++) {
       String name = "n" + (i + 1);
       Path cert = directory.resolve(name + ".pem");
       Path key = directory.resolve(name + "-key.pem");
       nodeCertificate(name).write(cert, key);
-      Map<String, String> settings = new HashMap<>(extraSettings);
+      Map<String, String> settings = new HashMap<>(additions.get(i));
       settings.put("node.name", name);
       settings.put("node.data_dir", directory.resolve(name).toString());
-      settings.put(
-          "members", "n1=127.0.0.1:%s,n2=127.0.0.1:%s".formatted(ports.get(0), ports.get(3)));
+      if ("replica".equals(settings.get("replication.role"))) {
+        settings.put("replication.primary_address", "127.0.0.1:" + ports.getFirst());
+      } else if (!settings.containsKey("replication.role")) {
+        settings.put("members", addresses);
+      }
       settings.put("listen.grpc_port", ports.get(3 * i));
       settings.put("listen.raft_port", ports.get(3 * i + 1));
       settings.put("listen.http_port", ports.get(3 * i + 2));
@@ -95,8 +113,8 @@ final class SecuredCluster implements AutoCloseable {
       settings.put("tls.key_path", key.toString());
       settings.put("tls.ca_path", caFile.toString());
       settings.put("auth.required", "true");
-      NodeConfig config = NodeConfig.load(null, Map.of(), settings);
-      members.add(new Member(resources.add(new Node(config)), config));
+      settingsByName.put(name, settings);
+      members.add(create(settings));
     }
     try (var starters = Executors.newCachedThreadPool()) {
       List<Callable<Member>> starts = new ArrayList<>();
@@ -114,13 +132,33 @@ final class SecuredCluster implements AutoCloseable {
     awaitWritable();
   }
 
+  private Member create(Map<String, String> settings) throws IOException {
+    NodeConfig config = NodeConfig.load(null, Map.of(), settings);
+    return new Member(resources.add(new Node(config)), config);
+  }
+
+  /** Stops a member if it is running, and starts it again with further settings. */
+  Member restart(Member member, Map<String, String> additions) throws Exception {
+    member.node.close();
+    Map<String, String> settings =
+        new HashMap<>(Objects.requireNonNull(settingsByName.get(member.name())));
+    settings.putAll(additions);
+    Member restarted = create(settings);
+    members.set(members.indexOf(member), restarted);
+    restarted.node.start();
+    return restarted;
+  }
+
   void awaitWritable() {
     soon()
         .until(
             () ->
                 members.stream()
                         .allMatch(
-                            m -> m.node.notReadyReason().isEmpty() && m.node.status().getVoter())
+                            m ->
+                                m.node.notReadyReason().isEmpty()
+                                    && (m.node.status().getVoter()
+                                        || m.node.status().hasReplication()))
                     && members.stream().filter(SecuredCluster::isLeader).count() == 1);
   }
 

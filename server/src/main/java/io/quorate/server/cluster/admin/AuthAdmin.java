@@ -19,6 +19,8 @@ import io.quorate.server.config.TlsMode;
 import io.quorate.server.raft.Replicator;
 import io.quorate.server.request.read.ReadService;
 import io.quorate.server.request.write.WriteService;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.CommandText;
 import io.quorate.server.storage.state.StateAccess;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
@@ -51,9 +53,10 @@ public final class AuthAdmin implements AuthApi {
       ReadService reads,
       WriteService writes,
       RemoteCall remote,
+      Authorizer authorizer,
       TlsMode tlsMode,
       boolean required) {
-    this.forwarder = new LeaderForwarder(replicator);
+    this.forwarder = new LeaderForwarder(replicator, authorizer);
     this.state = state;
     this.reads = reads;
     this.writes = writes;
@@ -92,12 +95,21 @@ public final class AuthAdmin implements AuthApi {
     long index =
         forwarder.onLeader(
             call,
+            commandOf(change),
             () -> propose(command, call.caller().principal(), call.deadline()),
             address ->
                 remote
                     .change(address, command.change(), call)
                     .thenApply(ChangePolicyReply::getIndex));
     return awaitApplied(index, call);
+  }
+
+  private static String commandOf(AuthChange change) {
+    return switch (change.getKindCase()) {
+      case DELETE_USER -> CommandText.of("user", "delete", change.getDeleteUser());
+      case REVOKE_TOKEN -> CommandText.of("token", "revoke", change.getRevokeToken());
+      default -> CommandText.UNKNOWN;
+    };
   }
 
   private long propose(Command.ChangeAuth command, Principal caller, Deadline deadline) {

@@ -32,6 +32,8 @@ import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.Replicator;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.CommandText;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -58,6 +60,7 @@ public final class ClusterAdmin implements ClusterApi {
   private final MembershipAdmin members;
   private final PeerAdminClient remote;
   private final BiFunction<ScrubRequest, Set<String>, ScrubReport> scrub;
+  private final Authorizer authorizer;
   private final LeaderForwarder forwarder;
 
   public ClusterAdmin(
@@ -69,7 +72,8 @@ public final class ClusterAdmin implements ClusterApi {
       DrainState drain,
       MembershipAdmin members,
       PeerAdminClient remote,
-      BiFunction<ScrubRequest, Set<String>, ScrubReport> scrub) {
+      BiFunction<ScrubRequest, Set<String>, ScrubReport> scrub,
+      Authorizer authorizer) {
     this.replicator = replicator;
     this.status = status;
     this.activity = activity;
@@ -79,7 +83,8 @@ public final class ClusterAdmin implements ClusterApi {
     this.members = members;
     this.remote = remote;
     this.scrub = scrub;
-    this.forwarder = new LeaderForwarder(replicator);
+    this.authorizer = authorizer;
+    this.forwarder = new LeaderForwarder(replicator, authorizer);
   }
 
   @Override
@@ -126,6 +131,7 @@ public final class ClusterAdmin implements ClusterApi {
     return completed(
         forwarder.onLeader(
             call,
+            CommandText.of("leader", "transfer", request.getTarget()),
             () -> transfer(request, call),
             address -> remote.transferLeadership(address, forwarded, call.deadline())));
   }
@@ -151,6 +157,7 @@ public final class ClusterAdmin implements ClusterApi {
     return completed(
         forwarder.onLeader(
             call,
+            "leader step-down",
             () ->
                 leadershipTransfer.stepDown(
                     // Clients of Quorate 0.1 spell the trigger "step-down" instead of "step_down".
@@ -172,6 +179,7 @@ public final class ClusterAdmin implements ClusterApi {
     return completed(
         forwarder.onLeader(
             call,
+            CommandText.of("node", "add", request.getAddress(), "--as", role),
             () -> {
               LOG.info(
                   "adding {} as a {}, requested by {}", request.getAddress(), role, requestedBy);
@@ -231,6 +239,7 @@ public final class ClusterAdmin implements ClusterApi {
     return completed(
         forwarder.onLeader(
             call,
+            CommandText.of("node", action, request.getNode(), request.getForce() ? "--force" : ""),
             () -> {
               LOG.info("{} {}, requested by {}", action, request.getNode(), requestedBy);
               if (action.equals("promote") || !isSelf(find(request.getNode()))) {
@@ -270,6 +279,9 @@ public final class ClusterAdmin implements ClusterApi {
               call.deadline(),
               address -> remote.drainNode(address, forwarded, call.deadline())));
     }
+    authorizer.confirm(
+        call.caller(),
+        CommandText.of("node", request.getUndo() ? "undrain" : "drain", node.name()));
     long start = System.nanoTime();
     if (request.getUndo()) {
       drain.undo();
@@ -300,6 +312,7 @@ public final class ClusterAdmin implements ClusterApi {
     return completed(
         forwarder.onLeader(
             call,
+            "scrub",
             () -> scrub.apply(request, scrubTargets(request.getNode())),
             address -> remote.scrub(address, forwarded, call.deadline())));
   }

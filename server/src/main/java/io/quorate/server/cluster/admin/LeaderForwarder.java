@@ -9,6 +9,7 @@ import io.quorate.server.cluster.membership.MembershipChanger;
 import io.quorate.server.concurrent.BlockingWaits;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Replicator;
+import io.quorate.server.security.Authorizer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -26,24 +27,32 @@ final class LeaderForwarder {
   private static final Duration LEADER_WAIT_TIMEOUT = Duration.ofSeconds(2);
 
   private final Replicator replicator;
+  private final Authorizer authorizer;
 
-  LeaderForwarder(Replicator replicator) {
+  LeaderForwarder(Replicator replicator, Authorizer authorizer) {
+    this.authorizer = authorizer;
     this.replicator = replicator;
   }
 
   /**
    * Runs the request on the leader and returns the result.
    *
+   * @param command the CLI command that repeats the request; see {@link Authorizer#confirm}
    * @param localCall runs the request on this node
    * @param remoteCall sends the request, marked as forwarded, to the given address
    */
   <R> R onLeader(
       RequestContext call,
+      String command,
       Supplier<R> localCall,
       Function<String, CompletableFuture<R>> remoteCall) {
     BlockingWaits.until(
         () -> replicator.leadership().ready() || hasRemoteLeader(), capDeadline(call.deadline()));
     if (replicator.leadership().ready()) {
+      // Unlike an elected leader, an appointed primary can make changes without a majority.
+      if (replicator.commitPolicy().hasPrimary()) {
+        authorizer.confirm(call.caller(), command);
+      }
       return localCall.get();
     }
     if (call.caller().isNode()) {

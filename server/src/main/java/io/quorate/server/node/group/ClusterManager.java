@@ -149,7 +149,8 @@ final class ClusterManager implements AutoCloseable {
             new MembershipAdmin(
                 replicator, reconfiguration, registration, reconciler, health, proposals),
             new GrpcPeerAdminClient(core.node.members()),
-            checks.scrub::handle);
+            checks.scrub::handle,
+            core.node.authorizer());
     registerPeerHandlers(failureReports);
     core.statusFields.add(
         status -> status.addAllWaitingReplacements(joinService.waitingReplacements()));

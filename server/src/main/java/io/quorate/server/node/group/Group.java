@@ -2,12 +2,15 @@ package io.quorate.server.node.group;
 
 import io.quorate.command.Command;
 import io.quorate.engine.Engine;
+import io.quorate.proto.v1.AuthChange;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.server.api.AuthApi;
 import io.quorate.server.api.ClusterApi;
+import io.quorate.server.api.Deadline;
 import io.quorate.server.api.KvApi;
+import io.quorate.server.api.Principal;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.TopologySource;
 import io.quorate.server.backup.ArchiveSource;
@@ -37,6 +40,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 
 /**
  * One replication group on this node. This class creates the group's parts in dependency order,
@@ -151,6 +155,12 @@ public final class Group implements AutoCloseable {
             () -> requests.diskFullPolicy.rejectionReason().isPresent()));
     resources.add(new KeyExpiryProposer(replicator, core.state, proposer));
     resources.add(new NoOpProposer(replicator, proposer));
+    if (core.config.auth().required()) {
+      var task =
+          new PeriodicTask(
+              "quorate-auth-required", LEADER_AUTH_INTERVAL, this::enableAccessControl);
+      replicator.onLeadershipChange(resources.add(task)::wake);
+    }
     checks.start();
     Command.Configure settings = SettingsPublisher.of(core.config);
     resources.add(
@@ -169,6 +179,23 @@ public final class Group implements AutoCloseable {
             "quorate-full-disks",
             FULL_DISKS_INTERVAL,
             () -> requests.diskFullPolicy.poll(this::clusterStatus)));
+  }
+
+  /**
+   * Records {@code auth.required} in the policy, so that mirrors, backups and nodes without the
+   * setting enforce access control too. Blocks. After a failure, the next call tries again.
+   */
+  private void enableAccessControl() {
+    if (core.replicator.leadership().ready() && core.isAccessControlPending()) {
+      var enable = new Command.ChangeAuth(AuthChange.newBuilder().setSetEnabled(true).build());
+      Duration timeout = Duration.ofSeconds(1);
+      requests
+          .writes
+          .changeAuth(enable, Principal.NONE, Deadline.after(timeout))
+          .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+          .exceptionally(_ -> 0L)
+          .join();
+    }
   }
 
   /** Asks the leader whether it enforces access control, until this node has caught up. Blocks. */
@@ -200,6 +227,7 @@ public final class Group implements AutoCloseable {
         requests.reader,
         requests.writes,
         new GrpcPeerAdminClient(core.node.members())::changePolicy,
+        core.node.authorizer(),
         core.config.tls().mode(),
         core.config.auth().required());
   }

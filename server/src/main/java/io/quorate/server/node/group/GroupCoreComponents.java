@@ -258,6 +258,12 @@ final class GroupCoreComponents {
     return state.query(Engine::operations).orElse(0L);
   }
 
+  /** Returns whether this node has {@code auth.required}, but the policy is not enabled yet. */
+  boolean isAccessControlPending() {
+    return config.auth().required()
+        && !state.query(engine -> engine.authPolicy().getEnabled()).orElse(true);
+  }
+
   boolean isDiskFull() {
     return node.disk().space() == DiskSpace.FULL;
   }

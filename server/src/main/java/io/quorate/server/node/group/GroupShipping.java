@@ -125,6 +125,12 @@ final class GroupShipping implements Upstream {
     if (halted != null) {
       return Optional.of(name + " has halted: " + halted);
     }
+    if (core.isAccessControlPending()) {
+      return Optional.of(
+          name
+              + " has auth.required, but the leader has not enabled access control for mirrors yet;"
+              + " if this persists, run `quorate auth enable`");
+    }
     return reader.areReadsBlocked()
         ? Optional.of(name + " has not received the cluster's data yet")
         : Optional.empty();

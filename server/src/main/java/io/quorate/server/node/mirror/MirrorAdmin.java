@@ -21,6 +21,7 @@ import io.quorate.proto.v1.StepDownRequest;
 import io.quorate.proto.v1.TopologyNode;
 import io.quorate.proto.v1.TransferRequest;
 import io.quorate.server.api.AuthApi;
+import io.quorate.server.api.Caller;
 import io.quorate.server.api.ClusterActivity;
 import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.ExceptionCauses;
@@ -34,6 +35,7 @@ import io.quorate.server.metrics.ActivityHistory;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -107,13 +109,13 @@ final class MirrorAdmin implements ClusterApi, AuthApi {
   }
 
   /** Returns a handler that refuses every request, because only a member can serve it. */
-  <Q, R> Function<Q, R> refusing() {
-    return _ -> {
+  <Q, R> BiFunction<Q, Caller, R> refusing() {
+    return (_, _) -> {
       throw refusal();
     };
   }
 
-  private RequestException refusal() {
+  RequestException refusal() {
     String leader = source.topology().getLeader();
     return RequestException.refused(
         "%s is a mirror, not a member of the cluster; send this request to a member%s"

@@ -3,9 +3,13 @@ package io.quorate.server.node.mirror;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.cluster.TermHistory;
 import io.quorate.engine.Engine;
+import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.PromoteMirrorReply;
+import io.quorate.proto.v1.PromoteMirrorRequest;
 import io.quorate.proto.v1.WatchRequest;
 import io.quorate.proto.v1.WriteReply;
+import io.quorate.server.api.Caller;
 import io.quorate.server.api.GroupIdentities;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReadApi;
@@ -36,7 +40,9 @@ import io.quorate.server.request.read.ReadService;
 import io.quorate.server.request.watch.WatchManager;
 import io.quorate.server.security.AuthorizedKv;
 import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.CommandText;
 import io.quorate.server.security.PeerVerifier;
+import io.quorate.server.security.PolicyConfirmation;
 import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.shipping.LogShipper;
 import io.quorate.server.shipping.MirrorTracker;
@@ -44,6 +50,7 @@ import io.quorate.server.shipping.RetentionHolds;
 import io.quorate.server.shipping.Upstream;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.disk.DiskSpaceMonitor;
+import io.quorate.server.storage.state.AuthPolicyStore;
 import io.quorate.server.tracing.Tracing;
 import io.quorate.server.transport.grpc.AuthService;
 import io.quorate.server.transport.grpc.ClusterService;
@@ -132,7 +139,12 @@ public final class MirrorNode implements ServerNode {
       DiskSpaceMonitor disk = resources.add(NodeComponents.diskMonitor(config));
       this.state =
           resources.add(new MirrorState(config, directory, disk, security.mode().acceptsTls()));
-      this.authorizer = NodeComponents.authorizer(config, state.policies(), resources);
+      AuthPolicyStore policies = state.policies();
+      var confirmation = new PolicyConfirmation(config, security, this::admin, this::admin);
+      this.authorizer = NodeComponents.authorizer(config, policies, confirmation, resources);
+      // Otherwise anyone could bypass access control by posing as a node.
+      security.refusePlaintextPeersWhile(
+          () -> policies.current().filter(AuthPolicy::getEnabled).isPresent());
       this.reporter =
           new MirrorStatusReporter(config, directory.nodeId(), state, descendants, this::source);
       var rollbacks = new RollbackStore(dataDir.resolve("rollback"), name);
@@ -181,11 +193,13 @@ public final class MirrorNode implements ServerNode {
               .verifiedBy(new PeerVerifier(security, List::of, authorizer::deniedPeer)));
       var handlers =
           new NodeHandlers(
+              _ -> {
+                throw admin.refusal();
+              },
               admin.refusing(),
+              NodeComponents.rollbackHandler(rollbacks, authorizer),
               admin.refusing(),
-              rollbacks::handle,
-              admin.refusing(),
-              promoter::promote);
+              this::promote);
       grpc.add(new ClusterService(() -> admin, handlers, errors));
       this.http =
           new HttpServer(
@@ -220,6 +234,24 @@ public final class MirrorNode implements ServerNode {
               grpc.setGroupIdentity(GroupIdentities.of(groupId, 1, config.cluster()));
               callback.run();
             });
+  }
+
+  private MirrorAdmin admin() {
+    return admin;
+  }
+
+  private PromoteMirrorReply promote(PromoteMirrorRequest request, Caller caller) {
+    if (!request.getDryRun()) {
+      authorizer.confirm(
+          caller,
+          CommandText.of(
+              "mirror",
+              "promote",
+              config.grpcAddress(),
+              request.getAcceptLoss() ? "--accept-loss" : "",
+              request.getForce() ? "--force" : ""));
+    }
+    return promoter.promote(request);
   }
 
   private MirrorSource source() {

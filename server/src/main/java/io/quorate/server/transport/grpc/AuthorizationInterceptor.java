@@ -4,6 +4,7 @@ import static io.quorate.server.security.Rule.AUTHENTICATED;
 import static io.quorate.server.security.Rule.CLUSTER_ADMIN;
 import static io.quorate.server.security.Rule.CLUSTER_READ;
 import static io.quorate.server.security.Rule.PUBLIC;
+import static io.quorate.server.security.Rule.UNCONFIRMED_ADMIN;
 
 import com.google.common.collect.ImmutableMap;
 import io.grpc.Contexts;
@@ -68,6 +69,11 @@ record AuthorizationInterceptor(Authorizer authorizer, GrpcErrorMapper errors)
           .putAll(
               rule(
                   CLUSTER_ADMIN,
+                  ClusterGrpc.getConfigureReplicationMethod(),
+                  SnapshotsGrpc.getOpenMethod()))
+          .putAll(
+              rule(
+                  UNCONFIRMED_ADMIN,
                   AuthGrpc.getGetPolicyMethod(),
                   AuthGrpc.getChangePolicyMethod(),
                   ClusterGrpc.getTransferLeadershipMethod(),
@@ -77,14 +83,12 @@ record AuthorizationInterceptor(Authorizer authorizer, GrpcErrorMapper errors)
                   ClusterGrpc.getPromoteNodeMethod(),
                   ClusterGrpc.getDemoteNodeMethod(),
                   ClusterGrpc.getDrainNodeMethod(),
-                  ClusterGrpc.getConfigureReplicationMethod(),
                   ClusterGrpc.getPromoteReplicaMethod(),
                   ClusterGrpc.getSetReplicationModeMethod(),
                   ClusterGrpc.getRollbacksMethod(),
                   ClusterGrpc.getResyncMethod(),
                   ClusterGrpc.getScrubMethod(),
                   ClusterGrpc.getPromoteMirrorMethod(),
-                  SnapshotsGrpc.getOpenMethod(),
                   SnapshotsGrpc.getReadMethod(),
                   SnapshotsGrpc.getCloseMethod()))
           .buildOrThrow();

@@ -14,6 +14,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.security.AuditParameters;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.Authorizer.Registration;
+import io.quorate.server.security.CommandText;
 import io.quorate.server.security.Rule;
 import io.quorate.server.transport.rpc.GroupIdentityInterceptor;
 import io.quorate.server.transport.rpc.GrpcErrorMapper;
@@ -116,7 +117,7 @@ final class AuthorizedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     release();
     if (status.isOk()) {
       result.complete(null);
-    } else if (rule == Rule.CLUSTER_ADMIN) {
+    } else if (rule.isAdmin()) {
       result.completeExceptionally(GrpcErrorMapper.fromStatus(status.asException(trailers)));
     }
     super.close(status, trailers);
@@ -145,10 +146,14 @@ final class AuthorizedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
         try {
           authorizer.authorize(caller, rule, action);
           // Streams only carry the files of a snapshot, whose opening has been audited.
-          if (rule == Rule.CLUSTER_ADMIN && type == MethodType.UNARY) {
+          if (rule.isAdmin() && type == MethodType.UNARY) {
             authorizer.audit().adminAction(caller, action, AuditParameters.of(request), result);
           }
+          if (rule == Rule.CLUSTER_ADMIN) {
+            authorizer.confirm(caller, CommandText.UNKNOWN);
+          }
         } catch (RequestException e) {
+          result.completeExceptionally(e);
           revoke(e);
         }
       }

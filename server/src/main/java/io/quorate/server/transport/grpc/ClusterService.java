@@ -187,7 +187,11 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   @Override
   public void promoteReplica(PromotionRequest request, StreamObserver<PromotionReply> reply) {
-    replies.send(reply, () -> CompletableFuture.completedFuture(node.promotions().apply(request)));
+    replies.send(
+        reply,
+        () ->
+            CompletableFuture.completedFuture(
+                node.promotions().apply(request, CallerInterceptor.caller())));
   }
 
   @Override
@@ -195,29 +199,40 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     replies.send(
         reply,
         () -> {
-          if (request.getMode().isEmpty() || request.getDryRun()) {
-            throw RequestException.invalid(
-                "a mode change requires a mode and does not support a dry run (plan)");
+          if (request.getMode().isEmpty()) {
+            throw RequestException.invalid("a mode change requires a mode");
           }
-          return CompletableFuture.completedFuture(node.promotions().apply(request));
+          return CompletableFuture.completedFuture(
+              node.promotions().apply(request, CallerInterceptor.caller()));
         });
   }
 
   @Override
   public void rollbacks(RollbackRequest request, StreamObserver<RollbackReply> reply) {
-    replies.send(reply, () -> CompletableFuture.completedFuture(node.rollbacks().apply(request)));
+    replies.send(
+        reply,
+        () ->
+            CompletableFuture.completedFuture(
+                node.rollbacks().apply(request, CallerInterceptor.caller())));
   }
 
   @Override
   public void resync(ResyncRequest request, StreamObserver<ResyncReply> reply) {
-    replies.send(reply, () -> CompletableFuture.completedFuture(node.resyncs().apply(request)));
+    replies.send(
+        reply,
+        () ->
+            CompletableFuture.completedFuture(
+                node.resyncs().apply(request, CallerInterceptor.caller())));
   }
 
   @Override
   public void promoteMirror(
       PromoteMirrorRequest request, StreamObserver<PromoteMirrorReply> reply) {
     replies.send(
-        reply, () -> CompletableFuture.completedFuture(node.mirrorPromotions().apply(request)));
+        reply,
+        () ->
+            CompletableFuture.completedFuture(
+                node.mirrorPromotions().apply(request, CallerInterceptor.caller())));
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.CommandText;
 import io.quorate.server.security.Rule;
 import java.net.InetAddress;
 import java.util.List;
@@ -59,6 +60,13 @@ public record AccessControl(
 
   Caller authorize(Route<?, ?> route, Caller caller) {
     return authorizer.authorize(caller, route.rule(), action(route));
+  }
+
+  /** Returns the caller once {@link Authorizer#confirm} has accepted it. Blocks. */
+  Caller confirm(Route<?, ?> route, Caller caller) {
+    boolean debug = route.path().startsWith("/v1/debug/");
+    authorizer.confirm(caller, debug ? "debug bundle" : CommandText.UNKNOWN);
+    return caller;
   }
 
   /** Counts a request toward its caller's limits until the result is closed. */

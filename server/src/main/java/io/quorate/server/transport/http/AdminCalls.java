@@ -78,8 +78,9 @@ record AdminCalls(Supplier<ClusterApi> cluster, NodeHandlers handlers, Supplier<
     return query(ClusterApi::status, StatusRequest.getDefaultInstance(), call);
   }
 
-  CompletableFuture<PromotionReply> promote(PromotionRequest.Builder request) {
-    return run(() -> handlers.promotions().apply(request.build()));
+  CompletableFuture<PromotionReply> promote(
+      PromotionRequest.Builder request, RequestContext context) {
+    return run(() -> handlers.promotions().apply(request.build(), context.caller()));
   }
 
   /** Replaces the alias {@code _local} with the ID of this node. */

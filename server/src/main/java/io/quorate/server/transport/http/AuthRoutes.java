@@ -1,6 +1,6 @@
 package io.quorate.server.transport.http;
 
-import static io.quorate.server.security.Rule.CLUSTER_ADMIN;
+import static io.quorate.server.security.Rule.UNCONFIRMED_ADMIN;
 import static io.quorate.server.transport.http.JsonFields.orEmpty;
 
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
@@ -184,7 +184,7 @@ record AuthRoutes(Supplier<AuthApi> api, Authorizer authorizer) {
         Route.v1("GET", "/v1/auth/whoami", "whoAmI", "returns the caller's identity and grants")
             .other(Rule.AUTHENTICATED, NoParameters.class, CallerIdentity.class, this::whoAmI),
         Route.v1("GET", "/v1/auth", "getAccessPolicy", "lists all users, roles and tokens")
-            .other(CLUSTER_ADMIN, NoParameters.class, AccessPolicy.class, this::policy),
+            .other(UNCONFIRMED_ADMIN, NoParameters.class, AccessPolicy.class, this::policy),
         change(
             Route.v1("PATCH", "/v1/auth", "setAccessControl", "turns access control on or off"),
             Enable.class,
@@ -231,7 +231,7 @@ record AuthRoutes(Supplier<AuthApi> api, Authorizer authorizer) {
             (request, change) -> change.setRemoveGrants(role(request.role, request.grants))),
         Route.v1("POST", "/v1/auth/tokens", "createToken", "creates a bearer token for a user")
             .withStatuses(201)
-            .other(CLUSTER_ADMIN, NewToken.class, IssuedToken.class, this::createToken),
+            .other(UNCONFIRMED_ADMIN, NewToken.class, IssuedToken.class, this::createToken),
         change(
             Route.v1("DELETE", "/v1/auth/tokens/{id}", "revokeToken", "revokes a token"),
             TokenId.class,
@@ -243,7 +243,7 @@ record AuthRoutes(Supplier<AuthApi> api, Authorizer authorizer) {
       Class<Q> type,
       BiFunction<Q, AuthChange.Builder, AuthChange.Builder> describe) {
     return route.other(
-        CLUSTER_ADMIN,
+        UNCONFIRMED_ADMIN,
         type,
         ChangePolicyReply.class,
         (request, call) -> apply(describe.apply(request, AuthChange.newBuilder()), call));

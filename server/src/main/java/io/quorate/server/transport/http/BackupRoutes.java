@@ -1,7 +1,7 @@
 package io.quorate.server.transport.http;
 
-import static io.quorate.server.security.Rule.CLUSTER_ADMIN;
 import static io.quorate.server.security.Rule.CLUSTER_READ;
+import static io.quorate.server.security.Rule.UNCONFIRMED_ADMIN;
 import static io.quorate.server.transport.http.JsonFields.isTrue;
 
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
@@ -9,6 +9,7 @@ import io.quorate.server.api.BackupApi;
 import io.quorate.server.api.BackupApi.BackupList;
 import io.quorate.server.api.BackupApi.BackupPlan;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.security.Authorizer;
 import io.quorate.server.transport.http.Route.NoParameters;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param api supplies the backup API, or null on a mirror
  */
-record BackupRoutes(Supplier<@Nullable BackupApi> api) {
+record BackupRoutes(Supplier<@Nullable BackupApi> api, Authorizer authorizer) {
   record CreateBackup(
       @JsonPropertyDescription(AdminCalls.DRY_RUN) @Nullable Boolean dryRun,
       @JsonPropertyDescription(
@@ -33,7 +34,7 @@ record BackupRoutes(Supplier<@Nullable BackupApi> api) {
         Route.v1("GET", "/v1/backups", "listBackups", "lists the backups in backup.repository")
             .other(CLUSTER_READ, NoParameters.class, BackupList.class, (_, call) -> list(call)),
         Route.v1("POST", "/v1/backups", "createBackup", "starts a backup of the contacted node")
-            .other(CLUSTER_ADMIN, CreateBackup.class, BackupPlan.class, (body, _) -> create(body)));
+            .other(UNCONFIRMED_ADMIN, CreateBackup.class, BackupPlan.class, this::create));
   }
 
   private CompletableFuture<BackupList> list(ApiCall call) {
@@ -43,12 +44,18 @@ record BackupRoutes(Supplier<@Nullable BackupApi> api) {
         : backups.list(call.context().deadline());
   }
 
-  private CompletableFuture<BackupPlan> create(CreateBackup request) {
+  private CompletableFuture<BackupPlan> create(CreateBackup request, ApiCall call) {
     BackupApi backups = api.get();
     if (backups == null) {
       throw RequestException.refused(
           "this node is a mirror and has no backup repository; send this request to a member");
     }
-    return AdminCalls.run(() -> backups.start(isTrue(request.dryRun), isTrue(request.initialize)));
+    return AdminCalls.run(
+        () -> {
+          if (!isTrue(request.dryRun)) {
+            authorizer.confirm(call.context().caller(), backups.command());
+          }
+          return backups.start(isTrue(request.dryRun), isTrue(request.initialize));
+        });
   }
 }

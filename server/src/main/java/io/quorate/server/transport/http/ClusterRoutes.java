@@ -1,7 +1,7 @@
 package io.quorate.server.transport.http;
 
-import static io.quorate.server.security.Rule.CLUSTER_ADMIN;
 import static io.quorate.server.security.Rule.CLUSTER_READ;
+import static io.quorate.server.security.Rule.UNCONFIRMED_ADMIN;
 import static io.quorate.server.transport.http.AdminCalls.ACCEPT_LOSS;
 import static io.quorate.server.transport.http.AdminCalls.DRY_RUN;
 import static io.quorate.server.transport.http.JsonFields.inRange;
@@ -132,22 +132,22 @@ record ClusterRoutes(AdminCalls admin) {
                 "returns recent throughput and latency")
             .other(CLUSTER_READ, Activity.class, ClusterActivity.class, this::activity),
         Route.v1("PUT", "/v1/cluster/leader", "transferLeadership", "makes a node the leader")
-            .other(CLUSTER_ADMIN, Transfer.class, LeaderChange.class, this::transfer),
+            .other(UNCONFIRMED_ADMIN, Transfer.class, LeaderChange.class, this::transfer),
         Route.v1("POST", "/v1/cluster/step-down", "stepDown", "makes the leader step down")
-            .other(CLUSTER_ADMIN, NoParameters.class, LeaderChange.class, this::stepDown),
+            .other(UNCONFIRMED_ADMIN, NoParameters.class, LeaderChange.class, this::stepDown),
         Route.v1("POST", "/v1/cluster/recover", "recoverCluster", "recovers from a lost quorum")
-            .other(CLUSTER_ADMIN, Recover.class, PromotionReply.class, this::recover),
+            .other(UNCONFIRMED_ADMIN, Recover.class, PromotionReply.class, this::recover),
         Route.v1("POST", "/v1/cluster/restore", "restoreCluster", "switches to a staged backup")
-            .other(CLUSTER_ADMIN, Restore.class, PromotionReply.class, this::restore),
+            .other(UNCONFIRMED_ADMIN, Restore.class, PromotionReply.class, this::restore),
         Route.v1("POST", "/v1/cluster/scrub", "startScrub", "starts comparing the members' data")
             .other(
-                CLUSTER_ADMIN,
+                UNCONFIRMED_ADMIN,
                 Scrub.class,
                 ScrubReport.class,
                 (request, call) -> scrub(true, orEmpty(request.node), call)),
         Route.v1("GET", "/v1/cluster/scrub", "getScrub", "reports the current or last scrub")
             .other(
-                CLUSTER_ADMIN,
+                UNCONFIRMED_ADMIN,
                 NoParameters.class,
                 ScrubReport.class,
                 (_, call) -> scrub(false, "", call)),
@@ -158,20 +158,23 @@ record ClusterRoutes(AdminCalls admin) {
                 ReplicationOverview.class,
                 (_, call) -> admin.status(call).thenApply(ReplicationOverview::of)),
         Route.v1("POST", "/v1/replication/promote", "promoteReplica", "promotes a replica")
-            .other(CLUSTER_ADMIN, Promote.class, PromotionReply.class, this::promote),
+            .other(UNCONFIRMED_ADMIN, Promote.class, PromotionReply.class, this::promote),
         Route.v1("PUT", "/v1/replication/mode", "setReplicationMode", "changes the mode")
             .other(
-                CLUSTER_ADMIN,
+                UNCONFIRMED_ADMIN,
                 SetMode.class,
                 PromotionReply.class,
                 (request, call) ->
-                    admin.promote(request.toRequest().setTimeoutMs(call.options().timeoutMs()))),
+                    admin.promote(
+                        request.toRequest().setTimeoutMs(call.options().timeoutMs()),
+                        call.context())),
         Route.v1(
                 "PUT",
                 "/v1/replication/auto-failover",
                 "setAutoFailover",
                 "turns automatic failover on or off")
-            .other(CLUSTER_ADMIN, AutoFailover.class, PromotionReply.class, this::autoFailover));
+            .other(
+                UNCONFIRMED_ADMIN, AutoFailover.class, PromotionReply.class, this::autoFailover));
   }
 
   private CompletableFuture<ElectionList> elections(Elections request, ApiCall call) {
@@ -221,7 +224,8 @@ record ClusterRoutes(AdminCalls admin) {
     return admin.promote(
         promotion(request.acceptLoss, request.dryRun, call)
             .setLeaderSelection(LeaderSelection.ELECTED)
-            .setRecovery(true));
+            .setRecovery(true),
+        call.context());
   }
 
   private CompletableFuture<PromotionReply> restore(Restore request, ApiCall call) {
@@ -234,19 +238,21 @@ record ClusterRoutes(AdminCalls admin) {
       throw RequestException.refused(
           "a restore discards all later writes; to confirm, set \"accept_loss\": true");
     }
-    return admin.promote(restore);
+    return admin.promote(restore, call.context());
   }
 
   private CompletableFuture<PromotionReply> promote(Promote request, ApiCall call) {
     return admin.promote(
         promotion(request.acceptLoss, request.dryRun, call)
-            .setNode(admin.resolve(orEmpty(request.node))));
+            .setNode(admin.resolve(orEmpty(request.node))),
+        call.context());
   }
 
   private CompletableFuture<PromotionReply> autoFailover(AutoFailover request, ApiCall call) {
     return admin.promote(
         promotion(false, request.dryRun, call)
             .setLeaderSelection(
-                request.enabled ? LeaderSelection.ELECTED : LeaderSelection.APPOINTED));
+                request.enabled ? LeaderSelection.ELECTED : LeaderSelection.APPOINTED),
+        call.context());
   }
 }

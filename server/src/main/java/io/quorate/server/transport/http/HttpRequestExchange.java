@@ -247,8 +247,13 @@ final class HttpRequestExchange {
 
   private <Q, A> CompletableFuture<A> handle(Route<Q, A> route, Q fields, ApiCall call) {
     Caller caller = call.context().caller();
-    CompletableFuture<A> result = AsyncCalls.call(() -> route.handler().handle(fields, call));
-    if (route.rule() == Rule.CLUSTER_ADMIN) {
+    Supplier<CompletableFuture<A>> handler = () -> route.handler().handle(fields, call);
+    CompletableFuture<A> result =
+        route.rule() == Rule.CLUSTER_ADMIN
+            ? AdminCalls.run(() -> config.access().confirm(route, caller))
+                .thenCompose(_ -> handler.get())
+            : AsyncCalls.call(handler);
+    if (route.rule().isAdmin()) {
       config
           .access()
           .authorizer()

@@ -114,13 +114,13 @@ public final class HttpServer implements AutoCloseable {
     routes.addAll(new ClusterRoutes(admin).all());
     routes.addAll(new MemberRoutes(admin).all());
     routes.addAll(new NodeRoutes(admin).all());
-    routes.addAll(new BackupRoutes(() -> backups).all());
+    routes.addAll(new BackupRoutes(() -> backups, config.access().authorizer()).all());
     routes.addAll(new AuthRoutes(group::auth, config.access().authorizer()).all());
     routes.addAll(new DebugRoutes(config.settings()).all());
     routes.addAll(new ReplicationRoutes(config, admin).all());
     routes.add(
         new Route<>(
-            Rule.CLUSTER_ADMIN,
+            Rule.UNCONFIRMED_ADMIN,
             "POST",
             "/reload",
             "switches a file-based replica to the newest complete copy in its repository",

@@ -1,7 +1,7 @@
 package io.quorate.server.transport.http;
 
-import static io.quorate.server.security.Rule.CLUSTER_ADMIN;
 import static io.quorate.server.security.Rule.CLUSTER_READ;
+import static io.quorate.server.security.Rule.UNCONFIRMED_ADMIN;
 import static io.quorate.server.transport.http.AdminCalls.NODE;
 
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
@@ -60,7 +60,7 @@ record MemberRoutes(AdminCalls admin) {
                 NodeList.class,
                 (_, call) -> admin.status(call).thenApply(NodeList::of)),
         Route.v1("POST", "/v1/nodes", "addNode", "adds a node to the cluster")
-            .other(CLUSTER_ADMIN, Add.class, MembershipReply.class, this::add),
+            .other(UNCONFIRMED_ADMIN, Add.class, MembershipReply.class, this::add),
         forcible(
             Route.v1("DELETE", PATH, "removeNode", "removes a member permanently"),
             ClusterApi::removeNode),
@@ -89,7 +89,7 @@ record MemberRoutes(AdminCalls admin) {
   private Route<?, ?> change(
       Route.Builder route, AdminCalls.Method<NodeRequest, MembershipReply> method) {
     return route.other(
-        CLUSTER_ADMIN,
+        UNCONFIRMED_ADMIN,
         Target.class,
         MembershipReply.class,
         (target, call) -> admin.change(method, request(target.node, false, call), call));
@@ -98,7 +98,7 @@ record MemberRoutes(AdminCalls admin) {
   private Route<?, ?> forcible(
       Route.Builder route, AdminCalls.Method<NodeRequest, MembershipReply> method) {
     return route.other(
-        CLUSTER_ADMIN,
+        UNCONFIRMED_ADMIN,
         ForcedTarget.class,
         MembershipReply.class,
         (target, call) ->

@@ -2,6 +2,7 @@ package io.quorate.server.transport.http;
 
 import static io.quorate.server.security.Rule.CLUSTER_ADMIN;
 import static io.quorate.server.security.Rule.CLUSTER_READ;
+import static io.quorate.server.security.Rule.UNCONFIRMED_ADMIN;
 import static io.quorate.server.transport.http.AdminCalls.NODE;
 import static io.quorate.server.transport.http.JsonFields.inRange;
 import static io.quorate.server.transport.http.JsonFields.isTrue;
@@ -124,20 +125,20 @@ record NodeRoutes(AdminCalls admin) {
             Route.v1("GET", PATH + "/resync", "getResync", "reports a resync or a staged backup"),
             ResyncRequest.getDefaultInstance()),
         Route.v1("PUT", PATH + "/staged-backup", "stageBackup", "starts copying a backup")
-            .other(CLUSTER_ADMIN, StageBackup.class, ResyncReply.class, this::stageBackup),
+            .other(UNCONFIRMED_ADMIN, StageBackup.class, ResyncReply.class, this::stageBackup),
         resyncRoute(
             Route.v1("DELETE", PATH + "/staged-backup", "discardBackup", "deletes a staged backup"),
             ResyncRequest.newBuilder().setDiscard(true).build()),
         Route.v1("GET", PATH + "/rollbacks", "listRollbacks", "lists sets of rolled-back writes")
             .other(
-                CLUSTER_ADMIN,
+                UNCONFIRMED_ADMIN,
                 Target.class,
                 RollbackList.class,
                 (target, call) ->
                     rollbacks(target.node(), RollbackRequest.getDefaultInstance(), call)
                         .thenApply(reply -> new RollbackList(reply.getRollbacksList()))),
         Route.v1("GET", PATH + "/rollbacks/{name}", "getRollback", "returns rolled-back values")
-            .other(CLUSTER_ADMIN, RollbackName.class, RollbackPage.class, this::rollback),
+            .other(UNCONFIRMED_ADMIN, RollbackName.class, RollbackPage.class, this::rollback),
         Route.v1(
                 "PUT",
                 PATH + "/replication-settings",
@@ -150,19 +151,23 @@ record NodeRoutes(AdminCalls admin) {
                 "promoteMirror",
                 "turns a mirror into the only voter of a new cluster")
             .other(
-                CLUSTER_ADMIN, PromoteMirror.class, PromoteMirrorReply.class, this::promoteMirror));
+                UNCONFIRMED_ADMIN,
+                PromoteMirror.class,
+                PromoteMirrorReply.class,
+                this::promoteMirror));
   }
 
   private Route<?, ?> resyncRoute(Route.Builder route, ResyncRequest request) {
     return route.other(
-        CLUSTER_ADMIN,
+        UNCONFIRMED_ADMIN,
         Target.class,
         ResyncReply.class,
         (target, call) -> resync(target.node(), request, call));
   }
 
   private CompletableFuture<ResyncReply> resync(String node, ResyncRequest request, ApiCall call) {
-    return admin.onNode(node, call, () -> admin.handlers().resyncs().apply(request));
+    return admin.onNode(
+        node, call, () -> admin.handlers().resyncs().apply(request, call.context().caller()));
   }
 
   private CompletableFuture<ResyncReply> stageBackup(StageBackup request, ApiCall call) {
@@ -185,7 +190,7 @@ record NodeRoutes(AdminCalls admin) {
     return admin.onNodeOrForward(
         node,
         call,
-        () -> admin.handlers().rollbacks().apply(request),
+        () -> admin.handlers().rollbacks().apply(request, call.context().caller()),
         (api, member, context) -> api.memberRollbacks(member, request, context));
   }
 
@@ -231,6 +236,8 @@ record NodeRoutes(AdminCalls admin) {
             .setDryRun(isTrue(request.dryRun))
             .build();
     return admin.onNode(
-        request.node, call, () -> admin.handlers().mirrorPromotions().apply(promotion));
+        request.node,
+        call,
+        () -> admin.handlers().mirrorPromotions().apply(promotion, call.context().caller()));
   }
 }

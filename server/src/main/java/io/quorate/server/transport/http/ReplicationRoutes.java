@@ -170,7 +170,7 @@ record ReplicationRoutes(HttpConfig config, AdminCalls admin) {
             ReplicationSettingsStore.Reply.class,
             (fields, _) -> CompletableFuture.completedFuture(fields.save(admin.handlers()))),
         new Route<>(
-            Rule.CLUSTER_ADMIN,
+            Rule.UNCONFIRMED_ADMIN,
             "POST",
             "/replication/promote",
             "promotes a replica to primary; by default, this node",
@@ -178,13 +178,13 @@ record ReplicationRoutes(HttpConfig config, AdminCalls admin) {
             Promoted.class,
             this::promote),
         new Route<>(
-            Rule.CLUSTER_ADMIN,
+            Rule.UNCONFIRMED_ADMIN,
             "POST",
             "/replication/mode",
             "changes the replication mode of the running cluster",
             ClusterRoutes.SetMode.class,
             Promoted.class,
-            (fields, _) -> run(fields.toRequest())));
+            (fields, context) -> run(fields.toRequest(), context)));
   }
 
   private <A> Route<Route.NoParameters, A> viewRoute(
@@ -213,12 +213,14 @@ record ReplicationRoutes(HttpConfig config, AdminCalls admin) {
         PromotionRequest.newBuilder()
             .setNode(Objects.requireNonNullElse(fields.node, admin.self().get().getNodeId()))
             .setAcceptLoss(JsonFields.isTrue(fields.acceptLoss))
-            .setDryRun(JsonFields.isTrue(fields.plan)));
+            .setDryRun(JsonFields.isTrue(fields.plan)),
+        context);
   }
 
-  private CompletableFuture<Promoted> run(PromotionRequest.Builder request) {
+  private CompletableFuture<Promoted> run(
+      PromotionRequest.Builder request, RequestContext context) {
     return admin
-        .promote(request)
+        .promote(request, context)
         .thenApply(
             reply ->
                 new Promoted(

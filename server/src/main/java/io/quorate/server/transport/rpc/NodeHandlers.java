@@ -8,12 +8,15 @@ import io.quorate.proto.v1.ResyncReply;
 import io.quorate.proto.v1.ResyncRequest;
 import io.quorate.proto.v1.RollbackReply;
 import io.quorate.proto.v1.RollbackRequest;
+import io.quorate.server.api.Caller;
 import io.quorate.server.config.ReplicationSettingsStore;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
  * Handlers for the administrative requests that a node serves itself, over gRPC and HTTP, even
- * while its Raft group is not running.
+ * while its Raft group is not running. Those that receive the caller confirm the access control
+ * policy if the request needs it.
  *
  * @param configurator the handler that saves replication settings given as JSON; throws
  *     ConfigException if they are invalid
@@ -26,7 +29,7 @@ import java.util.function.Function;
  */
 public record NodeHandlers(
     Function<String, ReplicationSettingsStore.Reply> configurator,
-    Function<PromotionRequest, PromotionReply> promotions,
-    Function<RollbackRequest, RollbackReply> rollbacks,
-    Function<ResyncRequest, ResyncReply> resyncs,
-    Function<PromoteMirrorRequest, PromoteMirrorReply> mirrorPromotions) {}
+    BiFunction<PromotionRequest, Caller, PromotionReply> promotions,
+    BiFunction<RollbackRequest, Caller, RollbackReply> rollbacks,
+    BiFunction<ResyncRequest, Caller, ResyncReply> resyncs,
+    BiFunction<PromoteMirrorRequest, Caller, PromoteMirrorReply> mirrorPromotions) {}

@@ -45,6 +45,7 @@ import io.quorate.server.cluster.status.PeerStatusClient;
 import io.quorate.server.cluster.status.StatusService;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Role;
+import io.quorate.server.security.Authorizer;
 import io.quorate.server.transport.peer.FakePeerTransport;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -98,8 +99,8 @@ class ClusterAdminTest {
         new DrainState(raft, leadershipTransfer),
         new MembershipAdmin(raft, reconfiguration, registration, reconciler, health, registry),
         new Remote(),
-        (request, ids) ->
-            ScrubReport.newBuilder().setResult(new TreeSet<>(ids).toString()).build());
+        (request, ids) -> ScrubReport.newBuilder().setResult(new TreeSet<>(ids).toString()).build(),
+        Authorizer.DISABLED);
   }
 
   private final class Remote implements PeerAdminClient {

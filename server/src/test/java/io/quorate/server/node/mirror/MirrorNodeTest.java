@@ -18,16 +18,22 @@ import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.TlsChannelCredentials;
+import io.grpc.stub.MetadataUtils;
 import io.quorate.command.Entry;
+import io.quorate.proto.internal.v1.DelegatedCaller;
 import io.quorate.proto.internal.v1.LogEntry;
+import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.ShippedEntry;
 import io.quorate.proto.internal.v1.TailResponse;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.MirrorStatus;
+import io.quorate.proto.v1.OpenSnapshotRequest;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.PromoteMirrorRequest;
 import io.quorate.proto.v1.ReadReply;
@@ -37,7 +43,12 @@ import io.quorate.proto.v1.WatchEvent;
 import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.proto.v1.WatchRequest;
 import io.quorate.proto.v1.WatchResponse;
+import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.api.GroupIdCodec;
 import io.quorate.server.api.StartupException;
+import io.quorate.server.backup.BackupJob;
+import io.quorate.server.backup.BackupStore;
+import io.quorate.server.backup.ProgressListener;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.security.TlsNodeFiles;
 import io.quorate.server.transport.peer.BackupSnapshotDownloader;
@@ -52,7 +63,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -428,17 +438,64 @@ class MirrorNodeTest {
             .read(read)
             .getHeader()
             .getNode());
-    var stranger =
-        failure(() -> connect(leaf, CA.issueClient("eve", TlsNodeFiles.EXPIRY)).read(read));
-    assertTrue(
-        Set.of(ErrorCode.UNAUTHENTICATED, ErrorCode.PERMISSION_DENIED).contains(stranger.getCode()),
-        stranger::toString);
+    assertUnauthenticated(connect(leaf, CA.issueClient("eve", TlsNodeFiles.EXPIRY)));
+    assertUnauthenticated(connect(leaf, mirrorCertificate("middle")));
+
+    middle.close();
+    root.close();
+    leaf.close();
+    leaf.start();
+    assertUnauthenticated(connect(leaf, CA.issueClient("eve", TlsNodeFiles.EXPIRY)));
+    var own = connect(leaf, mirrorCertificate("leaf"));
+    assertEquals("leaf", own.read(TestNode.request("key", at(EVENTUAL))).getHeader().getNode());
+  }
+
+  @Test
+  void aFileBasedReplicaEnforcesAccessControlEvenWithoutTls() throws Exception {
+    TestNode root = member("root").requireTls().start().awaitReady();
+    var admin = connect(root, CA.issueClient("admin", TlsNodeFiles.EXPIRY));
+    var put = WriteRequest.newBuilder();
+    put.getOperationBuilder().getPutBuilder().setKey(ByteString.copyFromUtf8("key"));
+    ConsistencyToken token = admin.write(put.build()).getToken();
+    String group = GroupIdCodec.text(token.getGroup());
+    String repository = directory.resolve("repository").toString();
+    try (var source = new BackupSnapshotDownloader(Dialer.of(root.node().security()))) {
+      var _ =
+          new BackupJob(BackupStore.open(repository, null, ProgressListener.NONE), source)
+              .run(
+                  new BackupJob.Source(
+                      root.config().cluster(), group, "root", root.address(), token.getIndex()));
+    }
+    TestNode replica = node("replica").set("mirror.repository", repository).start().awaitReady();
+    replica.close();
+    replica.start().awaitReady();
+
+    var kv = KvGrpc.newBlockingStub(replica.channel());
+    assertUnauthenticated(kv);
+    var asNode = new Metadata();
+    asNode.put(
+        Metadata.Key.of("quorate-caller-bin", Metadata.BINARY_BYTE_MARSHALLER),
+        DelegatedCaller.newBuilder().setNode("root").build().toByteArray());
+    assertUnauthenticated(kv.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(asNode)));
+    var open = OpenSnapshotRequest.newBuilder().setGroupId(group).setReaderId("a").build();
+    assertEquals(
+        ErrorCode.UNAUTHENTICATED,
+        failure(() -> LogShippingGrpc.newBlockingStub(replica.channel()).checkpointOpen(open))
+            .getCode());
+  }
+
+  private static void assertUnauthenticated(KvGrpc.KvBlockingStub kv) {
+    var error = failure(() -> kv.read(TestNode.request("key", at(EVENTUAL))));
+    assertEquals(ErrorCode.UNAUTHENTICATED, error.getCode(), error::toString);
+  }
+
+  private static CertifiedKey mirrorCertificate(String name) {
+    return CA.issueMirror(name, TlsNodeFiles.LOOPBACK, TlsNodeFiles.EXPIRY);
   }
 
   private TestNode tlsMirror(String name, TestNode upstream) throws Exception {
-    TestNode mirror = node(name).follow(upstream).requireTls();
-    mirror.files.write(
-        CA.issueMirror(name, TlsNodeFiles.LOOPBACK, TlsNodeFiles.EXPIRY), CA.anchors());
+    TestNode mirror = node(name).follow(upstream).requireTls().set("auth.required", false);
+    mirror.files.write(mirrorCertificate(name), CA.anchors());
     return mirror.start();
   }
 

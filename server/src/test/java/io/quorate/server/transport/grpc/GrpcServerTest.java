@@ -77,10 +77,10 @@ class GrpcServerTest {
         FakeCluster::new,
         new NodeHandlers(
             json -> new ReplicationSettingsStore.Reply(true, "", json),
-            request -> PromotionReply.getDefaultInstance(),
-            request -> RollbackReply.getDefaultInstance(),
-            request -> ResyncReply.getDefaultInstance(),
-            request -> PromoteMirrorReply.getDefaultInstance()),
+            (_, _) -> PromotionReply.getDefaultInstance(),
+            (_, _) -> RollbackReply.getDefaultInstance(),
+            (_, _) -> ResyncReply.getDefaultInstance(),
+            (_, _) -> PromoteMirrorReply.getDefaultInstance()),
         server.errors);
   }
 

@@ -36,10 +36,10 @@ final class FakeNode implements NodeHealth {
   static final NodeHandlers HANDLERS =
       new NodeHandlers(
           FakeNode::configure,
-          FakeNode::promote,
-          FakeNode::rollbacks,
-          _ -> ResyncReply.getDefaultInstance(),
-          _ -> PromoteMirrorReply.getDefaultInstance());
+          (request, _) -> promote(request),
+          (request, _) -> rollbacks(request),
+          (_, _) -> ResyncReply.getDefaultInstance(),
+          (_, _) -> PromoteMirrorReply.getDefaultInstance());
 
   /** An access control API with an empty policy, which accepts every change. */
   static final AuthApi AUTH =

@@ -1,0 +1,87 @@
+package io.quorate.server.security;
+
+import io.quorate.cluster.TermHistory;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.StatusRequest;
+import io.quorate.server.api.AuthApi;
+import io.quorate.server.api.ClusterApi;
+import io.quorate.server.api.Principal;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.concurrent.BlockingWaits;
+import io.quorate.server.config.NodeConfig;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Confirms that a node has applied every acknowledged change of the policy. A node that cannot do
+ * so may have missed a revocation, and therefore trusts only its own certificate. Thread-safe.
+ *
+ * @param auth supplies the node's API; throws RequestException while the node is not serving
+ * @param cluster supplies the node's API in the same way
+ */
+public record PolicyConfirmation(
+    NodeConfig config,
+    TransportSecurity security,
+    Supplier<AuthApi> auth,
+    Supplier<ClusterApi> cluster) {
+  /** Long enough for an election, and shorter than the default timeout of clients. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+  /**
+   * Returns if the caller has this node's certificate, or once the policy is confirmed. A node
+   * without a certificate confirms nothing, because its operator would be locked out. Blocks.
+   *
+   * @throws RequestException with the code PERMISSION_DENIED and the command to run instead
+   */
+  void require(Principal caller, String command) {
+    if (!security.mode().acceptsTls()
+        || caller.node().equals(security.certificates().name())
+        || isCurrent()) {
+      return;
+    }
+    throw RequestException.of(
+        ErrorCode.PERMISSION_DENIED,
+        Outcome.NOT_APPLIED,
+        "%1$s cannot confirm with a majority of the members that its users and roles are current, so it accepts this request only with its own certificate. On the machine of %1$s, run `quorate %2$s --endpoints %3$s %4$s`"
+            .formatted(
+                config.node().name(),
+                command,
+                CommandText.quote(config.grpcAddress()),
+                security.certificates().cliOptions()));
+  }
+
+  private boolean isCurrent() {
+    RequestContext call = RequestContext.internal(TIMEOUT);
+    try {
+      var read = auth.get().policy(call);
+      var status = cluster.get().status(StatusRequest.getDefaultInstance(), call);
+      var current = read.thenCombine(status, (_, it) -> excludesLaterEpochs(it));
+      return BlockingWaits.result(current, call.deadline(), Outcome.NOT_APPLIED, "confirmation");
+    } catch (RequestException e) {
+      return false;
+    }
+  }
+
+  /**
+   * Returns whether a linearizable read is proof enough. An elected leader confirms reads with a
+   * majority. An appointed primary needs fewer members, and none in async mode, so it may have been
+   * replaced by a forced promotion unless a majority is still in its epoch.
+   */
+  private static boolean excludesLaterEpochs(ClusterStatus status) {
+    List<Long> epochs =
+        status.getNodesList().stream()
+            .filter(NodeStatus::getReachable)
+            .map(node -> TermHistory.epochOf(node.getTerm()))
+            .toList();
+    long following = epochs.stream().filter(epoch -> epoch == status.getEpoch()).count();
+    return status.getMode().equals("primary-replica")
+        ? 2 * following > status.getNodesCount()
+            && epochs.stream().noneMatch(epoch -> epoch > status.getEpoch())
+        : following > 0;
+  }
+}
