@@ -15,6 +15,7 @@ from ._transport import Kind, Request
 from .errors import (
     ConcernNotMetError,
     CursorExpiredError,
+    DiskFullError,
     LockLostError,
     NotFoundError,
     QuorateError,
@@ -146,12 +147,15 @@ class AsyncLock:
         """
         deadline = time.monotonic() + timeout
         lease = None
+        started = False
         try:
             while True:
                 try:
                     if lease is None or lease.lost:
                         await _abandon(lease)
+                        lease = None
                         lease = await AsyncLease._grant(self._calls, self._ttl, keep_alive=True)
+                        started = True
                     wait = max(0, min(_REQUEST_WAIT, deadline - time.monotonic()))
                     token = await self._request(lease, wait)
                     if token and not lease.lost:
@@ -159,8 +163,10 @@ class AsyncLock:
                         return holder
                     if time.monotonic() >= deadline:
                         return None
-                except (UnavailableError, ConcernNotMetError, NotFoundError) as error:
-                    if time.monotonic() >= deadline:
+                except (UnavailableError, ConcernNotMetError, NotFoundError, DiskFullError) as error:
+                    # A full disk rejects a new acquisition, but does not end one that has started.
+                    rejected = isinstance(error, DiskFullError) and not started
+                    if rejected or time.monotonic() >= deadline:
                         raise
                     _log.info("still trying to acquire lock %s: %s", self._name, error)
                     if lease is not None and isinstance(error, NotFoundError):
@@ -199,7 +205,7 @@ class AsyncLock:
                         if event.type == "snapshot_complete" or not event.snapshot:
                             yield holder
                 return
-            except (RolledBackError, CursorExpiredError, UnavailableError):
+            except (RolledBackError, CursorExpiredError, UnavailableError, DiskFullError):
                 await asyncio.sleep(0.05)
 
 
@@ -244,7 +250,7 @@ class AsyncElection(AsyncLock):
 
 
 def _holder(kv: KeyValue | None) -> Holder | None:
-    return None if kv is None else Holder(kv.value, kv.create_revision)
+    return None if kv is None or kv.lease is None else Holder(kv.value, kv.create_revision)
 
 
 async def _abandon(lease: AsyncLease | None) -> None:

@@ -24,6 +24,7 @@ final class LockEventCheck implements WatchListener {
   private final SequencedMap<Long, Long> queue = new LinkedHashMap<>();
 
   private @Nullable KeyValue holder;
+  private long lastHolderLease;
   private long revision;
   private int handovers;
 
@@ -33,7 +34,11 @@ final class LockEventCheck implements WatchListener {
     var lease = record.leaseId().orElseThrow();
     var put = event.type() == WatchEvent.Type.PUT;
     if (record.keyString().endsWith("/.lock")) {
-      if (put) checkAcquisition(record, lease);
+      // After a promotion, a repeated request recreates its own holder key in one transaction.
+      var reissued = holder == null && lease == lastHolderLease && event.revision() == revision;
+      if (put && reissued) tokens.add(record.createRevision());
+      if (put && !reissued) checkAcquisition(record, lease);
+      lastHolderLease = lease;
       holder = put ? record : null;
     } else if (put) {
       queue.put(lease, event.revision());

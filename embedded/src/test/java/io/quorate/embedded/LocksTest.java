@@ -11,6 +11,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.client.CancelledException;
 import io.quorate.client.ConcernNotMetException;
+import io.quorate.client.DiskFullException;
 import io.quorate.client.DistributedLock;
 import io.quorate.client.InvalidArgumentException;
 import io.quorate.client.KeyValue;
@@ -21,6 +22,7 @@ import io.quorate.client.Op;
 import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import io.quorate.client.RestorePoint;
 import io.quorate.client.ScanOptions;
 import io.quorate.client.TooLargeException;
 import io.quorate.client.Transaction;
@@ -48,8 +50,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -299,6 +303,87 @@ class LocksTest {
             ConcernNotMetException.class,
             () -> local.withTimeout(Duration.ofSeconds(1)).transaction(claim));
       }
+    }
+  }
+
+  @Test
+  void keysWithoutALeaseNeitherHoldNorBlockALock() {
+    long lease = lease();
+    long copied = client.kv().put("copied/.lock", "stale").revision();
+    IntStream.range(0, 40).forEach(i -> client.kv().put("copied/.waiters/0" + i, ""));
+    client.kv().put("copied/.waiters/" + lease, "");
+    assertEquals(Optional.empty(), locks.holder("copied"));
+
+    var first = locks.tryAcquire("copied").orElseThrow();
+    assertTrue(first.fencingToken() > copied);
+    assertTrue(acquire("copied", lease, 1).getQueuedRevision() > first.fencingToken());
+    // A put without a lease detaches the holder's key.
+    client.kv().put("copied/.lock", "stale");
+    assertEquals(LockLoss.Reason.REMOVED, loss(first).join().reason());
+    assertEquals(Optional.empty(), locks.tryAcquire("copied"), "must not overtake the waiter");
+    var second = acquire("copied", lease, 60_000);
+    assertTrue(second.getAcquired());
+    assertTrue(second.getHolder().getCreateRevision() > first.fencingToken());
+    first.close();
+  }
+
+  @Test
+  @Tag("integration")
+  void waitersKeepTheirPlacesOnAFullDisk(@TempDir Path directory) {
+    try (var nodes = new ReplicatedNodes(directory, "async", 1)) {
+      nodes.start("n1");
+      try (var other = nodes.client("n1").build()) {
+        var address = nodes.address("n1");
+        var holder = other.locks().withTtl(LONG).acquire("full");
+        long lease = other.leases().grant(LONG).id();
+        long place = acquire(address, "full", lease, 1).getQueuedRevision();
+        var last = inBackground(() -> other.locks().withTtl(LONG).acquire("full"));
+        var waiters = ScanOptions.prefix("full/.waiters/");
+        soon().until(() -> other.kv().scanPage(waiters).kvs().size() == 2);
+
+        nodes.stop("n1");
+        nodes.set("disk.min_free_bytes", "1024TiB");
+        nodes.start("n1");
+        soon()
+            .untilAsserted(
+                () -> assertThrows(DiskFullException.class, () -> other.kv().put("k", "v")));
+        // The second request finds this node's copy of the queue.
+        for (int i = 0; i < 2; i++) {
+          assertEquals(place, acquire(address, "full", lease, 1).getQueuedRevision());
+        }
+        assertThrows(DiskFullException.class, () -> other.locks().acquire("full"));
+
+        holder.close();
+        soon().ignoreExceptions().until(() -> acquire(address, "full", lease, 100).getAcquired());
+        assertFalse(last.isDone());
+        var _ = other.leases().revoke(lease);
+        last.join().close();
+      }
+    }
+  }
+
+  @Test
+  @Tag("integration")
+  void aRequestThatIsRepeatedAfterARestoreGetsANewToken(@TempDir Path directory) throws Exception {
+    try (var restored = Quorate.embedded().name("n1").dataDir(directory.resolve("n1")).start();
+        var admin = QuorateClient.builder().endpoints(restored.address()).timeout(LONG).build()) {
+      var address = restored.address();
+      long lease = admin.leases().grant(LONG).id();
+      assertTrue(acquire(address, "job", lease, 0).getAcquired());
+      var repository = directory.resolve("backups");
+      var backup = TestBackups.create(admin, repository);
+      var _ = admin.leases().revoke(lease);
+      var lost = acquire(address, "job", admin.leases().grant(LONG).id(), 0).getHolder();
+
+      var point =
+          new RestorePoint(repository.toString(), backup.id(), backup.term(), backup.index());
+      assertTrue(admin.admin().restore(point, _ -> {}).done());
+      var repeated =
+          soon()
+              .ignoreExceptions()
+              .until(() -> acquire(address, "job", lease, 0), AcquireLockReply::getAcquired);
+      assertTrue(repeated.getHolder().getCreateRevision() > lost.getCreateRevision());
+      assertEquals(repeated.getHolder(), acquire(address, "job", lease, 0).getHolder());
     }
   }
 

@@ -1,16 +1,22 @@
 package io.quorate.embedded;
 
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.quorate.client.Auth;
 import io.quorate.client.CollectionOptions;
+import io.quorate.client.Compare;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.Grant;
 import io.quorate.client.IssuedToken;
 import io.quorate.client.LockLoss;
+import io.quorate.client.NotFoundException;
+import io.quorate.client.Op;
 import io.quorate.client.Permission;
 import io.quorate.client.PermissionDeniedException;
 import io.quorate.client.PutOptions;
@@ -18,10 +24,14 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateClientBuilder;
 import io.quorate.client.ScanOptions;
 import io.quorate.client.TlsOptions;
+import io.quorate.client.Transaction;
 import io.quorate.client.UnauthenticatedException;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.internal.ClientImpl;
+import io.quorate.proto.v1.AcquireLockRequest;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.LockGrpc;
+import io.quorate.proto.v1.ReleaseLockRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.BackupJob;
 import io.quorate.server.backup.BackupStore;
@@ -40,6 +50,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the Java client against embedded nodes that require TLS and authentication. */
@@ -151,6 +162,50 @@ class SecuredNodeTest {
       }
       assertTrue(owner.locks().holder("app/lock").isEmpty());
     }
+  }
+
+  @Test
+  void aLockRequestCannotUseAnotherUsersLease() {
+    auth.createUser("intruder", List.of("app"));
+    try (QuorateClient owner = app();
+        QuorateClient intruder =
+            anonymous().token(auth.createToken("intruder", "test").secret()).build()) {
+      var own = ((ClientImpl) owner).openChannel(node.address());
+      var foreign = ((ClientImpl) intruder).openChannel(node.address());
+      try {
+        long holder = owner.leases().grant(TIMEOUT).id();
+        long waiter = owner.leases().grant(TIMEOUT).id();
+        var locks = LockGrpc.newBlockingStub(foreign);
+        for (long lease : List.of(holder, waiter)) {
+          var acquire = AcquireLockRequest.newBuilder().setName("app/own").setLeaseId(lease);
+          var _ = LockGrpc.newBlockingStub(own).acquire(acquire.setWaitMs(1).build());
+        }
+        for (long lease : List.of(waiter, holder)) {
+          var acquire = AcquireLockRequest.newBuilder().setName("app/own").setLeaseId(lease);
+          var release = ReleaseLockRequest.newBuilder().setName("app/own").setLeaseId(lease);
+          assertAll(
+              () -> assertNotFound(() -> locks.acquire(acquire.setWaitMs(0).build())),
+              () -> assertNotFound(() -> locks.acquire(acquire.setWaitMs(1).build())),
+              () -> assertNotFound(() -> locks.release(release.build())));
+        }
+        var guarded =
+            Transaction.when(Compare.leaseId("app/own/.lock").equalTo(holder))
+                .then(Op.delete("app/own/.lock"));
+        assertThrows(NotFoundException.class, () -> intruder.kv().transaction(guarded));
+        assertEquals(2, owner.kv().scanPage(ScanOptions.prefix("app/own/")).kvs().size());
+        assertTrue(owner.kv().transaction(guarded).succeeded());
+        var _ = owner.leases().revoke(waiter);
+      } finally {
+        own.shutdownNow();
+        foreign.shutdownNow();
+      }
+    }
+  }
+
+  private static void assertNotFound(Executable call) {
+    assertEquals(
+        Status.Code.NOT_FOUND,
+        assertThrows(StatusRuntimeException.class, call).getStatus().getCode());
   }
 
   @Test

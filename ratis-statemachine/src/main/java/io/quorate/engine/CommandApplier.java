@@ -386,6 +386,10 @@ final class CommandApplier {
     }
 
     private Result transaction(KvOperation.Transaction transaction) {
+      Result foreignLease = leases.checkCompares(transaction.compares(), requester);
+      if (foreignLease != null) {
+        return foreignLease;
+      }
       Replay replay = transaction.replay();
       if (replay != null && !isStillUnanswered(replay)) {
         return new Result.TransactionDone(false, List.of());

@@ -2,6 +2,7 @@ package io.quorate.lease;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
+import io.quorate.command.Compare;
 import io.quorate.command.LeaseOperation;
 import io.quorate.command.Limits;
 import io.quorate.command.Requester;
@@ -173,6 +174,24 @@ public final class LeaseTable {
               + lease.owner()
               + ", and only its owner can attach keys to it; grant a lease of your own",
           0);
+    }
+    return null;
+  }
+
+  /**
+   * Returns a rejection if a comparison tests a key for the lease that it has, and the requester
+   * may not use that lease. Other comparisons are allowed, so that they do not reveal whether a
+   * lease exists.
+   */
+  public Result.@Nullable Rejected checkCompares(List<Compare> compares, Requester requester) {
+    for (Compare compare : compares) {
+      if (requester.restricted()
+          && compare.target() == Compare.Target.LEASE
+          && batch.get(ColumnFamily.LEASE, Keyspace.leaseKey(compare.number(), compare.key()))
+              != null
+          && find(compare.number(), requester) == null) {
+        return notFound(compare.number());
+      }
     }
     return null;
   }

@@ -42,9 +42,12 @@ final class HolderWatch implements Elections.Observation {
     this.listener = listener;
   }
 
-  static LockHolder holder(KeyValue record) {
-    return new LockHolder(
-        record.valueString(), record.createRevision(), record.leaseId().orElse(0));
+  /** Returns the holder that a key records. A key without a lease does not hold the lock. */
+  static Optional<LockHolder> holder(KeyValue record) {
+    long lease = record.leaseId().orElse(0);
+    return lease == 0
+        ? Optional.empty()
+        : Optional.of(new LockHolder(record.valueString(), record.createRevision(), lease));
   }
 
   /** Starts the watch in the background, where it retries until it is established. */
@@ -118,7 +121,7 @@ final class HolderWatch implements Elections.Observation {
       } else {
         holder =
             event.type() == WatchEvent.Type.PUT
-                ? event.kv().map(HolderWatch::holder)
+                ? event.kv().flatMap(HolderWatch::holder)
                 : Optional.empty();
       }
       if (snapshotComplete) {

@@ -43,9 +43,6 @@ final class LockAcquisition {
   /** Renews the current lease. Null if there is none, or if a held lock has taken it over. */
   private @Nullable LeaseRenewer renewer;
 
-  /** Whether the current lease has been renewed after the local clock considered it expired. */
-  private boolean revived;
-
   LockAcquisition(LockCalls calls, String name, String value, Duration wait) {
     this.calls = calls;
     this.name = name;
@@ -61,8 +58,7 @@ final class LockAcquisition {
           UNAUTHENTICATED,
           PERMISSION_DENIED,
           WRONG_CLUSTER,
-          REFUSED,
-          DISK_FULL ->
+          REFUSED ->
           false;
       default -> true;
     };
@@ -84,7 +80,7 @@ final class LockAcquisition {
         var lease = liveLease();
         var reply = request(lease.lease().id());
         failures = 0;
-        if (reply.getAcquired() && isUsable(reply, lease)) {
+        if (reply.getAcquired() && !lease.lease().remaining().isZero()) {
           renewer = null;
           calls.context().token.observe(ProtoDecoder.token(reply.getToken()));
           return Optional.of(
@@ -133,7 +129,6 @@ final class LockAcquisition {
       current.close();
       lease = calls.leases().keepAlive(current.lease().id());
     }
-    revived = current != null;
     var started = calls.keepAlive(lease);
     renewer = started;
     return started;
@@ -155,20 +150,6 @@ final class LockAcquisition {
     return calls
         .unary()
         .send(LockGrpc.getAcquireMethod(), request, calls.options().timeout().plusMillis(waitMs));
-  }
-
-  /** Returns whether the application may rely on a grant. If not, the request must be repeated. */
-  private boolean isUsable(AcquireLockReply grant, LeaseRenewer lease) {
-    if (lease.lease().remaining().isZero()) {
-      return false;
-    }
-    // If an earlier request took the lock, the lease may since have expired and been brought back
-    // by a restore. Its fencing token would then be lower than that of a holder in between.
-    if (revived && grant.getQueuedRevision() == 0) {
-      abandonLease();
-      return false;
-    }
-    return true;
   }
 
   /** Revokes the current lease, if any. Returns false if it is left to expire instead. */

@@ -61,7 +61,7 @@ record LockCalls(ClientContext context, KvCalls kvCalls, CallOptions options, Du
   }
 
   Optional<LockHolder> holder(String name) {
-    return kv().get(holderKey(name)).kv().map(HolderWatch::holder);
+    return kv().get(holderKey(name)).kv().flatMap(HolderWatch::holder);
   }
 
   HolderWatch watch(String name, HolderWatch.Listener listener) {

@@ -120,7 +120,8 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
         new LockService(
             new KvApi(overHttp, overHttp, overHttp),
             api.watches(),
-            context.config().limits().lockWaits());
+            context.config().limits().lockWaits(),
+            group::termAt);
     lockService = locks;
     http.serveLocks(locks);
     grpc.add(new GrpcLockService(locks, errors));

@@ -378,7 +378,10 @@ public final class MirrorNode implements ServerNode {
     grpc.add(new WatchService(overHttp, errors));
     var locks =
         new LockService(
-            new KvApi(overHttp, overHttp, overHttp), api.watches(), config.limits().lockWaits());
+            new KvApi(overHttp, overHttp, overHttp),
+            api.watches(),
+            config.limits().lockWaits(),
+            _ -> 0);
     http.serveLocks(locks);
     grpc.add(new GrpcLockService(locks, errors));
     grpc.add(new AuthService(admin, authorizer, errors));

@@ -1,6 +1,7 @@
 package io.quorate.server.request.lock;
 
 import com.google.protobuf.ByteString;
+import io.quorate.cluster.TermHistory;
 import io.quorate.proto.v1.AcquireLockReply;
 import io.quorate.proto.v1.AcquireLockRequest;
 import io.quorate.proto.v1.Consistency;
@@ -28,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,13 +59,15 @@ final class Acquisition {
   private final Deadline waitDeadline;
   private final LockStore store;
   private final LockQueues queues;
+  private final LongUnaryOperator termAt;
 
   /** Whether a write of this request has been applied. */
   private boolean changed;
 
   private long queuedRevision;
 
-  Acquisition(AcquireLockRequest request, LockStore store, LockQueues queues) {
+  Acquisition(
+      AcquireLockRequest request, LockStore store, LockQueues queues, LongUnaryOperator termAt) {
     this.keys = LockKeys.of(request.getName());
     this.lease = request.getLeaseId();
     this.value = request.getValue();
@@ -71,6 +75,7 @@ final class Acquisition {
     this.waitDeadline = Deadline.after(Duration.ofMillis(request.getWaitMs()));
     this.store = store;
     this.queues = queues;
+    this.termAt = termAt;
   }
 
   AcquireLockReply run() {
@@ -95,11 +100,21 @@ final class Acquisition {
   /** Takes the lock if it is unused, and otherwise joins the queue if the caller wants to wait. */
   private State start() {
     if (mayJoin && queues.isBusy(keys)) {
-      // Behind another waiter, the request can join the queue in the next handover's log entry.
-      return stateAfter(store.write(keys.enqueue(lease, value), queues.hasWaiters(keys)));
+      try {
+        // Behind another waiter, the request can join the queue in the next handover's log entry.
+        return stateAfter(store.write(keys.enqueue(lease, value), queues.hasWaiters(keys)));
+      } catch (RequestException e) {
+        // A lease that is already in the queue needs no space.
+        if (e.error().getCode() != ErrorCode.DISK_FULL) {
+          throw e;
+        }
+      }
     }
     State state = read();
-    if (state.holder == null && state.place == null && !hasWaiters(state.token)) {
+    if (state.place != null) {
+      // No transaction has checked who owns the lease.
+      requireLease();
+    } else if (state.holder == null && !hasWaiters(state.token)) {
       state = write(keys.take(lease, value));
     }
     return mayJoin && state.place == null && !holds(state)
@@ -150,8 +165,10 @@ final class Acquisition {
   }
 
   private AcquireLockReply finish(State last) {
-    // An earlier request may have created the holder key without reaching a majority.
-    State state = holds(last) && !last.replicated ? write(keys.confirm(lease)) : last;
+    State state = last;
+    while (holds(state) && !state.replicated) {
+      state = confirm();
+    }
     var reply = AcquireLockReply.newBuilder().setToken(state.token);
     if (state.holder != null) {
       reply.setHolder(state.holder);
@@ -166,6 +183,25 @@ final class Acquisition {
     return reply.build();
   }
 
+  /**
+   * Takes over the grant of an earlier request, which may not have reached a majority.
+   *
+   * <p>A grant from an earlier epoch gets a new fencing token. A restore or a forced promotion may
+   * have discarded its release, and later holders with higher tokens.
+   */
+  private State confirm() {
+    // The read also makes this node apply the grant, so that it knows the grant's term.
+    KeyValue seen = read().holder;
+    long term = seen == null ? 0 : termAt.applyAsLong(seen.getCreateIndex());
+    State state = write(keys.confirm(lease));
+    KeyValue held = state.holder;
+    if (held == null || !holds(state)) {
+      return state;
+    }
+    boolean current = term != 0 && TermHistory.epochOf(term) == state.token.getEpoch();
+    return current ? state : write(keys.reissue(held));
+  }
+
   private boolean holds(State state) {
     return state.holder != null && state.holder.getLeaseId() == lease;
   }
@@ -173,18 +209,29 @@ final class Acquisition {
   private State read() {
     var both = MultiGet.newBuilder().addKeys(keys.holder()).addKeys(keys.waiter(lease));
     ReadReply reply = read(ReadRequest.newBuilder().setMultiGet(both));
-    return new State(
-        record(reply.getMultiGet().getResults(0)),
-        record(reply.getMultiGet().getResults(1)),
+    return state(
+        reply.getMultiGet().getResults(0),
+        reply.getMultiGet().getResults(1),
         reply.getHeader().getToken(),
         false);
   }
 
   private boolean hasWaiters(ConsistencyToken since) {
-    var scan = ReadRequest.newBuilder().setScan(keys.anyWaiter());
+    List<KeyValue> page = waiters(keys.waiters(), since);
+    while (page.stream().allMatch(waiter -> waiter.getLeaseId() == 0)) {
+      if (page.size() < LockKeys.SCAN_LIMIT) {
+        return false;
+      }
+      page = waiters(page.getLast().getKey(), since);
+    }
+    return true;
+  }
+
+  private List<KeyValue> waiters(ByteString start, ConsistencyToken since) {
+    var scan = ReadRequest.newBuilder().setScan(keys.waitersFrom(start));
     scan.getOptionsBuilder().setConsistency(Consistency.AT_LEAST).setToken(since);
     try {
-      return read(scan).getScan().getKvsCount() > 0;
+      return read(scan).getScan().getKvsList();
     } catch (RequestException e) {
       // The caller did not pass this token, and has lost no write.
       throw switch (e.error().getCode()) {
@@ -216,9 +263,9 @@ final class Acquisition {
     List<OperationResult> steps = result.getResultsList();
     changed |= result.getSucceeded();
     // A transaction whose comparisons fail does not wait for the requested write concern.
-    return new State(
-        record(steps.get(steps.size() - 2).getGet()),
-        record(steps.getLast().getGet()),
+    return state(
+        steps.get(steps.size() - 2).getGet(),
+        steps.getLast().getGet(),
         reply.getToken(),
         result.getSucceeded());
   }
@@ -229,7 +276,12 @@ final class Acquisition {
         step, Deadline.after(store.timeout().plusSeconds(1)), ifUnfinished, "the lock request");
   }
 
-  private static @Nullable KeyValue record(GetResult result) {
-    return result.getFound() ? result.getKv() : null;
+  private State state(
+      GetResult holder, GetResult place, ConsistencyToken token, boolean replicated) {
+    return new State(
+        holder.getKv().getLeaseId() != 0 ? holder.getKv() : null,
+        place.getKv().getLeaseId() == lease ? place.getKv() : null,
+        token,
+        replicated);
   }
 }

@@ -17,7 +17,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The keys of one lock, and the transactions that change them. Each transaction can be repeated
- * after an unknown outcome. A lease never has both the holder key and a waiter key.
+ * after an unknown outcome. A lease never has both the holder key and a waiter key. A key without a
+ * lease is ignored, because nothing would ever delete it.
+ *
+ * <p>The state machine checks the owner of a lease that a transaction attaches a key to, or finds
+ * on a key that it compares. Each transaction does one or the other before it acts for a lease.
  *
  * <p>Except for {@link #release}, both branches of every transaction end by reading the holder key
  * and then the lease's waiter key.
@@ -25,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param prefix the common prefix of the keys, {@code NAME/.}
  */
 record LockKeys(ByteString prefix, ByteString holder, ByteString waiters) {
+  static final int SCAN_LIMIT = 16;
   private static final int MAX_NAME_BYTES = 1024;
 
   /** Returns the keys of the lock, or throws {@code INVALID_ARGUMENT} if the name is invalid. */
@@ -49,14 +54,14 @@ record LockKeys(ByteString prefix, ByteString holder, ByteString waiters) {
     return waiters.concat(ByteString.copyFromUtf8(Long.toUnsignedString(lease)));
   }
 
-  /** Returns a scan that finds one waiter, if there are any. */
-  ScanRequest anyWaiter() {
+  /** Returns a scan of the first few waiter keys from {@code start} onward. */
+  ScanRequest waitersFrom(ByteString start) {
     // The character '0' follows the '/' that ends the prefix.
     ByteString end = waiters.substring(0, waiters.size() - 1).concat(ByteString.copyFromUtf8("0"));
     return ScanRequest.newBuilder()
-        .setStart(waiters)
+        .setStart(start)
         .setEnd(end)
-        .setLimit(1)
+        .setLimit(SCAN_LIMIT)
         .setKeysOnly(true)
         .build();
   }
@@ -66,9 +71,9 @@ record LockKeys(ByteString prefix, ByteString holder, ByteString waiters) {
     return thenRead(
         lease,
         Transaction.newBuilder()
-            .addCompares(absent(holder))
-            .addCompares(absent(waiter(lease)))
-            .addThen(put(holder, value, lease)));
+            .addCompares(unused(holder))
+            .addCompares(notQueued(lease))
+            .addAllThen(create(holder, value, lease)));
   }
 
   /** Joins the queue, unless the lease is already waiting or holds the lock. */
@@ -77,8 +82,8 @@ record LockKeys(ByteString prefix, ByteString holder, ByteString waiters) {
         lease,
         Transaction.newBuilder()
             .addCompares(heldBy(lease).setRelation(Relation.NOT_EQUAL))
-            .addCompares(absent(waiter(lease)))
-            .addThen(put(waiter(lease), value, lease)));
+            .addCompares(notQueued(lease))
+            .addAllThen(create(waiter(lease), value, lease)));
   }
 
   /**
@@ -89,18 +94,29 @@ record LockKeys(ByteString prefix, ByteString holder, ByteString waiters) {
   Transaction claim(
       long lease, KeyValue place, ByteString value, @Nullable ByteString predecessor) {
     var claim =
-        Transaction.newBuilder()
-            .addCompares(absent(holder))
-            .addCompares(
-                Compare.newBuilder()
-                    .setKey(place.getKey())
-                    .setCreateRevision(place.getCreateRevision()))
-            .addThen(put(holder, value, lease))
+        createHolderIfExists(place, value, lease)
+            .addCompares(unused(holder))
             .addThen(delete(place.getKey()));
     if (predecessor != null) {
-      claim.addCompares(absent(predecessor));
+      claim.addCompares(unused(predecessor));
     }
     return thenRead(lease, claim);
+  }
+
+  /** Gives the holder a new fencing token, if its key still exists. */
+  Transaction reissue(KeyValue held) {
+    return thenRead(
+        held.getLeaseId(), createHolderIfExists(held, held.getValue(), held.getLeaseId()));
+  }
+
+  /** If the transaction also deletes the record, the leader accepts it while the disks are full. */
+  private Transaction.Builder createHolderIfExists(KeyValue record, ByteString value, long lease) {
+    return Transaction.newBuilder()
+        .addCompares(
+            Compare.newBuilder()
+                .setKey(record.getKey())
+                .setCreateRevision(record.getCreateRevision()))
+        .addAllThen(create(holder, value, lease));
   }
 
   /**
@@ -116,6 +132,7 @@ record LockKeys(ByteString prefix, ByteString holder, ByteString waiters) {
   Transaction release(long lease) {
     return Transaction.newBuilder()
         .addCompares(heldBy(lease))
+        .addCompares(notQueued(lease))
         .addThen(delete(holder))
         .addOtherwise(delete(waiter(lease)))
         .build();
@@ -130,14 +147,22 @@ record LockKeys(ByteString prefix, ByteString holder, ByteString waiters) {
     return Compare.newBuilder().setKey(holder).setLeaseId(lease);
   }
 
-  private static Compare absent(ByteString key) {
-    return Compare.newBuilder().setKey(key).setExists(false).build();
+  private Compare.Builder notQueued(long lease) {
+    return Compare.newBuilder()
+        .setKey(waiter(lease))
+        .setLeaseId(lease)
+        .setRelation(Relation.NOT_EQUAL);
   }
 
-  private static TransactionOperation put(ByteString key, ByteString value, long lease) {
-    return TransactionOperation.newBuilder()
-        .setPut(Put.newBuilder().setKey(key).setValue(value).setLeaseId(lease))
-        .build();
+  /** Holds if the key is absent or has no lease. */
+  private static Compare unused(ByteString key) {
+    return Compare.newBuilder().setKey(key).setLeaseId(0).build();
+  }
+
+  /** Deletes the key first, so that it does not inherit the create revision of an unused one. */
+  private static List<TransactionOperation> create(ByteString key, ByteString value, long lease) {
+    var put = Put.newBuilder().setKey(key).setValue(value).setLeaseId(lease);
+    return List.of(delete(key), TransactionOperation.newBuilder().setPut(put).build());
   }
 
   private static TransactionOperation delete(ByteString key) {

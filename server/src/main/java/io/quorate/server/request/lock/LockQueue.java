@@ -99,7 +99,7 @@ final class LockQueue {
   synchronized void apply(WatchResponse response) {
     for (WatchEvent event : response.getEventsList()) {
       KeyValue record = event.getKv();
-      boolean exists = event.getType() == WatchEvent.Type.PUT;
+      boolean exists = event.getType() == WatchEvent.Type.PUT && record.getLeaseId() != 0;
       if (record.getKey().equals(keys.holder())) {
         holder = exists ? record : null;
       } else if (record.getKey().startsWith(keys.waiters())) {

@@ -96,7 +96,7 @@ final class LockQueues {
       failure =
           switch (e.error().getCode()) {
             // These errors are final for the watch, but a repeated request starts a new one.
-            case ROLLED_BACK, CURSOR_EXPIRED ->
+            case ROLLED_BACK, CURSOR_EXPIRED, DISK_FULL ->
                 RequestException.unavailable(e.error().getMessage());
             default -> e;
           };

@@ -5,6 +5,7 @@ import static io.quorate.lease.LockKeyFormat.MAX_VALUE_BYTES;
 import io.quorate.proto.v1.AcquireLockReply;
 import io.quorate.proto.v1.AcquireLockRequest;
 import io.quorate.proto.v1.Get;
+import io.quorate.proto.v1.GetResult;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
@@ -26,6 +27,7 @@ import io.quorate.server.security.Authorizer.Registration;
 import io.quorate.server.security.ClientLimiter;
 import io.quorate.server.transport.rpc.AsyncCalls;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongUnaryOperator;
 
 /** The entry point for lock requests on a node, shared by gRPC and HTTP. Thread-safe. */
 public final class LockService implements LockApi, AutoCloseable {
@@ -35,6 +37,7 @@ public final class LockService implements LockApi, AutoCloseable {
   private static final int REQUEST_BYTES = 8 << 10;
 
   private final KvApi kv;
+  private final LongUnaryOperator termAt;
   private final VirtualThreadExecutor threads = new VirtualThreadExecutor("quorate-lock-");
   private final LockQueues queues;
   private final ClientLimiter waits;
@@ -44,12 +47,14 @@ public final class LockService implements LockApi, AutoCloseable {
    *
    * @param kv performs the reads and writes of callers, and must check their permissions
    * @param watches follows the queues for this node itself; callers never receive its events
+   * @param termAt returns the term of the applied entry at an index, or 0 if it is unknown
    */
-  public LockService(KvApi kv, WatchApi watches, ClientLimits waits) {
+  public LockService(KvApi kv, WatchApi watches, ClientLimits waits, LongUnaryOperator termAt) {
     this.waits =
         new ClientLimiter(
             "waiting lock requests", waits, "lock.max_waits_per_client", "lock.max_waits_per_node");
     this.kv = kv;
+    this.termAt = termAt;
     this.queues = new LockQueues(watches, threads);
   }
 
@@ -59,7 +64,7 @@ public final class LockService implements LockApi, AutoCloseable {
     return AsyncCalls.call(
         () -> {
           validate(request);
-          var acquisition = new Acquisition(request, new LockStore(kv, context), queues);
+          var acquisition = new Acquisition(request, new LockStore(kv, context), queues, termAt);
           var reply = new CompletableFuture<AcquireLockReply>();
           Registration slot;
           try {
@@ -132,7 +137,12 @@ public final class LockService implements LockApi, AutoCloseable {
         () -> {
           var get = Get.newBuilder().setKey(LockKeys.of(name).holder());
           return kv.reads()
-              .read(ReadRequest.newBuilder().setOptions(options).setGet(get).build(), context);
+              .read(ReadRequest.newBuilder().setOptions(options).setGet(get).build(), context)
+              .thenApply(
+                  reply ->
+                      reply.getGet().getKv().getLeaseId() != 0
+                          ? reply
+                          : reply.toBuilder().setGet(GetResult.getDefaultInstance()).build());
         });
   }
 

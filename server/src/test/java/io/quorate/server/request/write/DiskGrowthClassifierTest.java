@@ -2,6 +2,7 @@ package io.quorate.server.request.write;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.google.protobuf.TextFormat;
 import io.quorate.proto.v1.Delete;
 import io.quorate.proto.v1.DeleteRange;
 import io.quorate.proto.v1.LeaseRevoke;
@@ -9,6 +10,7 @@ import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.Transaction;
 import io.quorate.proto.v1.TransactionOperation;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class DiskGrowthClassifierTest {
@@ -26,6 +28,28 @@ class DiskGrowthClassifierTest {
         true,
         Operation.newBuilder()
             .setTransaction(Transaction.newBuilder().addThen(delete).addOtherwise(put)));
+  }
+
+  @Test
+  void onlyReplacingAnExistingKeyOfALockNeedsNoSpace() throws TextFormat.ParseException {
+    String claim =
+        """
+        transaction {
+          compares { key: 'a/.waiters/7' create_revision: 5 }
+          then { delete { key: 'a/.waiters/7' } }
+          then { put { key: 'a/.lock' value: 'v' lease_id: 7 } }
+        }
+        """;
+    assertGrows(false, TextFormat.parse(claim, Operation.class).toBuilder());
+    for (String other :
+        List.of(
+            claim.replace("revision: 5", "revision: 0"),
+            claim.replace("revision: 5", "revision: 5 relation: LESS"),
+            claim.replace("delete", "get"),
+            claim.replace(".lock", "data"),
+            claim.replace("'v'", "'" + "v".repeat(4097) + "'"))) {
+      assertGrows(true, TextFormat.parse(other, Operation.class).toBuilder());
+    }
   }
 
   private static void assertGrows(boolean expected, Operation.Builder operation) {
