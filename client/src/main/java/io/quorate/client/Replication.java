@@ -254,12 +254,11 @@ public interface Replication {
       Rollback rollback, boolean includeUnverified, Consumer<RolledBackRecord> onWritten);
 
   /**
-   * Writes the rolled-back value of one record unconditionally, even over a newer write. A key is
-   * written without a lease.
+   * Writes the rolled-back value of one record unconditionally, even over a newer write.
    *
    * @param rolledBack the record to write
-   * @throws IllegalArgumentException if the record is {@link ReplayStatus#SETTLED} by now, or no
-   *     reachable node has it in a rollback
+   * @throws IllegalArgumentException if the record is {@link ReplayStatus#SETTLED} by now, is a
+   *     value that had a lease, or no reachable node has it in a rollback
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the write may have been applied
    */

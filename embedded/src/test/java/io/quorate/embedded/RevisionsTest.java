@@ -15,6 +15,7 @@ import io.quorate.client.Op;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.ReplayStatus;
 import io.quorate.client.RestorePoint;
 import io.quorate.client.RolledBackException;
 import io.quorate.client.Transaction;
@@ -158,7 +159,14 @@ class RevisionsTest {
             rewritten.revision(), resumed.poll(Duration.ofSeconds(30)).orElseThrow().revision());
       }
 
-      var _ = writer.replication().replay(writer.replication().rollbacks().getFirst());
+      var skipped = writer.replication().replay(writer.replication().rollbacks().getFirst());
+      var leased =
+          skipped.stream()
+              .filter(key -> key.status() == ReplayStatus.LEASED)
+              .findAny()
+              .orElseThrow();
+      assertThrows(IllegalArgumentException.class, () -> writer.replication().replay(leased));
+      assertFalse(writer.kv().get("lock").found());
       var replayed = writer.kv().get("session").kv().orElseThrow();
       assertTrue(replayed.ttl().isPresent());
       assertTrue(replayed.revision() > rewritten.revision());

@@ -26,8 +26,9 @@ import picocli.CommandLine.Parameters;
     description = {
       "Exports a consistent snapshot of the keys and values as JSONL or TSV.",
       "`kv import` reads the output back byte for byte. A key with a time to live is exported with"
-          + " the time that remains, which starts again when it is imported. Revisions, versions"
-          + " and leases are not exported."
+          + " the time that remains, which starts again when it is imported. Keys that have a lease"
+          + " are skipped, because their copies would never expire. Revisions and versions are not"
+          + " exported."
     },
     footer = {
       "",
@@ -62,6 +63,7 @@ final class KvExportCommand extends ClientCommand {
   protected int run(QuorateClient client) throws IOException {
     var lines = lineFormat();
     var count = 0L;
+    var leased = 0L;
     try (var out = open();
         var cursor = read.applyTo(client.kv()).scan(ScanOptions.prefix(prefix));
         var progress =
@@ -69,12 +71,18 @@ final class KvExportCommand extends ClientCommand {
       for (var kv : cursor) {
         // A scan can return a key that has expired but has not been deleted yet.
         if (kv.ttl().filter(Duration::isZero).isPresent()) continue;
+        if (kv.leaseId().isPresent()) {
+          leased++;
+          continue;
+        }
         var line = lines.write(kv.key(), kv.value(), kv.ttl());
         out.write((line + "\n").getBytes(StandardCharsets.UTF_8));
         progress.show(++count);
       }
     }
-    output().note("exported " + PluralFormatter.of(count, "key"));
+    var skipped =
+        leased == 0 ? "" : "; skipped " + PluralFormatter.of(leased, "key") + " with a lease";
+    output().note("exported " + PluralFormatter.of(count, "key") + skipped);
     return ExitCode.OK;
   }
 

@@ -81,6 +81,16 @@ class ImportExportTest {
   }
 
   @Test
+  void exportSkipsKeysThatHaveALease() {
+    runOk("lease", "grant", "1m", "--id", "7");
+    runOk("kv", "put", "app/job/.lock", "v", "--lease", "7");
+    runOk("kv", "put", "app/name", "v");
+    var export = runOk("kv", "export", "--format", "tsv");
+    assertEquals("app/name\tv\n", export.out());
+    assertTrue(export.err().contains("exported 1 key; skipped 1 key with a lease"), export::err);
+  }
+
+  @Test
   void exportCanBePipedIntoAnotherCluster() throws Exception {
     var file = write("a.jsonl", LineFormat.JSONL, 20);
     runOk("kv", "import", file.toString());

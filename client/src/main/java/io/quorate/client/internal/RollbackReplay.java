@@ -270,7 +270,7 @@ final class RollbackReplay {
         RequestId.newBuilder().setSessionId(id.sessionId()).setSequence(id.sequence()).build());
   }
 
-  /** Writes a record whatever its status is, unless it is settled. */
+  /** Writes a record whatever its status is, unless it is settled or had a lease. */
   static void force(KvImpl kv, RolledBackRecord lost, List<RemoteRollbackFiles> all) {
     for (var files : all) {
       var found = new ArrayList<io.quorate.proto.v1.RolledBackRecord>();
@@ -302,6 +302,11 @@ final class RollbackReplay {
   }
 
   private void force(io.quorate.proto.v1.RolledBackRecord record, RolledBackRecord lost) {
+    if (record.hasValue() && record.getLeaseId() != 0) {
+      throw new IllegalArgumentException(
+          "this key had a lease and cannot be replayed, because it would never expire;"
+              + " let its owner write it again");
+    }
     for (var attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       readNewChanges();
       if (lost.status() == ReplayStatus.SETTLED || conflicts.isSettled(record)) {
