@@ -208,6 +208,35 @@ def test_closing_the_client_reports_its_leases_lost() -> None:
     assert asyncio.run(main()) == "the client was closed"
 
 
+LEASE = httpx.Response(201, json={"id": "5", "ttl_ms": 60000, "remaining_ms": 60000})
+ACQUIRED = httpx.Response(200, json={"acquired": True, "fencing_token": "9"})
+
+
+def test_a_waiter_outlasts_a_full_disk() -> None:
+    script = Script(LEASE, error("DISK_FULL"), ACQUIRED, FROZEN)
+    with Client(A, transport=script) as client:
+        assert client.lock("job").acquire()
+    assert script.requests[1].content == script.requests[2].content
+    with Client(A, transport=Script(error("DISK_FULL"))) as client:
+        with pytest.raises(quorate.DiskFullError):
+            client.lock("job").acquire()
+
+
+def test_arbitrary_names_are_never_in_the_path() -> None:
+    name = "https://example.com/../a"
+    script = Script(WRITTEN, WRITTEN, LEASE, ACQUIRED, FROZEN)
+    with Client(A, transport=script) as client:
+        client.replace("pages", quorate.Document(name, {}), if_revision=0)
+        client.update_document("pages", name, set={"n": 1})
+        assert client.lock(name).acquire()
+        for collection in ("", ".", "..", "a/../pages"):
+            with pytest.raises(ValueError, match="collection name"):
+                client.drop_collection(collection)
+    assert not any("example" in request.url.path for request in script.requests)
+    replace, update, _, acquire = (request.url.params for request in script.requests[:4])
+    assert replace["id"] == update["id"] == acquire["name"] == name
+
+
 @pytest.mark.parametrize("name", ["Client", "Watch", "Lease", "Lock", "Election"])
 def test_both_interfaces_have_the_same_documented_members(name: str) -> None:
     def members(kind: type) -> dict[str, object]:

@@ -75,6 +75,9 @@ def leases_and_locks():
     assert call("acquireLock", "job", body={"lease": lease}).acquired
     assert call("getLock", "job").holder.lease == lease
     assert call("releaseLock", "job", lease=lease).released
+    assert call("acquireLockByQuery", name="a//b", body={"lease": lease}).acquired
+    assert call("getLockByQuery", name="a//b").holder.lease == lease
+    assert call("releaseLockByQuery", name="a//b", lease=lease).released
     call("revokeLease", lease)
 
 
@@ -95,6 +98,10 @@ def documents():
     assert call("searchDocuments", "c", body={"text": "raft", "vector": [1, 0]}).hits[0].highlights
     assert call("deleteDocument", "c", "a").deleted
     assert call("deleteDocuments", "c", body={"filter": {"n": 1}}).deleted == 1
+    call("putDocumentByQuery", "c", id="a//b", body={"metadata": metadata})
+    call("updateDocumentByQuery", "c", id="a//b", body={"set": {"n": 2}})
+    assert call("getDocumentByQuery", "c", id="a//b").metadata["n"] == 2
+    assert call("deleteDocumentByQuery", "c", id="a//b").deleted
     call("dropCollection", "c")
 
 

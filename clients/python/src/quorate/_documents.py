@@ -4,9 +4,10 @@ import uuid
 from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
 from dataclasses import asdict
 from typing import Any, Literal
+from urllib.parse import quote
 
 from ._calls import Calls
-from ._json import decimal, segment, strings
+from ._json import decimal, strings
 from ._transport import Json
 from .errors import NotFoundError
 from .models import CollectionInfo, Document, Embedder, Hit, InsertTextResult, WriteResult
@@ -104,8 +105,8 @@ class DocumentMethods:
     async def replace(self, collection: str, document: Document, if_revision: int) -> WriteResult:
         """Replaces a document that has the given revision, or raises `PreconditionFailedError`."""
         body = document._to_json() | {"id": None, "if_revision": decimal(if_revision)}
-        path = _document_path(collection, document.id)
-        return _written(await self._calls.write("PUT", path, body=body, slow="text" in body))
+        path, query = f"{_path(collection)}/document", {"id": document.id}
+        return _written(await self._calls.write("PUT", path, query, body, slow="text" in body))
 
     async def _put_documents(
         self, collection: str, documents: Iterable[Document], options: Json
@@ -169,7 +170,8 @@ class DocumentMethods:
             "unset": strings(unset),
             "if_revision": decimal(if_revision),
         }
-        return _written(await self._calls.write("PATCH", _document_path(collection, id), body=body))
+        path = f"{_path(collection)}/document"
+        return _written(await self._calls.write("PATCH", path, {"id": id}, body))
 
     async def delete_documents(self, collection: str, ids: Iterable[str]) -> int:
         """Deletes up to 1,000 documents by ID, and returns how many existed."""
@@ -272,11 +274,10 @@ class DocumentMethods:
 
 
 def _path(collection: str) -> str:
-    return f"/v1/collections/{segment(collection)}"
-
-
-def _document_path(collection: str, id: str) -> str:
-    return f"{_path(collection)}/documents/{segment(id)}"
+    # A proxy that normalizes the path would turn these into a request for something else.
+    if collection in ("", ".", "..") or "/" in collection:
+        raise ValueError(f"invalid collection name {collection!r}")
+    return f"/v1/collections/{quote(collection)}"
 
 
 def _filter(filter: Filter | None) -> Json:

@@ -4,7 +4,6 @@ import base64
 import math
 from collections.abc import Iterable
 from typing import Any
-from urllib.parse import quote
 
 from ._transport import Json
 
@@ -48,14 +47,6 @@ def decimal(number: int | None) -> str | None:
 
 def optional_int(value: Any) -> int | None:
     return None if value is None else int(value)
-
-
-def segment(name: str) -> str:
-    """Escapes a name as one path segment."""
-    if not name:
-        raise ValueError("a name or ID must not be empty")
-    escaped = quote(name, safe="")
-    return escaped.replace(".", "%2E") if name in (".", "..") else escaped
 
 
 def strings(values: Iterable[str]) -> list[str]:

@@ -9,7 +9,7 @@ from collections.abc import AsyncGenerator, AsyncIterator
 from typing import Self
 
 from ._calls import Calls
-from ._json import decimal, encode, millis, segment
+from ._json import decimal, encode, millis
 from ._keys import KeyMethods
 from ._transport import Kind, Request
 from .errors import (
@@ -51,7 +51,6 @@ class AsyncLock:
         self._calls = Calls(calls.transport, calls.timeout, "linearizable")
         self._keys = KeyMethods(self._calls)
         self._name = name
-        self._path = f"/v1/locks/{segment(name)}"
         self._key = f"{name}/.lock"
         self._ttl = ttl
         self._value = value
@@ -109,9 +108,9 @@ class AsyncLock:
         try:
             if held:
                 # Revoking the lease would be enough, but the next waiter would get the lock later.
-                query = {"lease": lease.id}
+                query = {"name": self._name, "lease": lease.id}
                 await self._calls.send(
-                    Request(Kind.WRITE, "DELETE", self._path, self._calls.timeout, query)
+                    Request(Kind.WRITE, "DELETE", "/v1/lock", self._calls.timeout, query)
                 )
         finally:
             await _abandon(lease)
@@ -163,7 +162,12 @@ class AsyncLock:
                         return holder
                     if time.monotonic() >= deadline:
                         return None
-                except (UnavailableError, ConcernNotMetError, NotFoundError, DiskFullError) as error:
+                except (
+                    UnavailableError,
+                    ConcernNotMetError,
+                    NotFoundError,
+                    DiskFullError,
+                ) as error:
                     # A full disk rejects a new acquisition, but does not end one that has started.
                     rejected = isinstance(error, DiskFullError) and not started
                     if rejected or time.monotonic() >= deadline:
@@ -178,8 +182,9 @@ class AsyncLock:
     async def _request(self, lease: AsyncLease, wait: float) -> int:
         """Asks for the lock, and returns the fencing token, or 0 if another lease holds it."""
         body = {"lease": decimal(lease.id), **encode("value", self._value), "wait_ms": millis(wait)}
+        query = {"name": self._name}
         reply = await self._calls.send(
-            Request(Kind.WRITE, "PUT", self._path, self._calls.timeout, body=body, wait=wait)
+            Request(Kind.WRITE, "PUT", "/v1/lock", self._calls.timeout, query, body, wait=wait)
         )
         return int(reply["fencing_token"]) if reply["acquired"] else 0
 

@@ -91,6 +91,15 @@ class HttpDocumentsAndAdminTest {
   }
 
   @Test
+  void rejectsNamesThatAPathCannotContain() throws Exception {
+    for (String name : List.of(".", "..")) {
+      call(400, "POST /collections/create {'name':'" + name + "'}");
+      call(400, "POST /v1/auth/users {'name':'" + name + "'}");
+      call(400, "POST /v1/auth/roles {'name':'" + name + "'}");
+    }
+  }
+
+  @Test
   void writesAndReadsDocuments() throws Exception {
     String docs = " /v1/collections/docs";
     call(201, "PUT" + docs + " {'dimension':2,'text_fields':['title']}");

@@ -16,8 +16,10 @@ import java.util.regex.Pattern;
  * because it may be a secret that was entered in the wrong place.
  */
 final class AuthChangeValidator {
+  /** Excludes "." and "..", which cannot be a segment of a URL path. */
   private static final Pattern NAME =
-      Pattern.compile("[A-Za-z0-9._@-]{1," + Limits.AUTH_NAME_CHARS + "}");
+      Pattern.compile("(?!\\.\\.?$)[A-Za-z0-9._@-]{1," + Limits.AUTH_NAME_CHARS + "}");
+
   private static final Pattern COLLECTIONS =
       Pattern.compile("[A-Za-z0-9_.-]{1,128}|[A-Za-z0-9_.-]{0,128}\\*");
   private static final Pattern TOKEN_ID = Pattern.compile("[0-9a-f]{16}");
@@ -57,7 +59,7 @@ final class AuthChangeValidator {
   private static String name(String kind, String name) {
     require(
         NAME.matcher(name).matches(),
-        "invalid %s name; use 1 to %d letters, digits, '.', '_', '-' or '@'"
+        "invalid %s name; use 1 to %d letters, digits, '.', '_', '-' or '@', other than \".\" and \"..\""
             .formatted(kind, Limits.AUTH_NAME_CHARS));
     return name;
   }

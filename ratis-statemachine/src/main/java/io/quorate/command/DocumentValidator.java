@@ -20,7 +20,8 @@ import java.util.regex.Pattern;
  * same bytes regardless of their software version.
  */
 public final class DocumentValidator {
-  private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_.-]{1,128}");
+  /** Excludes "." and "..", which cannot be a segment of a URL path. */
+  private static final Pattern NAME = Pattern.compile("(?!\\.\\.?$)[A-Za-z0-9_.-]{1,128}");
 
   /**
    * The maximum number of objects and lists that enclose a value in a filter. This only limits
@@ -37,7 +38,7 @@ public final class DocumentValidator {
   public static void checkCollectionName(String name) {
     if (!NAME.matcher(name).matches()) {
       throw new InvalidCommandException(
-          "invalid collection name \"%s\"; use 1 to 128 letters, digits, '_', '-' or '.'"
+          "invalid collection name \"%s\"; use 1 to 128 letters, digits, '_', '-' or '.', other than \".\" and \"..\""
               .formatted(abbreviate(name)));
     }
   }

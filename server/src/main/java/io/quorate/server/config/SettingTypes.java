@@ -16,7 +16,8 @@ final class SettingTypes {
       new SettingType<>("", Function.identity(), Function.identity())
           .where(
               "a name of 1 to 63 letters, digits, '.', '_' or '-'",
-              text -> text.matches("[A-Za-z0-9._-]{1,63}"));
+              // "." and ".." cannot be a segment of a URL path.
+              text -> text.matches("(?!\\.\\.?$)[A-Za-z0-9._-]{1,63}"));
 
   static final SettingType<String> HOST =
       new SettingType<>("", Function.identity(), Function.identity())

@@ -259,6 +259,9 @@ final class AccessCases {
     // A valid watch would never end, so the service rejects this one after authorizing it.
     add(null, "GET /v1/watch?prefix=a/&cursor=x", REJECTED, READ_KEYS);
     add(null, "PUT /v1/locks/a/$NEW {'lease':'$LEASE'}", OK, WRITE_KEYS, READ_KEYS);
+    add(null, "PUT /v1/lock?name=a/$NEW {'lease':'$LEASE'}", OK, WRITE_KEYS, READ_KEYS);
+    add(null, "GET /v1/lock?name=a/$NEW", REJECTED, READ_KEYS);
+    add(null, "DELETE /v1/lock?name=a/$NEW&lease=$LEASE", OK, WRITE_KEYS, READ_KEYS);
     add(null, "GET /v1/locks/a/$NEW", REJECTED, READ_KEYS);
     add(null, "DELETE /v1/locks/a/$NEW?lease=$LEASE", OK, WRITE_KEYS, READ_KEYS);
   }
@@ -272,18 +275,20 @@ final class AccessCases {
     // Any grant on a collection reveals its definition, so this one has no grants.
     admin(null, "GET /v1/collections/none", REJECTED);
     String docs = " /v1/collections/docs";
-    add(null, "GET" + docs + "/documents/d", OK, READ_DOCUMENTS);
+    Need[] both = {READ_DOCUMENTS, WRITE_DOCUMENTS};
+    for (String document : List.of(docs + "/documents/d", docs + "/document?id=d")) {
+      add(null, "GET" + document, OK, READ_DOCUMENTS);
+      add(null, "PUT" + document + " {}", OK, WRITE_DOCUMENTS);
+      add(null, "PATCH" + document + " {'set':{'n':1}}", OK, both);
+      add(null, "DELETE" + document, OK, WRITE_DOCUMENTS);
+    }
     for (String read :
         List.of("/get {'ids':['d']}", "/query {}", "/count {}", "/search {'vector':[1,0]}")) {
       add(null, "POST" + docs + read, OK, READ_DOCUMENTS);
     }
-    add(null, "PUT" + docs + "/documents/d {}", OK, WRITE_DOCUMENTS);
     add(null, "POST" + docs + "/documents {'documents':[{'id':'d'}]}", OK, WRITE_DOCUMENTS);
     add(null, "POST" + docs + "/delete {'ids':['d']}", OK, WRITE_DOCUMENTS);
-    add(null, "DELETE" + docs + "/documents/d", OK, WRITE_DOCUMENTS);
-    Need[] both = {READ_DOCUMENTS, WRITE_DOCUMENTS};
     add(null, "PUT" + docs + "/documents/d {'if_absent':true}", FAILED, both);
-    add(null, "PATCH" + docs + "/documents/d {'set':{'n':1}}", OK, both);
     add(null, "POST" + docs + "/update {'ids':['d'],'set':{'n':1}}", OK, both);
     add(null, "POST" + docs + "/delete {'filter':{'n':2}}", OK, both);
   }

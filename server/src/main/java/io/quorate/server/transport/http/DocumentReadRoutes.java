@@ -203,7 +203,9 @@ final class DocumentReadRoutes {
   }
 
   static List<Route<?, ?>> all() {
-    return List.of(
+    return Route.withQueryVariants(
+        "/documents/{id}",
+        "/document",
         Route.v1("GET", COLLECTION + "/documents/{id}", "getDocument", "returns a document")
             .read(GetOne.class, DocumentResponse.class, DocumentReadRoutes::get),
         Route.v1("POST", COLLECTION + "/get", "getDocuments", "returns documents by their IDs")

@@ -25,6 +25,7 @@ import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.UpdateDocuments;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.server.transport.http.JsonFields.StringOrInteger;
+import io.quorate.server.transport.http.Route.InQuery;
 import io.quorate.server.transport.rpc.AsyncCalls;
 import java.util.List;
 import java.util.Objects;
@@ -56,7 +57,7 @@ final class DocumentWriteRoutes {
 
   record PutOne(
       String collection,
-      @JsonDeserialize(using = StringOrInteger.class) String id,
+      @InQuery @JsonDeserialize(using = StringOrInteger.class) String id,
       @Nullable ObjectNode metadata,
       @Nullable List<Double> vector,
       @JsonPropertyDescription(TEXT) @Nullable String text,
@@ -75,7 +76,7 @@ final class DocumentWriteRoutes {
 
   record UpdateOne(
       String collection,
-      String id,
+      @InQuery String id,
       @JsonPropertyDescription(SET) @Nullable ObjectNode set,
       @JsonPropertyDescription(UNSET) @Nullable List<String> unset,
       @JsonPropertyDescription(IF_REVISION) @Nullable String ifRevision,
@@ -134,7 +135,9 @@ final class DocumentWriteRoutes {
       @JsonUnwrapped WriteReceipt receipt) {}
 
   static List<Route<?, ?>> all() {
-    return List.of(
+    return Route.withQueryVariants(
+        "/documents/{id}",
+        "/document",
         Route.v1("PUT", DOCUMENT, "putDocument", "creates or replaces a document")
             .write(PutOne.class, DocumentWritten.class, DocumentWriteRoutes::putOne),
         Route.v1("PATCH", DOCUMENT, "updateDocument", "changes metadata fields of a document")

@@ -138,8 +138,9 @@ final class KeyRoutesV1 {
       ReadHeader header) {}
 
   static List<Route<?, ?>> all() {
-    String inQuery = "; the key is in the query string, which proxies do not normalize";
-    return List.of(
+    return Route.withQueryVariants(
+        "/keys/{key}",
+        "/key",
         Route.v1("GET", "/v1/keys/{key}", "getKey", "returns a key, or 404 if it does not exist")
             .read(GetKey.class, GetKeyResponse.class, KeyRoutesV1::get)
             .asNonBlocking(),
@@ -147,15 +148,6 @@ final class KeyRoutesV1 {
             .write(PutKey.class, PutKeyResponse.class, KeyRoutesV1::put)
             .asNonBlocking(),
         Route.v1("DELETE", "/v1/keys/{key}", "deleteKey", "deletes a key")
-            .write(DeleteKey.class, DeleteKeyResponse.class, KeyRoutesV1::delete)
-            .asNonBlocking(),
-        Route.v1("GET", "/v1/key", "getKeyByQuery", "returns a key" + inQuery)
-            .read(GetKey.class, GetKeyResponse.class, KeyRoutesV1::get)
-            .asNonBlocking(),
-        Route.v1("PUT", "/v1/key", "putKeyByQuery", "sets a key" + inQuery)
-            .write(PutKey.class, PutKeyResponse.class, KeyRoutesV1::put)
-            .asNonBlocking(),
-        Route.v1("DELETE", "/v1/key", "deleteKeyByQuery", "deletes a key" + inQuery)
             .write(DeleteKey.class, DeleteKeyResponse.class, KeyRoutesV1::delete)
             .asNonBlocking(),
         Route.v1("GET", "/v1/keys", "listKeys", "lists the keys with a prefix or in a range")

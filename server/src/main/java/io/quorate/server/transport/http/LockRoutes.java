@@ -11,6 +11,7 @@ import io.quorate.server.api.LimitExceededException;
 import io.quorate.server.api.LockApi;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.security.Rule;
+import io.quorate.server.transport.http.Route.InQuery;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 record LockRoutes(Supplier<LockApi> locks) {
   record AcquireLock(
-      String name,
+      @InQuery String name,
       @JsonPropertyDescription("the ID of the lease whose end releases the lock") String lease,
       @JsonPropertyDescription("a value that others can read while the lease holds the lock")
           @Nullable String value,
@@ -77,7 +78,9 @@ record LockRoutes(Supplier<LockApi> locks) {
 
   List<Route<?, ?>> all() {
     String path = "/v1/locks/{name}";
-    return List.of(
+    return Route.withQueryVariants(
+        "/locks/{name}",
+        "/lock",
         Route.v1("PUT", path, "acquireLock", "acquires a lock, or waits for it")
             .other(Rule.AUTHENTICATED, AcquireLock.class, AcquireLockResponse.class, this::acquire),
         Route.v1("GET", path, "getLock", "returns the holder of a lock, or 404 if it has none")

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * One HTTP endpoint. Routes are used both to dispatch requests and to generate the OpenAPI
@@ -237,6 +238,38 @@ record Route<Q, A>(
         kind,
         mutating,
         true,
+        statuses,
+        requestType,
+        responseType,
+        handler);
+  }
+
+  /**
+   * Returns the routes, and a variant of each one whose path ends in {@code suffix}. The variant's
+   * path ends in {@code replacement} instead, and its name parameter is in the query string, which
+   * proxies do not normalize. If the route has a body, that parameter needs {@link InQuery}.
+   */
+  static List<Route<?, ?>> withQueryVariants(
+      String suffix, String replacement, Route<?, ?>... routes) {
+    Stream<Route<?, ?>> variants =
+        Stream.of(routes)
+            .filter(route -> route.path.endsWith(suffix))
+            .map(route -> route.queryVariant(route.path.replace(suffix, replacement)));
+    return Stream.concat(Stream.of(routes), variants).toList();
+  }
+
+  private Route<Q, A> queryVariant(String variantPath) {
+    String parameter = path.substring(path.lastIndexOf('{') + 1, path.length() - 1);
+    return new Route<>(
+        rule,
+        method,
+        variantPath,
+        operationId + "ByQuery",
+        "%s; the %s is in the query string, which proxies do not normalize"
+            .formatted(summary, parameter),
+        kind,
+        mutating,
+        nonBlocking,
         statuses,
         requestType,
         responseType,

@@ -150,8 +150,12 @@ final class Router {
       throw HttpException.invalid(
           "each % in a URL must be followed by two hexadecimal digits; found " + parameter);
     }
-    // The decoder replaces invalid UTF-8 with U+FFFD instead of throwing an exception.
-    if (text.indexOf('\uFFFD') >= 0) {
+    // The decoder replaces invalid UTF-8 with U+FFFD instead of throwing an exception, but a name
+    // may also contain that character.
+    if (text.indexOf('\uFFFD') >= 0
+        && URLDecoder.decode(parameter.replaceAll("(?i)%EF%BF%BD", "_"), StandardCharsets.UTF_8)
+                .indexOf('\uFFFD')
+            >= 0) {
       throw HttpException.invalid("the URL must be valid UTF-8; found " + parameter);
     }
     return text;

@@ -129,6 +129,30 @@ class KeyApiTest {
   }
 
   @Test
+  void anyLockOrDocumentCanBeAddressedInTheQuery() throws Exception {
+    String name = "https://a//b/../c?+ %é\uFFFD/";
+    String lease = primary.call("grantLease", "{'ttl_ms':60000}").get("id").asText();
+    String lock = "{'name':'" + name + "'";
+    String request = lock + ",'lease':'" + lease + "'}";
+    assertFields("{'acquired':true}", primary.call("acquireLockByQuery", request));
+    for (String operation : List.of("getLock", "getLockByQuery")) {
+      assertFields(
+          "{'key':'" + name + "/.lock'}", primary.call(operation, lock + "}").get("holder"));
+    }
+    assertFields("{'released':true}", primary.call("releaseLockByQuery", request));
+    primary.call("revokeLease", "{'id':'" + lease + "'}");
+
+    primary.call("createCollection", "{'collection':'pages'}");
+    String document = "{'collection':'pages','id':'" + name + "'";
+    primary.call("putDocumentByQuery", document + ",'if_absent':true}");
+    primary.call("updateDocumentByQuery", document + ",'set':{'n':1}}");
+    for (String operation : List.of("getDocument", "getDocumentByQuery")) {
+      assertFields("{'id':'" + name + "','version':2}", primary.call(operation, document + "}"));
+    }
+    assertFields("{'deleted':true}", primary.call("deleteDocumentByQuery", document + "}"));
+  }
+
+  @Test
   void aKeyReportsItsTtlAndExpires() throws Exception {
     primary.call("putKey", "{'key':'ttl','value':'v','ttl_ms':600000}");
     assertTrue(primary.call("getKey", "{'key':'ttl'}").get("ttl_ms").asLong() > 500_000);
