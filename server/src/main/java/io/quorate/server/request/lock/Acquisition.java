@@ -198,6 +198,10 @@ final class Acquisition {
     if (held == null || !holds(state)) {
       return state;
     }
+    if (seen == null || seen.getCreateRevision() != held.getCreateRevision()) {
+      // Another request has just issued this token, and its caller may be using it. Check again.
+      return new State(held, state.place, state.token, false);
+    }
     boolean current = term != 0 && TermHistory.epochOf(term) == state.token.getEpoch();
     return current ? state : write(keys.reissue(held));
   }
