@@ -245,8 +245,7 @@ class LocksTest {
       nodes.startAll();
       // The holder must be notified even if the application has blocked its callback executor.
       var blocked = new LinkedBlockingQueue<Runnable>();
-      var builder = nodes.client("n1").timeout(Duration.ofSeconds(2));
-      try (var primary = builder.callbackExecutor(blocked::add).build()) {
+      try (var primary = nodes.client("n1").callbackExecutor(blocked::add).build()) {
         var lost = loss(primary.locks().withTtl(Duration.ofSeconds(2)).acquire("held"));
         long lease = primary.leases().grant(LONG).id();
         nodes.stop("n2");
