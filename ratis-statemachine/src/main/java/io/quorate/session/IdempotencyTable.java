@@ -94,6 +94,12 @@ public final class IdempotencyTable {
     return null;
   }
 
+  /** Returns whether a request's idempotency key has a record, which may have just expired. */
+  public static boolean contains(StateReader state, RequestId id) {
+    Bytes recordKey = Keyspace.idempotencyRecord(id.getUser(), id.getIdempotencyKey());
+    return state.get(ColumnFamily.SESSION, recordKey) != null;
+  }
+
   /** Returns what is recorded for a request, if the log entry at {@code index} recorded it. */
   public static Optional<RecordedRequest> recorded(StateReader state, RequestId id, long index) {
     Bytes recordKey = Keyspace.idempotencyRecord(id.getUser(), id.getIdempotencyKey());

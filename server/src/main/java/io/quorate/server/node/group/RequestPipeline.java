@@ -4,6 +4,7 @@ import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.ReplicationModeStatus;
+import io.quorate.proto.v1.RequestId;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.cluster.status.DiskFullPolicy;
@@ -31,6 +32,7 @@ import io.quorate.server.request.write.WriteValidator;
 import io.quorate.server.security.AuthorizedKv;
 import io.quorate.server.storage.index.SearchIndexes;
 import io.quorate.server.transport.rpc.AsyncCalls;
+import io.quorate.session.IdempotencyTable;
 import io.quorate.store.CorruptStateException;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -147,7 +149,14 @@ final class RequestPipeline {
             index -> core.state.query(engine -> engine.termAt(index)).orElse(0L)),
         core.versions::negotiated,
         this::writeRejection,
+        this::isRecorded,
         core.node.authorizer());
+  }
+
+  private boolean isRecorded(RequestId id) {
+    try (var view = core.state.view()) {
+      return view.read(state -> IdempotencyTable.contains(state, id));
+    }
   }
 
   KvApi api() {

@@ -12,6 +12,7 @@ import io.quorate.command.SessionOperation;
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.RequestId;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.Deadline;
@@ -33,6 +34,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +54,7 @@ public final class WriteService implements WriteApi {
   private final WriteReplyBuilder replies;
   private final Supplier<CompletableFuture<Void>> memberVersionsKnown;
   private final Supplier<Optional<WriteRejection>> rejection;
+  private final Predicate<RequestId> isRecorded;
   private final Authorizer authorizer;
 
   /**
@@ -75,6 +78,7 @@ public final class WriteService implements WriteApi {
         replies,
         memberVersionsKnown,
         Optional::empty,
+        _ -> false,
         Authorizer.DISABLED);
   }
 
@@ -87,6 +91,7 @@ public final class WriteService implements WriteApi {
    *     older Quorate releases assign session IDs differently
    * @param rejection supplies the reason to reject writes, or empty to accept them; evaluated once
    *     per batch of writes
+   * @param isRecorded tests whether an idempotency key has a recorded result; may block
    * @param authorizer audits attempts to use another user's session or lease
    */
   public WriteService(
@@ -98,7 +103,9 @@ public final class WriteService implements WriteApi {
       WriteReplyBuilder replies,
       Supplier<CompletableFuture<Void>> memberVersionsKnown,
       Supplier<Optional<WriteRejection>> rejection,
+      Predicate<RequestId> isRecorded,
       Authorizer authorizer) {
+    this.isRecorded = isRecorded;
     this.authorizer = authorizer;
     this.rejection = rejection;
     this.consensus = consensus;
@@ -118,9 +125,16 @@ public final class WriteService implements WriteApi {
           ? forwarder.writeAll(writes, call, replyExecutor)
           : writes.stream().map(write -> forwardDuringUpgrade(write, call, replyExecutor)).toList();
     }
+    return propose(writes, rejection.get(), call, replyExecutor);
+  }
+
+  private List<CompletableFuture<WriteReply>> propose(
+      List<WriteRequest> writes,
+      Optional<WriteRejection> currentRejection,
+      RequestContext call,
+      Executor replyExecutor) {
     List<CompletableFuture<WriteReply>> replies = new ArrayList<>(writes.size());
     List<Proposer.Item> batch = new ArrayList<>(writes.size());
-    Optional<WriteRejection> currentRejection = rejection.get();
     Principal principal = call.caller().principal();
     Requester requester = Requester.of(principal.user(), principal.restricted());
     Deadline lingerUntil = call.linger().isZero() ? null : Deadline.after(call.linger());
@@ -131,8 +145,8 @@ public final class WriteService implements WriteApi {
         if (currentRejection.isPresent()
             && (!currentRejection.get().growthOnly()
                 || DiskGrowthClassifier.needsSpace(write.getOperation()))) {
-          throw RequestException.of(
-              currentRejection.get().code(), Outcome.NOT_APPLIED, currentRejection.get().reason());
+          replies.add(reject(write, proposed, currentRejection.get(), call, replyExecutor));
+          continue;
         }
         Concern concern = concerns.of(write);
         concerns.check(concern);
@@ -172,6 +186,31 @@ public final class WriteService implements WriteApi {
     }
     proposer.propose(batch);
     return replies;
+  }
+
+  /**
+   * Rejects a write, unless it needs no space because its idempotency key has a recorded result. An
+   * HTTP library may have sent the retry without the knowledge of the application, which would then
+   * be told that an applied write had no effect.
+   */
+  private CompletableFuture<WriteReply> reject(
+      WriteRequest write,
+      ProposedCommand proposed,
+      WriteRejection reason,
+      RequestContext call,
+      Executor replyExecutor) {
+    var failure = RequestException.of(reason.code(), Outcome.NOT_APPLIED, reason.reason());
+    RequestId id = reason.growthOnly() && write.hasIdempotencyKey() ? proposed.requestId() : null;
+    if (id == null) {
+      return CompletableFuture.failedFuture(failure);
+    }
+    return AsyncCalls.<WriteReply>callOn(
+            AsyncCalls.VIRTUAL_THREADS,
+            () ->
+                isRecorded.test(id)
+                    ? propose(List.of(write), Optional.empty(), call, replyExecutor).getFirst()
+                    : CompletableFuture.failedFuture(failure))
+        .whenCompleteAsync((_, _) -> {}, task -> AsyncCalls.executeOrRun(replyExecutor, task));
   }
 
   /** Forwards a write unless it has fields that a leader with an older release would ignore. */
