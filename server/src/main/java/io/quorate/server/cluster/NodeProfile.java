@@ -33,8 +33,8 @@ public record NodeProfile(
     String intended,
     String version,
     boolean allowBootstrap) {
-  /** The version of the node-to-node wire protocol. */
-  public static final int PROTOCOL = 1;
+  /** The version of the node protocol. Nodes with different versions cannot form a cluster. */
+  public static final int PROTOCOL = 2;
 
   public NodeProfile {
     initialMembers = Collections.unmodifiableSortedMap(new TreeMap<>(initialMembers));
