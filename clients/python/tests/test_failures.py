@@ -222,6 +222,13 @@ def test_a_waiter_outlasts_a_full_disk() -> None:
             client.lock("job").acquire()
 
 
+def test_a_lock_asks_for_a_majority() -> None:
+    script = Script(LEASE, ACQUIRED, FROZEN)
+    with Client(A, transport=script) as client:
+        assert client.lock("job").acquire()
+    assert script.requests[0].url.params.get("concern") == "majority"
+
+
 def test_arbitrary_names_are_never_in_the_path() -> None:
     name = "https://example.com/../a"
     script = Script(WRITTEN, WRITTEN, LEASE, ACQUIRED, FROZEN)

@@ -48,7 +48,8 @@ class AsyncLock:
     def __init__(
         self, calls: Calls, name: str, ttl: float, value: str | bytes, on_lost: LossCallback | None
     ) -> None:
-        self._calls = Calls(calls.transport, calls.timeout, "linearizable")
+        # A replaced primary does not know that its successor has granted a lock to the lease.
+        self._calls = Calls(calls.transport, calls.timeout, "linearizable", "majority")
         self._keys = KeyMethods(self._calls)
         self._name = name
         self._key = f"{name}/.lock"

@@ -44,6 +44,7 @@ final class LeaseRenewer implements LeaseKeepAlive {
       ClientContext context,
       LeaseCalls leases,
       CallOptions callOptions,
+      WriteConcern renewalConcern,
       Lease lease,
       Executor callbacks) {
     this.context = context;
@@ -54,7 +55,7 @@ final class LeaseRenewer implements LeaseKeepAlive {
     // Cap the renewal timeout so that there is time for another attempt before the lease expires.
     var third = lease.ttl().dividedBy(3);
     var capped = callOptions.timeout().compareTo(third) > 0 ? callOptions.with(third) : callOptions;
-    this.callOptions = capped.with(WriteConcern.DEFAULT);
+    this.callOptions = capped.with(renewalConcern);
   }
 
   void start() {

@@ -5,6 +5,7 @@ import io.quorate.client.Lease;
 import io.quorate.client.LeaseInfo;
 import io.quorate.client.LeaseKeepAlive;
 import io.quorate.client.Leases;
+import io.quorate.client.WriteConcern;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -64,7 +65,9 @@ record LeasesImpl(ClientContext context, LeaseCalls leases, CallOptions callOpti
   public LeaseKeepAlive autoKeepAlive(Lease lease) {
     // Use the default write concern, because a stronger one could make the renewal wait for an
     // unavailable member.
-    var renewer = new LeaseRenewer(context, leases, callOptions, lease, context.loop::runCallback);
+    var renewer =
+        new LeaseRenewer(
+            context, leases, callOptions, WriteConcern.DEFAULT, lease, context.loop::runCallback);
     renewer.start();
     return renewer;
   }

@@ -48,10 +48,15 @@ record LockCalls(ClientContext context, KvCalls kvCalls, CallOptions options, Du
     return new UnaryRpcClient(context);
   }
 
-  /** Starts renewing a lease. */
+  /**
+   * Starts renewing a lease. The renewals ask for a majority, because a replaced primary does not
+   * know that its successor has granted a lock to this lease.
+   */
   LeaseRenewer keepAlive(Lease lease) {
     // The loss of a lock must not wait for the callback executor, which the application can block.
-    var renewer = new LeaseRenewer(context, new LeaseCalls(kvCalls), options, lease, Runnable::run);
+    var renewer =
+        new LeaseRenewer(
+            context, new LeaseCalls(kvCalls), options, WriteConcern.MAJORITY, lease, Runnable::run);
     renewer.start();
     return renewer;
   }
