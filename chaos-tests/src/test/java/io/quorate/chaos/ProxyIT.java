@@ -107,6 +107,33 @@ class ProxyIT {
   }
 
   @Test
+  void thePythonClientKeepsNamesIntactIfTheProxyNormalizesPaths() throws Exception {
+    var proxy =
+        proxy(
+            cluster.nodes(),
+            config -> config.replaceFirst("https://quorate;", "https://quorate/;"));
+    call(200, request(proxy, "PUT /v1/keys/merged//slashes {'value':'v'}"));
+    assertTrue(cluster.client().kv().get("merged/slashes").valueString().isPresent());
+
+    try (var _ = cluster.client().locks().acquire("crawl/https://example.com/a")) {
+      runPython(
+          proxy,
+          """
+          name = "https://example.com/a"
+          assert not client.lock(f"crawl/{name}").acquire(0), "the lock has two holders"
+
+          client.put(name, "v")
+          assert [kv.key for kv in client.scan("https:")] == [name]
+
+          client.create_collection("pages")
+          client.replace("pages", quorate.Document(name, {}), if_revision=0)
+          client.update_document("pages", name, set={"seen": True})
+          assert client.get_documents("pages", [name])[0].metadata == {"seen": True}
+          """);
+    }
+  }
+
+  @Test
   void watchesDoNotBlockLocks() throws Exception {
     var proxy = proxy(Collections.nCopies(3, cluster.followers().getFirst()));
     for (int i = 0; i < 60; i++) {
