@@ -109,7 +109,7 @@ final class ApiCall {
    * Exempts a watch or a wait for a lock from the limits on connections and concurrent calls. The
    * service that handles it has its own limits.
    *
-   * @throws io.quorate.server.api.LimitExceededException if there are too few file descriptors
+   * @throws io.quorate.server.api.LimitExceededException if the process cannot afford it
    */
   void beginLongRequest(HttpConnectionLimit.LongRequest kind) {
     HttpConnectionLimit.of(request).exempt(request, kind);

@@ -7,6 +7,7 @@ import io.quorate.server.api.Caller;
 import io.quorate.server.api.LimitExceededException;
 import io.quorate.server.config.NodeConfig.ClientLimits;
 import io.quorate.server.security.ClientLimiter;
+import io.quorate.server.storage.disk.FileDescriptorBudget;
 import java.io.IOException;
 import java.nio.channels.SelectableChannel;
 import java.time.Duration;
@@ -45,26 +46,27 @@ final class HttpConnectionLimit
 
     private final String plural;
 
-    /** These requests may use the process's file descriptors divided by this number. */
-    private final int fileDivisor;
+    /** These requests may use the process's capacity divided by this number. */
+    private final int divisor;
 
-    LongRequest(String plural, int fileDivisor) {
+    LongRequest(String plural, int divisor) {
       this.plural = plural;
-      this.fileDivisor = fileDivisor;
+      this.divisor = divisor;
     }
   }
 
-  private static final int FILE_DIVISOR = 16;
+  /** Other connections get a smaller share, because each can buffer 32 KiB of headers. */
+  private static final int SHORT_REQUEST_DIVISOR = 16;
 
-  /** The heap that each connection requires, which is four times the size of its headers. */
-  private static final int HEAP_BYTES = 128 << 10;
+  /** The approximate heap of a connection that serves a long request. */
+  private static final int CONNECTION_BYTES = 8 << 10;
 
   private static final int RETRY_AFTER_MS = 1000;
   private static final Duration MIN_IDLE_TIME = Duration.ofSeconds(1);
   private static final Duration EVICTION_INTERVAL = Duration.ofMillis(100);
 
   private final AbstractConnector connector;
-  private final long fileLimit;
+  private final long capacity;
   private final int maxConnections;
   private final ClientLimiter clients;
   private final Map<SelectableChannel, ClientLimiter.Slot> slots = new ConcurrentHashMap<>();
@@ -81,20 +83,25 @@ final class HttpConnectionLimit
   /**
    * Creates a limit, which must be added to the connector as a bean.
    *
-   * @param fileLimit the number of files that the process may open
+   * @param capacity the result of {@link #capacityOfThisProcess}
    */
-  HttpConnectionLimit(ClientLimits limits, long fileLimit, AbstractConnector connector) {
+  HttpConnectionLimit(ClientLimits limits, long capacity, AbstractConnector connector) {
     this.connector = connector;
-    this.fileLimit = fileLimit;
-    this.maxConnections = maxConnections(limits, fileLimit);
+    this.capacity = capacity;
+    this.maxConnections = maxConnections(limits, capacity);
     this.clients = ClientLimiter.ofConnections(limits);
   }
 
   /** Returns the configured limit, or a lower one if the process cannot afford that. */
-  static int maxConnections(ClientLimits limits, long fileLimit) {
-    long affordable =
-        Math.min(fileLimit / FILE_DIVISOR, Runtime.getRuntime().maxMemory() / HEAP_BYTES);
-    return Math.clamp(affordable, 1, limits.total());
+  static int maxConnections(ClientLimits limits, long capacity) {
+    return Math.clamp(capacity / SHORT_REQUEST_DIVISOR, 1, limits.total());
+  }
+
+  /** Returns the number of connections that would exhaust the file descriptors or the heap. */
+  static long capacityOfThisProcess() {
+    return Math.min(
+        FileDescriptorBudget.ofThisProcess().limit(),
+        Runtime.getRuntime().maxMemory() / CONNECTION_BYTES);
   }
 
   static HttpConnectionLimit of(Request request) {
@@ -117,7 +124,7 @@ final class HttpConnectionLimit
   /**
    * Stops counting the connection of a request until its response is complete.
    *
-   * @throws LimitExceededException if such requests have used up their share of file descriptors
+   * @throws LimitExceededException if such requests have used up their share of the capacity
    */
   void exempt(Request request, LongRequest kind) {
     SelectableChannel channel = channelOf(request);
@@ -126,11 +133,11 @@ final class HttpConnectionLimit
   }
 
   synchronized void beginExemption(SelectableChannel channel, LongRequest kind) {
-    if (exempt.count(kind) >= fileLimit / kind.fileDivisor) {
+    if (exempt.count(kind) >= capacity / kind.divisor) {
       throw new LimitExceededException(
           RETRY_AFTER_MS,
-          "this node has no file descriptors for more than %d %s over HTTP; retry later, use another node, or raise its limit of %d open files (ulimit -n)"
-              .formatted(exempt.count(kind), kind.plural, fileLimit));
+          "this node has no file descriptors or memory for more than %d %s over HTTP; retry later, use another node, or raise its limit on open files (ulimit -n) and memory.budget"
+              .formatted(exempt.count(kind), kind.plural));
     }
     exempt.add(kind);
     ClientLimiter.Slot slot = slots.get(channel);

@@ -2,7 +2,6 @@ package io.quorate.server.transport.http;
 
 import io.quorate.server.api.StartupException;
 import io.quorate.server.security.PortGuard;
-import io.quorate.server.storage.disk.FileDescriptorBudget;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.server.Handler;
@@ -54,8 +53,8 @@ final class JettyListener implements AutoCloseable {
    */
   static JettyListener open(HttpConfig config, Handler handler, Request.Handler errors) {
     Server server = new Server(createThreadPool());
-    long fileLimit = FileDescriptorBudget.ofThisProcess().limit();
-    int maxConnections = HttpConnectionLimit.maxConnections(config.connections(), fileLimit);
+    long capacity = HttpConnectionLimit.capacityOfThisProcess();
+    int maxConnections = HttpConnectionLimit.maxConnections(config.connections(), capacity);
     ProtocolDetector detector =
         ProtocolDetector.create(
             config, Math.clamp(maxConnections / 2, 1, PortGuard.MAX_HANDSHAKES));
@@ -76,7 +75,7 @@ final class JettyListener implements AutoCloseable {
     connector.setAcceptQueueSize(ACCEPT_QUEUE_SIZE);
     connector.setIdleTimeout(config.clientTimeout().toMillis());
     server.addConnector(connector);
-    var connectionLimit = new HttpConnectionLimit(config.connections(), fileLimit, connector);
+    var connectionLimit = new HttpConnectionLimit(config.connections(), capacity, connector);
     connector.addBean(connectionLimit);
     http.addCustomizer(connectionLimit);
     // A server whose handler can be replaced treats every handler as blocking.
