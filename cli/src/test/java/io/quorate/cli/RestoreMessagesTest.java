@@ -119,7 +119,8 @@ class RestoreMessagesTest {
     try (var _ = startArchiving(file, "reinstalled")) {
       assertEquals(ExitCode.OK, CliResult.of("kv", "put", "a", "1", endpoints).code());
       CliResult.of("kv", "put", "b", "2", endpoints);
-      await().until(() -> CliResult.of("backup", "create", repository, endpoints).code() == 0);
+      var created = CliResult.of("backup", "create", repository, endpoints);
+      assertTrue(created.err().contains("backups of an unrelated cluster"), created::toString);
     }
 
     var refused = restore(file, "restored");

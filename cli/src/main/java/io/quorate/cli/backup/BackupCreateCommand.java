@@ -13,10 +13,12 @@ import io.quorate.harness.text.DurationFormat;
 import io.quorate.server.backup.BackupJob;
 import io.quorate.server.backup.BackupManifest;
 import io.quorate.server.backup.BackupStore;
+import io.quorate.server.backup.CatalogEntry;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.transport.peer.BackupSnapshotDownloader;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -67,7 +69,8 @@ final class BackupCreateCommand extends ClientCommand {
     try (var progress = new BackupProgressPrinter(terminal());
         var source = new BackupSnapshotDownloader(((ClientImpl) client)::openChannel)) {
       var backups = repository.open(progress);
-      var node = selectNode(status, backups);
+      var earlier = backups.list();
+      var node = selectNode(status, earlier);
       var result =
           new BackupJob(
                   backups, source, new BackupJob.Options(false, changeKey, (long) maxRate << 20))
@@ -84,6 +87,7 @@ final class BackupCreateCommand extends ClientCommand {
                           : node.raft().appliedIndex()));
       progress.clear();
       report(result, Duration.ofNanos(System.nanoTime() - startedAt));
+      warnIfShared(earlier, result.entry());
       return ExitCode.OK;
     }
   }
@@ -101,7 +105,7 @@ final class BackupCreateCommand extends ClientCommand {
     }
   }
 
-  private NodeStatus selectNode(ClusterStatus status, BackupStore backups) throws Exception {
+  private NodeStatus selectNode(ClusterStatus status, List<BackupStore.Listed> earlier) {
     if (!from.equals(REPLICA)) {
       return status.nodes().stream()
           .filter(node -> node.name().equals(from))
@@ -113,7 +117,7 @@ final class BackupCreateCommand extends ClientCommand {
                           .formatted(
                               from, status.nodes().stream().map(NodeStatus::name).toList())));
     }
-    var last = backups.list().reversed().stream().findFirst().map(BackupStore.Listed::backup);
+    var last = earlier.reversed().stream().findFirst().map(BackupStore.Listed::backup);
     var previousNode = last.map(BackupManifest::node).orElse("");
     return status.nodes().stream()
         // Without a leader, a node with good data may report that it is lagging.
@@ -135,6 +139,18 @@ final class BackupCreateCommand extends ClientCommand {
 
   private static boolean isRunning(NodeStatus node) {
     return node.state() == NodeStatus.State.RUNNING;
+  }
+
+  private void warnIfShared(List<BackupStore.Listed> earlier, CatalogEntry created) {
+    var root = created.timeline().root();
+    if (earlier.stream()
+        .map(BackupStore.Listed::entry)
+        .anyMatch(entry -> entry != null && !entry.timeline().root().equals(root))) {
+      output()
+          .note(
+              "%s also has backups of an unrelated cluster. To restore this one, add --cluster-id %s."
+                  .formatted(repository, BackupStore.shortId(created.groupId())));
+    }
   }
 
   private void report(BackupJob.Result result, Duration elapsed) {

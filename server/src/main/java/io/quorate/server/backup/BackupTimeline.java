@@ -79,7 +79,7 @@ public record BackupTimeline(List<Segment> segments, long startSequence) {
   }
 
   /** Returns the group id of the original cluster, from which all later ones were restored. */
-  String root() {
+  public String root() {
     return segments.getFirst().groupId;
   }
 }
