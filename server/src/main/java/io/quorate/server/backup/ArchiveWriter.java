@@ -1,5 +1,6 @@
 package io.quorate.server.backup;
 
+import com.google.common.collect.Comparators;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.StateView;
@@ -80,12 +81,10 @@ final class ArchiveWriter {
     BackupCatalog catalog = store.catalog();
     store.requireKey(catalog);
     var archive = new ArchiveStore(store);
+    requireNoLaterHistory(source, archive, catalog, term);
     Optional<End> end = findEnd(source, archive);
     TermIndex applied = source.state().applied();
     TermIndex start = end.map(End::position).orElse(applied);
-    if (start.index() > applied.index()) {
-      throw notApplied(start);
-    }
     if (end.isPresent() && !matchesLog(source, archive, end.get())) {
       String problem =
           "archive segment %s is damaged or was written by a competing primary"
@@ -107,9 +106,34 @@ final class ArchiveWriter {
     return new ArchiveWriter(source, store, term, start);
   }
 
-  private static IOException notApplied(TermIndex end) {
-    return new IOException(
-        "the archive ends at %s, which this node has not applied".formatted(end));
+  /**
+   * Fails if the repository has a higher position than this leader, because a restore chooses the
+   * history with the highest one. That happens after a forced promotion of a node that had missed
+   * an earlier promotion or restore.
+   */
+  private static void requireNoLaterHistory(
+      ArchiveSource source, ArchiveStore archive, BackupCatalog catalog, long term)
+      throws IOException {
+    // A follower's backup can be ahead of the leader's state, but not in a later term.
+    TermIndex highest =
+        catalog
+            .cluster(source.groupId())
+            .map(cluster -> cluster.head().position())
+            .filter(position -> position.term() > term)
+            .orElse(TermIndex.NONE);
+    List<ArchiveStore.Directory> directories = archive.directories(source.groupId()).reversed();
+    for (var directory : directories.stream().limit(DIRECTORIES_SEARCHED).toList()) {
+      for (SegmentInfo segment : archive.list(directory)) {
+        highest = Comparators.max(highest, segment.last());
+      }
+    }
+    if (highest.compareTo(source.state().applied()) > 0) {
+      throw new IOException(
+          ("the repository has a history that this cluster lacks, up to %s, and a restore would"
+                  + " choose it; after a forced promotion or a recovery, set backup.repository to"
+                  + " a new repository")
+              .formatted(highest));
+    }
   }
 
   /**
@@ -215,7 +239,14 @@ final class ArchiveWriter {
       throws IOException, ShippingException {
     var cursor = new LogCursor(source.state(), source.log(), position);
     for (boolean last = false; !last; ) {
-      LogBatch batch = cursor.next(SEGMENT_BYTES).orElseThrow(() -> notApplied(position));
+      LogBatch batch =
+          cursor
+              .next(SEGMENT_BYTES)
+              .orElseThrow(
+                  () ->
+                      new IOException(
+                          "the archive ends at %s, which this node has not applied"
+                              .formatted(position)));
       last = !batch.getDigest().isEmpty();
       boolean isTimeDue =
           force || Math.abs(completeUntilMs - writtenAtMs) >= IDLE_INTERVAL.toMillis();

@@ -261,6 +261,29 @@ class ArchiverTest {
   }
 
   @Test
+  void doesNotArchiveWhileARestoreWouldPreferAHistoryThatTheClusterLacks() throws Exception {
+    node.settle();
+    ArchivingNode recovered = start("n2");
+    recovered.put("first");
+    node.term = 2 * TermHistory.TERMS_PER_EPOCH;
+    node.put("in an epoch that n2 has missed");
+    node.settle();
+
+    node = recovered;
+    node.term = TermHistory.TERMS_PER_EPOCH;
+    node.put("after the recovery");
+    node.put("at a higher index than the lost history");
+    node.settle();
+
+    assertFalse(status().hasRecoveryPointMs(), status()::toString);
+    assertTrue(status().getError().contains("set backup.repository to a new"), status()::toString);
+
+    node.term = 3 * TermHistory.TERMS_PER_EPOCH;
+    node.put("after two more promotions");
+    assertCompleteAfterSettling(1, 0);
+  }
+
+  @Test
   void aNewLeaderDoesNotContinueADamagedSegment() throws Exception {
     node.settle();
     node.put("second");
