@@ -191,6 +191,11 @@ final class MirrorState implements AutoCloseable {
     return Optional.ofNullable(unusableReason);
   }
 
+  /** Returns whether the mirror has no data that log entries could continue. */
+  boolean needsFullSync() {
+    return !hasData() || unusableReason != null;
+  }
+
   /** Returns why reads are rejected at every consistency level, or empty if they are served. */
   Optional<String> notServingReason() {
     String reason = unusableReason;

@@ -3,11 +3,14 @@ package io.quorate.server.node.mirror;
 import io.quorate.proto.internal.v1.UpstreamInfo;
 import io.quorate.proto.internal.v1.UpstreamNode;
 import io.quorate.proto.v1.MirrorStatus;
+import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.TopologyNode;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.transport.peer.LogShippingClient;
 import io.quorate.status.MirrorReports;
+import io.quorate.status.NodeRole;
+import io.quorate.status.NodeState;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
@@ -57,13 +60,20 @@ final class UpstreamSelector {
     return info.getPathCount() > 0 && info.getPath(0).getMember();
   }
 
-  /** Returns the addresses to try first, and those to try only if none of the first can be used. */
+  /**
+   * Returns groups of addresses in order of preference. A mirror asks a whole group for the log
+   * before it resorts to a full sync. A mirror without usable data needs one anyway, so its groups
+   * have one address each.
+   */
   List<List<String>> candidates(List<String> preferred) {
     probes.clear();
     nextProbe = Deadline.after(PROBE_INTERVAL);
     List<String> first =
         Stream.concat(preferred.stream(), settings.upstreams().stream()).distinct().toList();
-    return List.of(first, all().stream().filter(address -> !first.contains(address)).toList());
+    List<String> rest = all().stream().filter(address -> !first.contains(address)).toList();
+    return context.state().needsFullSync()
+        ? Stream.concat(first.stream(), rest.stream()).map(List::of).toList()
+        : List.of(first, rest);
   }
 
   /** Returns the configured upstreams and then the fallbacks. Any thread may call this method. */
@@ -106,7 +116,7 @@ final class UpstreamSelector {
     if (probes.isEmpty()) {
       if (nextProbe.isPast()) {
         nextProbe = Deadline.after(PROBE_INTERVAL);
-        alternatives(current, stale).forEach(address -> probes.put(address, probe(address)));
+        alternatives(current, stale).forEach(address -> probes.put(address, probe(address, stale)));
       }
       return Optional.empty();
     }
@@ -141,13 +151,28 @@ final class UpstreamSelector {
         .toList();
   }
 
-  /** Asks a node whether it is connected to the leader of this mirror's cluster. */
-  private CompletableFuture<Boolean> probe(String address) {
+  /**
+   * Asks a node whether it is connected to the leader of this mirror's cluster, and has its log.
+   */
+  private CompletableFuture<Boolean> probe(String address, boolean stale) {
     String groupId = context.state().groupId();
     return client
         .status(address, PROBE_TIMEOUT)
-        .thenApply(status -> status.getGroupId().equals(groupId) && !status.getLeader().isEmpty())
+        .thenApply(
+            status ->
+                status.getGroupId().equals(groupId)
+                    && !status.getLeader().isEmpty()
+                    && status.getNodesList().stream()
+                        .filter(node -> node.getId().equals(status.getReportedBy()))
+                        .allMatch(node -> isWorthTrying(node, stale)))
         .exceptionally(_ -> false);
+  }
+
+  /** A witness or an impaired member also knows the leader, but would refuse the mirror. */
+  private static boolean isWorthTrying(NodeStatus member, boolean stale) {
+    NodeState state = NodeState.of(member);
+    return NodeRole.of(member) != NodeRole.WITNESS
+        && (stale || state == NodeState.RUNNING || state == NodeState.DRAINING);
   }
 
   private static Backoff next(@Nullable Backoff previous) {

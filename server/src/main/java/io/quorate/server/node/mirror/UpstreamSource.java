@@ -196,7 +196,7 @@ final class UpstreamSource implements MirrorSource {
         if (attempt.needsFullSync()) {
           syncs.add(attempt);
           // Another upstream may still have the entries that this one has purged.
-          if (!state.hasData() || state.unusableReason().isPresent()) {
+          if (state.needsFullSync()) {
             break;
           }
         } else if (attempt.hasFollowed()) {

@@ -26,6 +26,7 @@ import io.quorate.proto.internal.v1.DelegatedCaller;
 import io.quorate.proto.internal.v1.LogEntry;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.ShippedEntry;
+import io.quorate.proto.internal.v1.TailEnd;
 import io.quorate.proto.internal.v1.TailResponse;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterStatus;
@@ -34,6 +35,7 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.OpenSnapshotRequest;
+import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.PromoteMirrorRequest;
 import io.quorate.proto.v1.ReadReply;
@@ -393,6 +395,44 @@ class MirrorNodeTest {
     mirror.close();
     assertEquals("first", mirror.follow(root).start().awaitReady().get("key", LINEARIZABLE));
     assertEquals(1, mirror.mirror().getFullSyncs());
+  }
+
+  @Test
+  void aDivergedMirrorSyncsFromItsSecondUpstreamIfTheFirstIsCutOff() throws Exception {
+    TestNode root = root();
+    TestNode mirror = mirror("mirror", root);
+
+    var _ =
+        script(
+            mirror,
+            position ->
+                TailResponse.newBuilder()
+                    .setBatch(ScriptedUpstream.batchAfter(position).setDigest("00")),
+            root.address());
+
+    assertEquals("first", mirror.awaitReady().get("key", LINEARIZABLE));
+    assertEquals(1, mirror.mirror().getFullSyncs());
+  }
+
+  @Test
+  void aMirrorDoesNotLeaveItsUpstreamForAWitnessOrAMemberWithAFullDisk() throws Exception {
+    TestNode root = root();
+    TestNode mirror = mirror("mirror", root);
+    var refusal = TailEnd.newBuilder().setReason(TailEnd.Reason.UNAVAILABLE);
+    ScriptedUpstream preferred =
+        script(mirror, _ -> TailResponse.newBuilder().setEnd(refusal), root.address());
+    mirror.awaitUpstream("root");
+
+    for (var node :
+        List.of(
+            NodeStatus.newBuilder().setRole("witness").setState("running"),
+            NodeStatus.newBuilder().setRole("follower").setState("disk_full"))) {
+      preferred.status =
+          root.clusterStatus().toBuilder().setReportedBy("n2").addNodes(node.setId("n2")).build();
+      int probes = preferred.statusRequests.get();
+      soon().until(() -> preferred.statusRequests.get() >= probes + 2);
+      assertEquals(1, preferred.streams.get(), node::toString);
+    }
   }
 
   @Test

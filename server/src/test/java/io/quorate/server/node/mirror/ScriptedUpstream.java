@@ -19,9 +19,12 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
-/** An upstream that sends fixed messages on each stream, and that never knows a leader. */
+/** An upstream that sends fixed messages on each stream, and by default knows no leader. */
 final class ScriptedUpstream extends LogShippingGrpc.LogShippingImplBase implements AutoCloseable {
   final AtomicInteger checkpointRequests = new AtomicInteger();
+  final AtomicInteger statusRequests = new AtomicInteger();
+  final AtomicInteger streams = new AtomicInteger();
+  volatile ClusterStatus status = ClusterStatus.getDefaultInstance();
 
   private final GrpcServer server =
       new GrpcServer("127.0.0.1", 0, 1 << 20, new GrpcErrorMapper("fake"));
@@ -47,6 +50,7 @@ final class ScriptedUpstream extends LogShippingGrpc.LogShippingImplBase impleme
 
   @Override
   public StreamObserver<TailRequest> tail(StreamObserver<TailResponse> responses) {
+    streams.incrementAndGet();
     return new StreamObserver<>() {
       @Override
       public void onNext(TailRequest request) {
@@ -70,7 +74,8 @@ final class ScriptedUpstream extends LogShippingGrpc.LogShippingImplBase impleme
 
   @Override
   public void status(StatusRequest request, StreamObserver<ClusterStatus> reply) {
-    reply.onNext(ClusterStatus.getDefaultInstance());
+    statusRequests.incrementAndGet();
+    reply.onNext(status);
     reply.onCompleted();
   }
 
