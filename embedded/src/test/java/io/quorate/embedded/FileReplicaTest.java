@@ -8,12 +8,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.client.Consistency;
 import io.quorate.client.InvalidArgumentException;
 import io.quorate.client.Kv;
+import io.quorate.client.RestorePoint;
 import io.quorate.client.ScanOptions;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.BackupManifest;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.ProgressListener;
+import io.quorate.server.backup.RestoreJob;
 import io.quorate.server.backup.RestorePlanner;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.store.DurableFiles;
@@ -215,6 +217,25 @@ class FileReplicaTest {
     }
     assertReload("409 ", "belongs to the cluster with ID");
     assertServes("three");
+  }
+
+  @Test
+  void followsAnInPlaceRestoreBeforeTheNextBackup() throws Exception {
+    var source = startSource(Quorate.embedded());
+    var good = backUp(source, "good");
+    backUp(source, "bad");
+    startReplica();
+    assertServes("bad");
+
+    var point = new RestorePoint(repository().toString(), good.id(), good.term(), good.index());
+    var restored = source.client().admin().restore(point, _ -> {});
+    new RestoreJob(BackupStore.open(repository().toString(), null, ProgressListener.NONE), good)
+        .recordInPlace(restored.epoch());
+    synchronize();
+
+    assertReload("200 ", "\"changed\":true", good.id(), "has discarded writes");
+    assertServes("good");
+    assertReload("200 ", "\"changed\":false");
   }
 
   @Test

@@ -75,6 +75,21 @@ public final class CompleteCopyFinder {
         archive.list(plan.backup().groupId()).stream().filter(archive::canRead).toList());
   }
 
+  /**
+   * Returns whether the repository records that a restore or a forced promotion has discarded a
+   * position. An outdated copy of the repository merely ends before the position.
+   */
+  public static boolean isDiscarded(BackupStore store, String groupId, TermIndex position)
+      throws IOException {
+    return store
+        .catalog()
+        .cluster(groupId)
+        .map(BackupCatalog.Cluster::head)
+        .filter(head -> head.term() > position.term())
+        .filter(head -> !head.timeline().contains(groupId, position.term(), position.index()))
+        .isPresent();
+  }
+
   private static RequestException requireDamage(RequestException failure) {
     if (failure.error().getCode() != ErrorCode.DATA_CORRUPT) {
       throw failure;

@@ -75,7 +75,8 @@ final class RepositoryLoader {
   private ReloadResult load(
       BackupStore store, RestorePlan plan, @Nullable String skipped, TermIndex before)
       throws IOException {
-    requireSuccessor(plan, skipped);
+    boolean discarded = CompleteCopyFinder.isDiscarded(store, state.groupId(), before);
+    requireSuccessor(plan, skipped, discarded);
     if (!isServing(plan) && state.hasData() && state.unusableReason().isEmpty()) {
       applySegments(store, plan);
     }
@@ -90,7 +91,7 @@ final class RepositoryLoader {
     if (skipped != null) {
       warnings.add("serving the newest complete copy, because " + skipped);
     }
-    if (!before.equals(TermIndex.NONE) && !isInHistory(before)) {
+    if (discarded || (!before.equals(TermIndex.NONE) && !isInHistory(before))) {
       warnings.add(
           "a restore or a forced promotion has discarded writes that this replica served at index "
               + before.index());
@@ -104,8 +105,12 @@ final class RepositoryLoader {
         warnings.isEmpty() ? null : String.join("; ", warnings));
   }
 
-  /** Refuses the data of another cluster, and data that is older than what has been served. */
-  private void requireSuccessor(RestorePlan plan, @Nullable String skipped) {
+  /**
+   * Refuses the data of another cluster, and data that is older than what has been served.
+   *
+   * @param discarded whether the cluster has discarded the served data, which allows older data
+   */
+  private void requireSuccessor(RestorePlan plan, @Nullable String skipped, boolean discarded) {
     String advice = "To serve it anyway, restart this replica with an empty node.data_dir";
     String cluster = plan.backup().cluster();
     if (!cluster.equals(config.cluster())) {
@@ -118,7 +123,7 @@ final class RepositoryLoader {
           "its newest copy belongs to the cluster with ID %s, but this replica has the data of %s. %s"
               .formatted(plan.backup().groupId(), state.groupId(), advice));
     }
-    if (plan.target().compareTo(state.applied()) < 0) {
+    if (!discarded && plan.target().compareTo(state.applied()) < 0) {
       throw RequestException.refused(
           "its newest complete copy, at index %d, is older than the data of this replica%s. %s"
               .formatted(
