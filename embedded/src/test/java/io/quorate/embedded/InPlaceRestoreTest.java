@@ -93,6 +93,13 @@ class InPlaceRestoreTest {
   }
 
   @Test
+  void aRestoreOfIndexZeroIsNotMistakenForAPromotion() {
+    var admin = start("n1", Quorate.embedded()).client().admin();
+
+    assertEquals(0, admin.planRestore(new RestorePoint(repository().toString(), "first", 1, 0)));
+  }
+
+  @Test
   void restoresAPrimaryAndItsReplicas() throws Exception {
     startAPrimaryAndReplicas();
     restoreAndVerify();

@@ -244,7 +244,7 @@ final class NodeServingState implements NodeHealth {
   /**
    * Returns the information that the backup scheduler needs to decide whether this node should
    * create the next backup: the source of its data, and its rank among the eligible nodes. Returns
-   * empty if the node is not ready or is a witness.
+   * empty if the node is not ready, is a witness, or has only the cluster's initial configuration.
    */
   Optional<BackupScheduler.NodeState> backupTurn() {
     return member()
@@ -265,6 +265,7 @@ final class NodeServingState implements NodeHealth {
                       profile.name(),
                       status.getLeader(),
                       group.spec().peers().stream().map(GroupSpec.Member::name).toList()));
-            });
+            })
+        .filter(state -> state.source().index() > 0);
   }
 }

@@ -146,7 +146,7 @@ public final class PromotionCoordinator {
           (promotion, change) ->
               new PromotionExecutor(rpc, promotion, change, startNanos).run(states));
     }
-    return request.getBackupIndex() > 0
+    return request.getBackupTerm() > 0
         ? restore.run(request)
         : new PromotionExecutor(rpc, request, null, startNanos).run(states);
   }
