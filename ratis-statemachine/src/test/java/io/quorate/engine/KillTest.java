@@ -34,6 +34,7 @@ class KillTest {
             Engine.open(
                 Path.of(args[0] + "-shadow-" + ProcessHandle.current().pid()), StoreOptions.SMALL);
         Engine engine = Engine.open(Path.of(args[0]), StoreOptions.SMALL)) {
+      requireClean(engine);
       engine.enableHeaderIndex();
       long applied = engine.applied().index();
       System.out.println("open " + applied);
@@ -48,7 +49,15 @@ class KillTest {
           engine.apply(1, index, entry);
         }
       }
+      requireClean(engine);
       System.out.println("done " + engine.digest().root() + " " + shadow.digest().root());
+    }
+  }
+
+  /** Checks the records against the digest, and the header index against the records. */
+  private static void requireClean(Engine engine) {
+    try (StateView view = engine.view()) {
+      assertTrue(view.scrub().isClean());
     }
   }
 
