@@ -220,6 +220,19 @@ class FileReplicaTest {
   }
 
   @Test
+  void aFullDiskStopsReloadsButNotReads() throws Exception {
+    var source = startSource(Quorate.embedded());
+    backUp(source, "one");
+    startReplica().close();
+    backUp(source, "two");
+
+    startReplica(Quorate.embedded().set("disk.min_free_bytes", "1024TiB"));
+
+    assertReload("409 ", "the disk is full", "keeps serving");
+    assertServes("one");
+  }
+
+  @Test
   void followsAnInPlaceRestoreBeforeTheNextBackup() throws Exception {
     var source = startSource(Quorate.embedded());
     var good = backUp(source, "good");

@@ -16,6 +16,8 @@ import io.quorate.server.backup.RestoreJob;
 import io.quorate.server.backup.RestorePlan;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.shipping.ShippingException;
+import io.quorate.server.storage.disk.DiskSpace;
+import io.quorate.server.storage.disk.DiskSpaceMonitor;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.StorageException;
 import io.quorate.store.StorageFullException;
@@ -40,12 +42,14 @@ final class RepositoryLoader {
 
   private final NodeConfig config;
   private final MirrorState state;
+  private final DiskSpaceMonitor disk;
   private final BooleanSupplier cancelled;
   private final LongAdder fullCopies = new LongAdder();
 
-  RepositoryLoader(NodeConfig config, MirrorState state, BooleanSupplier cancelled) {
-    this.config = config;
-    this.state = state;
+  RepositoryLoader(MirrorContext context, BooleanSupplier cancelled) {
+    this.config = context.config();
+    this.state = context.state();
+    this.disk = context.disk();
     this.cancelled = cancelled;
   }
 
@@ -55,6 +59,10 @@ final class RepositoryLoader {
 
   /** Loads the repository. The result is durable, so a restart never serves older data. */
   ReloadResult load() throws IOException {
+    // After a failed write, the data must be reopened, which a full disk would prevent.
+    if (disk.space() == DiskSpace.FULL && state.local().isOpen()) {
+      throw RequestException.refused("the disk is full; add space to node.data_dir");
+    }
     boolean openFailed = !state.local().isOpen() && state.unusableReason().isEmpty();
     if (openFailed || state.local().diskFullReason().isPresent()) {
       state.reopen();

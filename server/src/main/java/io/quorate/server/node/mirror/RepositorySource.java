@@ -54,7 +54,7 @@ final class RepositorySource implements MirrorSource {
     this.state = context.state();
     this.name = context.config().node().name();
     this.repository = context.config().mirror().repository();
-    this.loader = new RepositoryLoader(context.config(), state, () -> closed);
+    this.loader = new RepositoryLoader(context, () -> closed);
     state.keepReplacedDataForScans();
   }
 
