@@ -33,8 +33,10 @@ class GuaranteesPageTest {
 
   @Test
   void linkedTestsExist() throws IOException {
-    var links = TestLink.findAll(PAGE, Files.readString(PAGE));
-    assertEquals(List.of(), links.stream().filter(link -> !link.exists()).toList());
+    for (Path page : List.of(PAGE, Path.of("..", "docs", "testing.md"))) {
+      var links = TestLink.findAll(page, Files.readString(page));
+      assertEquals(List.of(), links.stream().filter(link -> !link.exists()).toList());
+    }
   }
 
   @Test
