@@ -92,13 +92,16 @@ class RevocationTest {
             () -> former.request("GET /v1/debug/config"),
             () -> former.call(ClusterGrpc.getPromoteReplicaMethod(), "accept_loss: true"),
             () -> former.call(SnapshotsGrpc.getOpenMethod(), "reader_id: 'a'"),
-            () -> otherNode.request(RECOVER));
+            () -> otherNode.request(RECOVER),
+            () -> former.request("PUT /v1/replication/auto-failover {'enabled':false}"),
+            () -> former.request("PUT /v1/replication/mode {'mode':'async'}"));
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var results = threads.invokeAll(attempts);
       for (var result : results) {
         assertRefused(result.get(), stale, "");
       }
       assertRefused(results.getFirst().get(), stale, "recover apply --accept-loss");
+      assertRefused(results.getLast().get(), stale, "replication mode async");
     }
     for (String allowed :
         List.of("GET /v1/cluster", "GET /metrics", "POST /v1/cluster/recover {'dry_run':true}")) {
