@@ -4,6 +4,7 @@ import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.proto.internal.v1.PromotionStepRequest;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.LeaderSelection;
 import io.quorate.proto.v1.PromoteMirrorReply;
 import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
@@ -164,8 +165,7 @@ final class NodeAdmin {
     if (promotions == null || cause != null) {
       throw RequestException.unavailable(cause == null ? serving.waitingFor() : cause);
     }
-    // A lossless promotion needs a quorum, and keeps every acknowledged revocation.
-    if (!request.getDryRun() && (request.getAcceptLoss() || request.getRecovery())) {
+    if (needsConfirmation(request)) {
       authorizer.confirm(caller, commandOf(request));
     }
     PromotionReply reply = promotions.promote(request);
@@ -186,12 +186,28 @@ final class NodeAdmin {
     return reply;
   }
 
+  /**
+   * A lossless promotion needs a quorum, and keeps every acknowledged revocation. The other members
+   * do not check its caller though, so it must not weaken their durability or failover.
+   */
+  private static boolean needsConfirmation(PromotionRequest request) {
+    return !request.getDryRun()
+        && (request.getAcceptLoss()
+            || request.getRecovery()
+            || !request.getMode().isEmpty()
+            || request.getLeaderSelection() == LeaderSelection.APPOINTED);
+  }
+
   private static String commandOf(PromotionRequest request) {
+    String acceptLoss = request.getAcceptLoss() ? " --accept-loss" : "";
     if (request.getRecovery()) {
-      return request.getAcceptLoss() ? "recover apply --accept-loss" : "recover apply";
+      return "recover apply" + acceptLoss;
     }
     if (request.getBackupIndex() > 0) {
       return restoreCommand("REPOSITORY", request.getBackupIndex());
+    }
+    if (request.getLeaderSelection() == LeaderSelection.APPOINTED) {
+      return "replication auto-failover off";
     }
     if (request.getMode().isEmpty()) {
       String node = request.getNode();
@@ -199,7 +215,7 @@ final class NodeAdmin {
           "replication", "promote", node.isEmpty() ? "" : "--node", node, "--accept-loss");
     }
     String quorum = request.getSyncQuorum() == 0 ? "" : " --sync-quorum " + request.getSyncQuorum();
-    return CommandText.of("replication", "mode", request.getMode()) + quorum + " --accept-loss";
+    return CommandText.of("replication", "mode", request.getMode()) + quorum + acceptLoss;
   }
 
   private static String restoreCommand(String repository, long index) {
