@@ -160,6 +160,10 @@ class RevocationTest {
     for (var entry : commands.entrySet()) {
       assertRefused(client.request(entry.getKey()), primary, entry.getValue());
     }
+    assertRefused(
+        client.call(ClusterGrpc.getPromoteReplicaMethod(), "backup_term: 1 accept_loss: true"),
+        primary,
+        "backup restore REPOSITORY --in-place --index 0 --accept-loss");
     String dryRun = "mode: 'sync' accept_loss: true dry_run: true";
     assertEquals(
         "INVALID_ARGUMENT", client.call(ClusterGrpc.getPromoteReplicaMethod(), dryRun).code());
