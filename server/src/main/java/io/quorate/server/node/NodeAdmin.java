@@ -203,7 +203,7 @@ final class NodeAdmin {
     if (request.getRecovery()) {
       return "recover apply" + acceptLoss;
     }
-    if (request.getBackupIndex() > 0) {
+    if (request.getBackupTerm() > 0) {
       return restoreCommand("REPOSITORY", request.getBackupIndex());
     }
     if (request.getLeaderSelection() == LeaderSelection.APPOINTED) {
