@@ -119,6 +119,18 @@ public final class ClusterControl {
     return certificates.clientOptions(name);
   }
 
+  /**
+   * Returns options with which a client presents a node's own certificate. A node that cannot reach
+   * a majority requires it for a recovery, a promotion that accepts loss, or a backup.
+   *
+   * @param node the node's name
+   * @return the options, for {@link io.quorate.client.QuorateClientBuilder#tls}
+   * @throws IllegalStateException if {@link QuorateCluster#tls} is not set
+   */
+  public TlsOptions nodeTlsOptions(String node) {
+    return certificates().clientOptions(processes.node(node).name());
+  }
+
   private CertificateDirectory certificates() {
     if (!processes.file().tls()) {
       throw new IllegalStateException(

@@ -170,6 +170,18 @@ class QuorateAutoConfigurationTest {
     }
 
     @Test
+    void authenticatesWithTheCertificateOfANode() {
+      var files = cluster.nodeTlsOptions("n1");
+      assertHealthyAs(
+          "n1",
+          secured.withPropertyValues(
+              "spring.ssl.bundle.pem.db.keystore.certificate=file:"
+                  + files.certificateFile().orElseThrow(),
+              "spring.ssl.bundle.pem.db.keystore.private-key=file:"
+                  + files.keyFile().orElseThrow()));
+    }
+
+    @Test
     void authenticatesWithAToken() {
       admin.admin().auth().createUser("bearer", List.of());
       var token = admin.admin().auth().createToken("bearer", "test");
