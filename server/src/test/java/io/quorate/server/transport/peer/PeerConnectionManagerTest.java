@@ -249,7 +249,7 @@ class PeerConnectionManagerTest {
                         .setPut(PutResult.newBuilder().setPrevious(previous)))
                 .build());
     Error error = response.join().getForwarded().getResults(0).getError();
-    assertEquals(ErrorCode.TOO_LARGE, error.getCode());
+    assertEquals(ErrorCode.RESULT_TOO_LARGE, error.getCode());
     assertEquals(Outcome.APPLIED, error.getOutcome());
     assertEquals(12, error.getIndex());
     assertEquals(7, send(TERM).join().getTerm().getTerm());
