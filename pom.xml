@@ -68,8 +68,8 @@
     <format.skip>false</format.skip>
     <!-- If true, no AOT cache is recorded, and programs start more slowly unless the existing caches are still valid. -->
     <quorate.aot.skip>false</quorate.aot.skip>
-    <!-- Recording the cache for nodes pays off only in the tiers that start hundreds of them. -->
-    <quorate.aot.nodes.skip>true</quorate.aot.nodes.skip>
+    <!-- Recording the cache for nodes pays off in the tests, but not for the launcher's first cluster. -->
+    <quorate.aot.nodes.skip>${quorate.aot.skip}</quorate.aot.nodes.skip>
 
     <!-- The newest versions with published executables: gRPC 1.84+ lacks protoc-gen-grpc-java, and protobuf 4.36.0 lacks protoc. -->
     <grpc.version>1.83.1</grpc.version>
@@ -717,6 +717,7 @@
         <maven.source.skip>true</maven.source.skip>
         <maven.compiler.showWarnings>false</maven.compiler.showWarnings>
         <quorate.aot.skip>true</quorate.aot.skip>
+        <quorate.aot.nodes.skip>true</quorate.aot.nodes.skip>
         <!-- The test sources to compile. javac adds the sources that they refer to. -->
         <quick.sources>**/*.java</quick.sources>
       </properties>
@@ -834,7 +835,6 @@
       <properties>
         <unit.tags>!soak</unit.tags>
         <it.tags>!(consensus | primary | storage | nemesis)</it.tags>
-        <quorate.aot.nodes.skip>${quorate.aot.skip}</quorate.aot.nodes.skip>
       </properties>
       <build>
         <plugins>
@@ -882,7 +882,6 @@
         <unit.skip>true</unit.skip>
         <it.tags>${part}</it.tags>
         <it.forks>1</it.forks>
-        <quorate.aot.nodes.skip>${quorate.aot.skip}</quorate.aot.nodes.skip>
       </properties>
     </profile>
     <!-- Every test of every tier at its full count, with a random seed. Takes hours. -->
@@ -898,7 +897,6 @@
         <unit.tags>any() | none()</unit.tags>
         <it.tags>any() | none()</it.tags>
         <it.forks>1</it.forks>
-        <quorate.aot.nodes.skip>${quorate.aot.skip}</quorate.aot.nodes.skip>
         <quorate.seed>random</quorate.seed>
       </properties>
     </profile>
