@@ -95,16 +95,17 @@ public final class WriteConcernWaiter {
 
   /** Returns the write concern if it covers a majority, and the concern MAJORITY otherwise. */
   Concern atLeastMajority(Concern concern) {
-    return switch (concern.getKind()) {
-      case MAJORITY, ALL -> concern;
-      case MEMBERS ->
-          consensus.commitPolicy().commitsByMajority()
-                  || 2 * concern.getMembers() > memberIds(consensus.membership()).size()
-              ? concern
-              : concern.toBuilder().setKind(Concern.Kind.MAJORITY).clearMembers().build();
-      case LOCAL, DEFAULT, UNRECOGNIZED ->
-          Concern.newBuilder().setKind(Concern.Kind.MAJORITY).build();
-    };
+    boolean covers =
+        switch (concern.getKind()) {
+          case MAJORITY, ALL -> true;
+          case MEMBERS ->
+              consensus.commitPolicy().commitsByMajority()
+                  || 2 * concern.getMembers() > memberIds(consensus.membership()).size();
+          case LOCAL, DEFAULT, UNRECOGNIZED -> false;
+        };
+    return covers
+        ? concern
+        : concern.toBuilder().setKind(Concern.Kind.MAJORITY).clearMembers().build();
   }
 
   /**

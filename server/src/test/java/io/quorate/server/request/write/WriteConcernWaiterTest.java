@@ -92,6 +92,17 @@ class WriteConcernWaiterTest {
     }
   }
 
+  @Test
+  void raisingAConcernToAMajorityKeepsWaitingForTheApply() {
+    var concerns =
+        new WriteConcernWaiter(group, new ReplicationTracker(Runnable::run), joining::contains);
+    for (Concern.Kind kind : List.of(Concern.Kind.DEFAULT, Concern.Kind.LOCAL)) {
+      assertEquals(
+          concern(Concern.Kind.MAJORITY, 0, true),
+          concerns.atLeastMajority(concern(kind, 0, true)));
+    }
+  }
+
   @AfterEach
   void close() {
     proposer.close();
