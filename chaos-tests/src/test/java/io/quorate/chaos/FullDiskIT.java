@@ -16,6 +16,7 @@ import io.quorate.client.WatchEvent;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
@@ -33,7 +34,7 @@ class FullDiskIT {
     "space left", "could not be applied", "Log already failed", "StateMachineUpdater", "RaftLog"
   };
 
-  private static final int MEGABYTES = 160;
+  private static final int MEGABYTES = 256;
 
   /**
    * The number of concurrent puts. It is high enough to fill the disks before the nodes' periodic
@@ -47,6 +48,7 @@ class FullDiskIT {
     var disks = new HashMap<ClusterNode, TmpfsDisk>();
     Cluster.named("full-disk")
         .set("disk.ballast_bytes", "4MiB")
+        .set("disk.min_free_bytes", "64MiB")
         .beforeStart(cluster -> mount(cluster, disks))
         .allowErrors(DISK_FULL_ERRORS)
         .run(cluster -> fillAndFree(cluster, disks));
@@ -134,34 +136,41 @@ class FullDiskIT {
 
   private void fillAndFree(Cluster cluster, Map<ClusterNode, TmpfsDisk> disks) throws Exception {
     try (var load = BackgroundWriters.start(cluster.client(), 2)) {
-      load.awaitAcknowledged(50);
-      var full = cluster.leader();
-      var pid = full.pid();
-      var disk = Objects.requireNonNull(disks.get(full));
-      Await.until(
-          full + " has created its ballast file",
-          Cluster.TIMEOUT,
-          () -> Files.exists(full.data().resolve("ballast")),
-          cluster::describe);
-      disk.fill();
-      Await.until(
-          "a node other than " + full + " is the leader",
-          Cluster.TIMEOUT,
-          () -> cluster.readyLeader().filter(leader -> leader != full).isPresent(),
-          cluster::describe);
-      load.awaitAcknowledged(200);
-      Await.until(
-          full + " reports a full disk",
-          Cluster.TIMEOUT,
-          () -> cluster.status(full).state() == NodeStatus.State.DISK_FULL,
-          cluster::describe);
-      TestLog.line("%s: %s", full, cluster.status(full).reason().orElse(""));
-      disk.free();
-      cluster.awaitAllServing();
+      // First the space falls below the minimum while all writes still succeed. Then it runs out.
+      for (var runsOut : List.of(false, true)) {
+        load.awaitAcknowledged(50);
+        var full = cluster.leader();
+        var pid = full.pid();
+        var disk = Objects.requireNonNull(disks.get(full));
+        Await.until(
+            full + " has created its ballast file",
+            Cluster.TIMEOUT,
+            () -> Files.exists(full.data().resolve("ballast")),
+            cluster::describe);
+        if (runsOut) {
+          disk.fill();
+        } else {
+          disk.fillLeaving(48 << 20);
+        }
+        Await.until(
+            "a node other than " + full + " is the leader",
+            Cluster.TIMEOUT,
+            () -> cluster.readyLeader().filter(leader -> leader != full).isPresent(),
+            cluster::describe);
+        load.awaitAcknowledged(200);
+        Await.until(
+            full + " reports a full disk",
+            Cluster.TIMEOUT,
+            () -> cluster.status(full).state() == NodeStatus.State.DISK_FULL,
+            cluster::describe);
+        TestLog.line("%s: %s", full, cluster.status(full).reason().orElse(""));
+        disk.free();
+        cluster.awaitAllServing();
+        assertEquals(pid, full.pid(), "the node should recover without a restart");
+      }
       load.awaitAcknowledged(50);
       load.stop();
       load.verify(cluster);
-      assertEquals(pid, full.pid(), "the node should recover without a restart");
     }
   }
 }

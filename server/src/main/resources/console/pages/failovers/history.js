@@ -39,6 +39,7 @@ const BY_TRIGGER = {
   demote: (from) => `${from} was being demoted`,
   witness: (from) => `The witness ${from} handed over leadership`,
   differs: (from) => `The data on ${from} differed from the majority`,
+  disk_full: (from) => `The disk of ${from} was full`,
   lost_quorum: (from) => `${from} lost contact with the majority`,
   timeout: (from) => `Heartbeats from ${from} stopped`,
   promotion: (_, to) => `${to} was promoted`,
@@ -67,7 +68,7 @@ export function categoryOf({ trigger, kind }) {
   if (["promotion", "restore"].includes(trigger)) return CATEGORIES.manual;
   // Records of older releases have no kind.
   const requested = kind
-    ? kind === "asked" && trigger !== "differs"
+    ? kind === "asked" && !["differs", "disk_full"].includes(trigger)
     : ["transfer", "step_down", "drain", "stop", "remove", "demote"].includes(trigger);
   return requested ? CATEGORIES.planned : CATEGORIES.unplanned;
 }

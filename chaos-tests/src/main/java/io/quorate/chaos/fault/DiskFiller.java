@@ -27,6 +27,16 @@ final class DiskFiller {
     }
   }
 
+  /** Writes until about the given number of bytes is left. */
+  void fillLeaving(long bytes) throws IOException {
+    try (var out =
+        Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
+      while (Files.getFileStore(file).getUsableSpace() >= bytes + BLOCK) {
+        out.write(new byte[BLOCK]);
+      }
+    }
+  }
+
   private static void fill(FileChannel channel, int size) {
     try {
       while (channel.write(ByteBuffer.allocate(size)) == size) {

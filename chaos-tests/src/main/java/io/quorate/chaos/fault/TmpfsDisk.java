@@ -25,6 +25,11 @@ public final class TmpfsDisk implements AutoCloseable {
     filler.fill();
   }
 
+  /** Writes until about the given number of bytes is left. */
+  public void fillLeaving(long bytes) throws IOException {
+    filler.fillLeaving(bytes);
+  }
+
   /** Releases the space that {@link #fill} allocated. */
   public void free() throws IOException {
     filler.free();

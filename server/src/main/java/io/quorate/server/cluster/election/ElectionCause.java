@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * The explanation of a leader change, derived from what the nodes observed.
  *
  * @param trigger the event that started the election: bootstrap, timeout, process_gone, transfer,
- *     step_down, drain, stop, differs, remove, demote, witness, disk_stalled, restart, lost_quorum,
- *     promotion or unknown
+ *     step_down, drain, stop, differs, remove, demote, witness, disk_full, disk_stalled, restart,
+ *     lost_quorum, promotion or unknown
  * @param kind the category of the root cause: process_gone, link_lost, pause, gc, disk_stall,
  *     asked, founded, restarted or unknown
  * @param cause a one-sentence explanation for operators
@@ -168,6 +168,7 @@ record ElectionCause(String trigger, String kind, String cause) {
               formerName
                   + " is a witness; it was elected because it had the most recent log, and"
                   + " transferred leadership to a member with data";
+          case "disk_full" -> "the disk of " + formerName + " is full";
           case "disk_stalled" -> "the disk of " + formerName + " stalled: " + intent.getReason();
           default -> formerName + " gave up leadership (" + trigger + ")" + requestedBy;
         };

@@ -42,7 +42,7 @@ public final class LeadershipTransfer {
   }
 
   /**
-   * Tries to transfer leadership before this node stops or halts. Failures are logged instead of
+   * Tries to transfer leadership because this node is unfit to lead. Failures are logged instead of
    * thrown.
    *
    * @return true if this node is not the leader when the method returns

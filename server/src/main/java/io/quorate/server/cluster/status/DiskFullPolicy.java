@@ -13,7 +13,8 @@ import java.util.function.Supplier;
 /**
  * Decides whether the leader must reject writes that increase the data size. Such writes are
  * rejected when the reachable voters with free disk space are no longer a majority. A single full
- * disk affects only that node, which stops replicating while the others continue.
+ * disk affects only that node. If that node is the leader, it should step down before the writes
+ * have used up its remaining space.
  */
 public final class DiskFullPolicy {
   /**
@@ -24,6 +25,15 @@ public final class DiskFullPolicy {
   private static final Map<DiskSpace, Integer> POLLS_PER_QUERY =
       Map.of(DiskSpace.OK, 25, DiskSpace.LOW, 5, DiskSpace.FULL, 1);
 
+  /**
+   * The number of polls before the first attempt to step down. When all disks fill up together, the
+   * other members report it within that time, and the leader stays.
+   */
+  private static final int POLLS_BEFORE_STEP_DOWN = 5;
+
+  /** The number of polls between attempts to step down, each of which may pause writes. */
+  private static final int POLLS_PER_STEP_DOWN = 50;
+
   private final Replicator replicator;
   private final Supplier<DiskSpace> space;
   private volatile Optional<String> rejectionReason = Optional.empty();
@@ -33,6 +43,12 @@ public final class DiskFullPolicy {
    * polling thread.
    */
   private int polls;
+
+  /**
+   * The number of consecutive polls at which this leader's disk was full and all writes were
+   * allowed. Accessed only by the polling thread.
+   */
+  private int pollsWhileFull;
 
   /**
    * Creates the policy that rejects writes when too many voters have full disks. Initially, all
@@ -59,15 +75,21 @@ public final class DiskFullPolicy {
    * periodically, always by the same thread.
    *
    * @param status supplies the cluster status; may block briefly or throw
+   * @return whether this node should now try to transfer leadership
    */
-  public void poll(Supplier<ClusterStatus> status) {
+  public boolean poll(Supplier<ClusterStatus> status) {
     if (!replicator.leadership().isLeader()) {
       rejectionReason = Optional.empty();
       polls = 0;
-    } else if (polls++ % POLLS_PER_QUERY.getOrDefault(space.get(), 1) == 0
-        || rejectionReason.isPresent()) {
+      pollsWhileFull = 0;
+      return false;
+    }
+    DiskSpace local = space.get();
+    if (polls++ % POLLS_PER_QUERY.getOrDefault(local, 1) == 0 || rejectionReason.isPresent()) {
       rejectionReason = evaluate(status.get().getNodesList());
     }
+    pollsWhileFull = local == DiskSpace.FULL && rejectionReason.isEmpty() ? pollsWhileFull + 1 : 0;
+    return pollsWhileFull % POLLS_PER_STEP_DOWN == POLLS_BEFORE_STEP_DOWN;
   }
 
   static Optional<String> evaluate(List<NodeStatus> nodes) {

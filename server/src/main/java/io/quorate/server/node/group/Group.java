@@ -174,11 +174,13 @@ public final class Group implements AutoCloseable {
             "quorate-setting-warnings",
             OverriddenSettingWarnings.LOG_INTERVAL,
             settingWarnings::logChanges));
-    resources.add(
-        new PeriodicTask(
-            "quorate-full-disks",
-            FULL_DISKS_INTERVAL,
-            () -> requests.diskFullPolicy.poll(this::clusterStatus)));
+    resources.add(new PeriodicTask("quorate-full-disks", FULL_DISKS_INTERVAL, this::checkDisks));
+  }
+
+  private void checkDisks() {
+    if (requests.diskFullPolicy.poll(this::clusterStatus)) {
+      leadership.transfer.tryStepDown("disk_full", core.config.election().transferTimeout());
+    }
   }
 
   /**

@@ -19,6 +19,7 @@ class DiskFullPolicyTest {
   private ClusterStatus status = ClusterStatus.getDefaultInstance();
   private DiskSpace space = DiskSpace.OK;
   private int statusQueries;
+  private int stepDowns;
   private final DiskFullPolicy policy = new DiskFullPolicy(raft, () -> space);
 
   private ClusterStatus queryStatus() {
@@ -34,7 +35,7 @@ class DiskFullPolicyTest {
             .addNodes(node("b", b))
             .addNodes(node("c", c))
             .build();
-    policy.poll(this::queryStatus);
+    stepDowns += policy.poll(this::queryStatus) ? 1 : 0;
     return policy.rejectionReason();
   }
 
@@ -50,6 +51,19 @@ class DiskFullPolicyTest {
   @Test
   void allowsWritesWithOneFullDisk() {
     assertEquals(Optional.empty(), poll("disk_full", "running", "running"));
+  }
+
+  @Test
+  void aFullLeaderStepsDownOnlyWhileAMajorityHasFreeSpace() {
+    poll("disk_full", "running", "running");
+    for (int i = 0; i < 100; i++) {
+      poll("disk_full", "disk_full", "running");
+    }
+    assertEquals(0, stepDowns, "the disks filled up together");
+    for (int i = 0; i < 100; i++) {
+      poll("disk_full", "running", "running");
+    }
+    assertEquals(2, stepDowns, "one attempt and one retry");
   }
 
   @Test
