@@ -28,7 +28,6 @@
     <module>tls</module>
     <module>ratis-statemachine</module>
     <module>server</module>
-    <module>history</module>
     <module>client</module>
     <module>checker</module>
     <module>embedded</module>
@@ -101,11 +100,6 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-client</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-history</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -641,7 +635,7 @@
                 <configuration>
                   <compilerArgs combine.children="append">
                     <arg>-Xdoclint:${javadoc.checks}</arg>
-                    <arg>-Xdoclint/package:-io.quorate.client.internal</arg>
+                    <arg>-Xdoclint/package:-io.quorate.client.internal,-io.quorate.history</arg>
                   </compilerArgs>
                 </configuration>
               </execution>

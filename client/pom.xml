@@ -28,11 +28,6 @@
       <groupId>io.quorate</groupId>
       <artifactId>quorate-tls</artifactId>
     </dependency>
-    <!-- Needed for history recording. This module has no dependencies of its own. -->
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-history</artifactId>
-    </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty-shaded</artifactId>
@@ -46,6 +41,10 @@
       <groupId>com.google.guava</groupId>
       <artifactId>guava</artifactId>
       <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.google.errorprone</groupId>
+      <artifactId>error_prone_annotations</artifactId>
     </dependency>
     <dependency>
       <groupId>io.opentelemetry</groupId>

@@ -7,7 +7,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import org.junit.jupiter.api.Test;
 
 /**
- * Enforces the module's dependency rules. If this test fails, discuss the design instead of adding
+ * Enforces the package's dependency rules. If this test fails, discuss the design instead of adding
  * an exclusion.
  */
 class ArchitectureTest {
