@@ -25,7 +25,6 @@
   <modules>
     <module>bom</module>
     <module>proto</module>
-    <module>tls</module>
     <module>ratis-statemachine</module>
     <module>server</module>
     <module>client</module>
@@ -100,11 +99,6 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-client</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-tls</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -10,11 +10,12 @@
   </parent>
   <artifactId>quorate-proto</artifactId>
   <name>Quorate: proto</name>
-  <description>The gRPC protocol definitions and the stubs generated from them</description>
+  <description>The gRPC protocol, and the code that clients and servers share</description>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <test.jvm.args></test.jvm.args>
+    <jdk17.tests.phase>integration-test</jdk17.tests.phase>
   </properties>
 
   <dependencies>
@@ -33,6 +34,10 @@
     <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
     </dependency>
   </dependencies>
 
@@ -65,18 +70,6 @@
             </goals>
           </execution>
         </executions>
-      </plugin>
-      <!-- Nearly all code in this module is generated, so lint and Error Prone are disabled. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <showWarnings>false</showWarnings>
-          <compilerArgs combine.self="override">
-            <arg>-Xlint:none</arg>
-          </compilerArgs>
-          <annotationProcessorPaths combine.self="override"/>
-        </configuration>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

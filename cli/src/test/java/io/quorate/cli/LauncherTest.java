@@ -45,7 +45,7 @@ class LauncherTest {
         sourceTree(
             """
             echo '[INFO] Scanning for projects...'
-            echo '[INFO] --- maven-compiler-plugin:3.16.0:compile (default-compile) @ quorate-tls ---'
+            echo '[INFO] --- maven-compiler-plugin:3.16.0:compile (default-compile) @ quorate-proto ---'
             echo '[INFO] --- compiler:3.16.0:compile (default-compile) @ quorate-server ---'
             echo '[ERROR] cannot find symbol'
             exit 1
@@ -55,7 +55,7 @@ class LauncherTest {
     assertLinesMatch(
         List.of(
             "quorate: building.*",
-            ".* s] compiling tls",
+            ".* s] compiling proto",
             ".* s] compiling server",
             "[ERROR] cannot find symbol",
             ".* the build failed.*"),
