@@ -28,7 +28,6 @@
     <module>ratis-statemachine</module>
     <module>server</module>
     <module>client</module>
-    <module>checker</module>
     <module>embedded</module>
     <module>harness</module>
     <module>cli</module>
@@ -114,11 +113,6 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-embedded</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-checker</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -23,10 +23,6 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-checker</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
       <artifactId>quorate-harness</artifactId>
     </dependency>
     <!-- The tests launch the command line, and start nodes from its runnable jar. -->

@@ -27,10 +27,6 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-checker</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
       <artifactId>quorate-harness</artifactId>
     </dependency>
     <!-- `kv verify` queries each node directly, which the client API does not support. -->

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-harness</artifactId>
   <name>Quorate: harness</name>
-  <description>Local clusters, fault injection, failure drills and a load generator</description>
+  <description>Local clusters, fault injection, failure drills, history checkers and a load generator</description>
 
   <dependencies>
     <dependency>
@@ -23,8 +23,9 @@
       <artifactId>quorate-server</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-checker</artifactId>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-core</artifactId>
+      <version>${jackson.version}</version>
     </dependency>
     <!-- Records the latencies of many threads without locking. -->
     <dependency>

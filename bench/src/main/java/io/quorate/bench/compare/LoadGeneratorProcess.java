@@ -86,7 +86,7 @@ public final class LoadGeneratorProcess implements AutoCloseable {
     command.addAll(List.of("-Xms512m", "-Xmx512m", "-XX:+UseSerialGC"));
     command.addAll(
         List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"));
-    var generator = "target/classes:../harness/target/classes:../checker/target/classes";
+    var generator = "target/classes:../harness/target/classes";
     command.addAll(List.of("-cp", generator + ":" + libraries + "/*"));
     command.add(LoadGeneratorProcess.class.getName());
     process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
