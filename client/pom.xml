@@ -128,7 +128,7 @@
         <configuration>
           <oldVersion>
             <file>
-              <path>${project.basedir}/../compatibility/quorate-client.jar</path>
+              <path>${project.basedir}/baseline/quorate-client.jar</path>
             </file>
           </oldVersion>
           <newVersion>

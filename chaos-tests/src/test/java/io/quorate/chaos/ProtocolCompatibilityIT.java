@@ -49,7 +49,7 @@ class ProtocolCompatibilityIT {
                 BUF.toString(),
                 "breaking",
                 sources.toString(),
-                "--against=../compatibility/protocol.binpb")
+                "--against=../proto/baseline/protocol.binpb")
             .redirectErrorStream(true)
             .start();
     var output = new String(process.getInputStream().readAllBytes(), UTF_8);
