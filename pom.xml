@@ -23,15 +23,15 @@
   </developers>
 
   <modules>
-    <module>bom</module>
+    <module>integrations/bom</module>
     <module>proto</module>
     <module>ratis-statemachine</module>
     <module>server</module>
     <module>client</module>
-    <module>embedded</module>
+    <module>integrations/embedded</module>
     <module>harness</module>
     <module>cli</module>
-    <module>testkit</module>
+    <module>integrations/testkit</module>
     <module>integrations</module>
     <module>bench</module>
     <module>chaos-tests</module>

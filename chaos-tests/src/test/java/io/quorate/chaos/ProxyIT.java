@@ -210,7 +210,7 @@ class ProxyIT {
   private void runPython(NginxProxy proxy, String script) throws IOException {
     Shell.run(
         "env",
-        "PYTHONPATH=" + Path.of("..", "clients", "python", "src"),
+        "PYTHONPATH=" + Path.of("..", "integrations", "python", "src"),
         "QUORATE_CACERT=" + cluster.security().certificates().ca(),
         "QUORATE_TOKEN_FILE=" + Files.writeString(cluster.directory().resolve("token"), token),
         Path.of("target", "python", "bin", "python").toString(),

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Installs the Python client with pip, and runs its pytest suite against one cluster. */
 class PythonClientIT {
   private static final Path PYTHON = Path.of("target", "python", "bin", "python").toAbsolutePath();
-  private static final Path CLIENT = Path.of("..", "clients", "python").toAbsolutePath();
+  private static final Path CLIENT = Path.of("..", "integrations", "python").toAbsolutePath();
 
   @Test
   void testSuitePasses(@TempDir Path temp) throws Exception {

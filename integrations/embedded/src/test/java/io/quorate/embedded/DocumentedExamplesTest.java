@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("integration")
 class DocumentedExamplesTest {
-  private static final Path PAGE = Path.of("../docs/guides/embedded.md");
+  private static final Path PAGE = Path.of("../../docs/guides/embedded.md");
   private static final Path SOURCE_FILE =
       Path.of("src/test/java/io/quorate/embedded/DocumentedExamplesTest.java");
 
