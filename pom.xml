@@ -35,7 +35,7 @@
     <module>integrations</module>
     <module>bench</module>
     <module>chaos-tests</module>
-    <module>fuzz</module>
+    <module>chaos-tests/fuzz</module>
   </modules>
 
   <properties>
@@ -673,7 +673,7 @@
                     <argument>--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</argument>
                     <argument>-cp</argument>
                     <argument>${settings.localRepository}/com/google/googlejavaformat/google-java-format/${gjf.version}/google-java-format-${gjf.version}-all-deps.jar</argument>
-                    <argument>${project.basedir}/build/Format.java</argument>
+                    <argument>${project.basedir}/deploy/build/Format.java</argument>
                     <argument>${format.mode}</argument>
                     <argument>${project.basedir}</argument>
                   </arguments>
@@ -684,7 +684,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- Used by build/quick, which runs Maven on JDK 25, so that all modules share one compiler. -->
+    <!-- Used by deploy/build/quick, which runs Maven on JDK 25, so that all modules share one compiler. -->
     <profile>
       <id>quick</id>
       <activation>
@@ -889,11 +889,11 @@
         <module>bench/stores</module>
       </modules>
     </profile>
-    <!-- Used by release/build. Maven Central requires sources and Javadoc for every jar, including the internal modules. -->
+    <!-- Used by deploy/release/build. Maven Central requires sources and Javadoc for every jar, including the internal modules. -->
     <profile>
       <id>release</id>
       <modules>
-        <module>release</module>
+        <module>deploy/release</module>
       </modules>
       <build>
         <plugins>

@@ -47,7 +47,7 @@ run() {
 # Builds a module of a tree, or with an older tree, whatever its launcher builds. Deletes the AOT caches, so that neither side of a
 # comparison starts faster because of how it was built.
 build_tree() { # TREE MODULE
-  if [ -x "$1/build/quick" ]; then run "$1/build/quick" "$2" >&2; else run "$1/quorate" version >/dev/null; fi &&
+  if [ -x "$1/deploy/build/quick" ]; then run "$1/deploy/build/quick" "$2" >&2; else run "$1/quorate" version >/dev/null; fi &&
     rm -f "$1"/cli/target/*.aot
 }
 build_head() {

@@ -60,4 +60,4 @@ jobs:
             !target/nightly/fuzz.log
             chaos-tests/target/failsafe-reports/
             chaos-tests/target/chaos/**/*.log
-            release/target/tests/*/*.log
+            deploy/release/target/tests/*/*.log

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Starts two instances of Service.java, changes their configuration, and kills the elected one.
-# Requires a Quorate build (build/quick), a running cluster (./quorate up, or QUORATE_ENDPOINTS), and JDK 25 (as `java` or in JAVA_HOME).
+# Requires a Quorate build (deploy/build/quick), a running cluster (./quorate up, or QUORATE_ENDPOINTS), and JDK 25 (as `java` or in JAVA_HOME).
 . "$(dirname "$0")/../guides/lib.sh"
 start() {
   "${JAVA_HOME:+$JAVA_HOME/bin/}java" --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:TieredStopAtLevel=1 \

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Follows Needle's replication guide with embedded nodes. Requires JDK 25 (as `java` or in JAVA_HOME) and a Quorate build (build/quick cli integrations/embedded).
+# Follows Needle's replication guide with embedded nodes. Requires JDK 25 (as `java` or in JAVA_HOME) and a Quorate build (deploy/build/quick cli integrations/embedded).
 . "$(dirname "$0")/lib.sh"
 ./quorate certs create --node primary=127.0.0.1 --node replica=127.0.0.1
 "${JAVA_HOME:+$JAVA_HOME/bin/}java" --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow \

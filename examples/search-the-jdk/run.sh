@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Imports the Javadoc of every type in the running JDK, then runs a full-text, a vector and a hybrid search.
-# Requires a Quorate build (build/quick), a running cluster in QUORATE_ENDPOINTS, and JDK 25 with sources (as `java` or in JAVA_HOME).
+# Requires a Quorate build (deploy/build/quick), a running cluster in QUORATE_ENDPOINTS, and JDK 25 with sources (as `java` or in JAVA_HOME).
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 quorate() { "$root/quorate" --timeout 60s "$@"; } # a full-text search waits for its index

@@ -60,7 +60,7 @@ def embedder() -> Iterator[EmbeddingServer]:
 def endpoints() -> list[str]:
     """The endpoints of the cluster, with the current primary first."""
     if "QUORATE_TEST_ENDPOINTS" not in os.environ:
-        pytest.fail("this test needs a cluster; run build/quick PythonClientIT")
+        pytest.fail("this test needs a cluster; run deploy/build/quick PythonClientIT")
 
     def is_replica(endpoint: str) -> bool:
         with Client(endpoint) as node:

@@ -114,7 +114,8 @@ class LauncherTest {
   }
 
   private void copyBuildFiles() throws IOException {
-    for (var file : List.of("pom.xml", "cli/pom.xml", "build/jdk.sh", "build/quick")) {
+    for (var file :
+        List.of("pom.xml", "cli/pom.xml", "deploy/build/jdk.sh", "deploy/build/quick")) {
       Files.createDirectories(root.resolve(file).getParent());
       Files.copy(Path.of("..", file), root.resolve(file));
     }

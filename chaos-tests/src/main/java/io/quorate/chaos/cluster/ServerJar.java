@@ -54,6 +54,6 @@ final class ServerJar {
     throw new IllegalStateException(
         "cannot find cli/target/quorate.jar in or above "
             + Path.of("").toAbsolutePath()
-            + "; run build/quick first");
+            + "; run deploy/build/quick first");
   }
 }

@@ -1,0 +1,40 @@
+import com.google.googlejavaformat.java.Main;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Formats or checks the Java sources, except generated ones: {@code Format check|apply ROOT}. */
+class Format {
+  public static void main(String[] args) throws Exception {
+    var apply = args[0].equals("apply");
+    var root = Path.of(args[1]);
+    var line = new ArrayList<>(List.of(apply ? "--replace" : "--dry-run"));
+    if (!apply) line.add("--set-exit-if-changed");
+    var options = line.size();
+    // deploy/build contains sources directly. In a module, format only src/; target/ is generated.
+    var directories = new ArrayList<>(List.of(root.resolve("deploy/build")));
+    for (var parent : List.of("", "chaos-tests", "deploy", "integrations")) {
+      try (var modules = Files.list(root.resolve(parent))) {
+        modules
+            .map(module -> module.resolve("src"))
+            .filter(Files::isDirectory)
+            .forEach(directories::add);
+      }
+    }
+    for (var directory : directories) {
+      try (var files = Files.walk(directory)) {
+        files.map(Path::toString).filter(file -> file.endsWith(".java")).forEach(line::add);
+      }
+    }
+    if (line.size() == options) return;
+    var out = new PrintWriter(System.out, true);
+    var err = new PrintWriter(System.err, true);
+    var code = new Main(out, err, System.in).format(line.toArray(String[]::new));
+    if (code != 0 && !apply) {
+      err.println("To format the files above, run: mvn -N process-sources -Dformat.mode=apply");
+    }
+    System.exit(code);
+  }
+}
