@@ -13,7 +13,7 @@ import io.quorate.chaos.fault.VirtualNetwork;
 import io.quorate.client.NodeStatus;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.Outcome;
-import io.quorate.server.transport.rpc.GrpcErrorMapper;
+import io.quorate.server.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

@@ -9,7 +9,7 @@ import io.quorate.cli.docs.ErrorTables;
 import io.quorate.cli.docs.MetricTable;
 import io.quorate.cli.docs.ReferencePage;
 import io.quorate.server.config.SettingTables;
-import io.quorate.server.transport.http.RouteTable;
+import io.quorate.server.http.RouteTable;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;

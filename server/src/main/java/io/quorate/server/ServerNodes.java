@@ -2,10 +2,10 @@ package io.quorate.server;
 
 import io.quorate.server.api.KvApi;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.mirror.PromotableNode;
 import io.quorate.server.node.DevelopmentDirectoryCheck;
 import io.quorate.server.node.Node;
 import io.quorate.server.node.ServerNode;
-import io.quorate.server.node.mirror.PromotableNode;
 import io.quorate.server.storage.datadir.MirrorPromotionFile;
 import java.io.IOException;
 import java.util.function.UnaryOperator;

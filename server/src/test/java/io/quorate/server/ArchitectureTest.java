@@ -1,8 +1,6 @@
 package io.quorate.server;
 
-import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -11,8 +9,8 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.Architectures.LayeredArchitecture;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -32,91 +30,43 @@ class ArchitectureTest {
 
   private static final String SERVER = "io.quorate.server";
 
-  /** The server packages that all other server packages may depend on. */
-  private static final List<String> FOUNDATION =
-      List.of("api", "concurrent", "config", "logging", "security");
-
   /**
-   * A group of server packages, and the other groups that it may depend on in addition to {@link
-   * #FOUNDATION}.
-   *
-   * @param packages the area's packages below {@link #SERVER}, in ArchUnit's pattern syntax
+   * The server's top-level packages, from the lowest layer to the highest. A package may depend
+   * only on the layers before its own.
    */
-  private record Area(String name, List<String> packages, List<String> uses) {
-    Area(String name, String packages, String uses) {
-      this(name, words(packages), words(uses));
-    }
-
-    private static List<String> words(String text) {
-      return text.isEmpty() ? List.of() : List.of(text.split(" ", -1));
-    }
-  }
-
-  /**
-   * The server's package groups, from the lowest layer to the highest. Only the peer transport
-   * depends on groups that are listed after it.
-   */
-  private static final List<Area> AREAS =
+  private static final List<List<String>> LAYERS =
       List.of(
-          new Area("api", "api", ""),
-          new Area("concurrent", "concurrent", ""),
-          new Area("config", "config", ""),
-          new Area("logging", "logging", ""),
-          new Area("security", "security", ""),
-          new Area("raft", "raft", ""),
-          new Area("storage", "storage..", "raft"),
-          new Area("metrics", "metrics", "raft storage"),
-          new Area("ratis", "raft.ratis..", "raft storage metrics"),
-          new Area("rpc", "transport.rpc", ""),
-          new Area("tracing", "tracing", "rpc"),
-          new Area("servers", "transport.grpc transport.http", "storage rpc"),
-          new Area("peer", "transport.peer", "raft rpc cluster replication shipping"),
-          new Area("request", "request..", "raft storage rpc peer"),
-          new Area(
-              "cluster",
-              "cluster"
-                  + " cluster.[admin|bootstrap|election|failover|membership|settings|stall|status]",
-              "raft storage ratis peer request"),
-          new Area("replication", "replication..", "raft storage ratis peer request cluster"),
-          new Area("shipping", "shipping..", "raft storage rpc peer request replication"),
-          new Area("backup", "backup..", "raft storage peer cluster replication shipping"),
-          new Area("warmup", "cluster.warmup", "raft ratis rpc servers peer request cluster"),
-          new Area(
-              "node",
-              "node..",
-              "raft storage metrics ratis rpc servers peer request cluster replication backup"
-                  + " warmup shipping tracing"));
-
-  private static String[] qualified(List<String> packages) {
-    return packages.stream().map(name -> SERVER + "." + name).toArray(String[]::new);
-  }
+          List.of("api", "config"),
+          List.of("concurrent", "logging"),
+          List.of("security", "raft"),
+          List.of("storage", "rpc"),
+          List.of("metrics", "tracing", "peer"),
+          List.of("ratis", "request"),
+          List.of("cluster", "replication"),
+          List.of("shipping"),
+          List.of("backup"),
+          List.of("grpc", "http"),
+          List.of("warmup"),
+          List.of("node"),
+          List.of("mirror"));
 
   @Test
-  void areasUseOnlyTheAreasThatTheyDeclare() {
+  void packagesUseOnlyLowerLayers() {
     LayeredArchitecture layers = layeredArchitecture().consideringOnlyDependenciesInLayers();
-    for (Area area : AREAS) {
-      layers = layers.layer(area.name()).definedBy(qualified(area.packages()));
-    }
-    for (Area area : AREAS) {
-      if (!FOUNDATION.contains(area.name())) {
-        String[] allowed =
-            Stream.concat(FOUNDATION.stream(), area.uses().stream()).toArray(String[]::new);
-        layers = layers.whereLayer(area.name()).mayOnlyAccessLayers(allowed);
+    List<String> lower = new ArrayList<>();
+    for (List<String> layer : LAYERS) {
+      for (String name : layer) {
+        layers = layers.layer(name).definedBy(SERVER + "." + name + "..");
+        layers =
+            lower.isEmpty()
+                ? layers.whereLayer(name).mayNotAccessAnyLayer()
+                : layers.whereLayer(name).mayOnlyAccessLayers(lower.toArray(String[]::new));
       }
+      lower.addAll(layer);
     }
     layers
         .ensureAllClassesAreContainedInArchitectureIgnoring(SERVER)
         .check(CLASSES.that(resideInAPackage(SERVER + "..")));
-  }
-
-  @Test
-  void theFoundationUsesNoOtherArea() {
-    var foundation = resideInAnyPackage(qualified(FOUNDATION));
-    noClasses()
-        .that(foundation)
-        .should()
-        .dependOnClassesThat(resideInAPackage(SERVER + "..").and(not(foundation)))
-        .check(CLASSES);
   }
 
   @Test
@@ -128,7 +78,7 @@ class ArchitectureTest {
   void onlyTheRatisAdaptersDependOnRatis() {
     noClasses()
         .that()
-        .resideOutsideOfPackages("io.quorate.ratis..", "io.quorate.server.raft.ratis..")
+        .resideOutsideOfPackages("io.quorate.ratis..", "io.quorate.server.ratis..")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("org.apache.ratis..")
@@ -136,14 +86,14 @@ class ArchitectureTest {
   }
 
   @Test
-  void onlyTheTransportAndWarmupDependOnGrpc() {
+  void onlyTheGrpcAdaptersDependOnGrpc() {
     noClasses()
         .that()
         .resideOutsideOfPackages(
-            "io.quorate.server.transport.grpc..",
-            "io.quorate.server.transport.rpc..",
-            "io.quorate.server.transport.peer..",
-            "io.quorate.server.cluster.warmup..")
+            "io.quorate.server.grpc..",
+            "io.quorate.server.rpc..",
+            "io.quorate.server.peer..",
+            "io.quorate.server.warmup..")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("io.grpc..")
@@ -176,7 +126,7 @@ class ArchitectureTest {
   void onlyTheHttpPackageDependsOnJetty() {
     noClasses()
         .that()
-        .resideOutsideOfPackage("io.quorate.server.transport.http..")
+        .resideOutsideOfPackage("io.quorate.server.http..")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("org.eclipse.jetty..")

@@ -25,7 +25,7 @@ import io.quorate.proto.v1.WhoAmIRequest;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.Node;
-import io.quorate.server.transport.rpc.GrpcErrorMapper;
+import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.tls.BearerToken;
 import io.quorate.tls.CertificateAuthority;
 import io.quorate.tls.Pem;

@@ -27,7 +27,7 @@ import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.LockGrpc;
 import io.quorate.proto.v1.ServerFrame;
 import io.quorate.proto.v1.WatchGrpc;
-import io.quorate.server.transport.rpc.GrpcErrorMapper;
+import io.quorate.server.rpc.GrpcErrorMapper;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

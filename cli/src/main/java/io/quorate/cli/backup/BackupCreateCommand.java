@@ -15,7 +15,7 @@ import io.quorate.server.backup.BackupManifest;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.CatalogEntry;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.transport.peer.BackupSnapshotDownloader;
+import io.quorate.server.peer.BackupSnapshotDownloader;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;

@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
 public final class ErrorTables {
   private static final Path ROOT = Path.of("..");
   private static final String CLIENT_MAPPING = "io.quorate.client.internal.ErrorMapper";
-  private static final String HTTP_MAPPING = "io.quorate.server.transport.http.HttpErrors";
+  private static final String HTTP_MAPPING = "io.quorate.server.http.HttpErrors";
 
   /** Matches the comment (group 1) and the name (group 2) of an enum value in a proto file. */
   private static final Pattern CODE = Pattern.compile("((?: +//.*\n)+) +([A-Z_]+) = [1-9]\\d*;");

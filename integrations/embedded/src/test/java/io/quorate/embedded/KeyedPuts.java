@@ -3,7 +3,7 @@ package io.quorate.embedded;
 import com.google.protobuf.ByteString;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.transport.rpc.NodeChannels;
+import io.quorate.server.rpc.NodeChannels;
 
 /** Sends puts with an idempotency key, which the Java client does not use. */
 final class KeyedPuts {

@@ -34,7 +34,7 @@ import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.LockGrpc;
 import io.quorate.proto.v1.ReleaseLockRequest;
 import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.transport.rpc.NodeChannels;
+import io.quorate.server.rpc.NodeChannels;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -6,7 +6,7 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateClientBuilder;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.StatusRequest;
-import io.quorate.server.transport.rpc.NodeChannels;
+import io.quorate.server.rpc.NodeChannels;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -36,7 +36,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.BackupJob;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.ProgressListener;
-import io.quorate.server.transport.peer.BackupSnapshotDownloader;
+import io.quorate.server.peer.BackupSnapshotDownloader;
 import io.quorate.tls.CertificateAuthority;
 import java.io.IOException;
 import java.nio.file.Files;

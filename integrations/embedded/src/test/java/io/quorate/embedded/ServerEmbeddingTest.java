@@ -23,7 +23,7 @@ import io.quorate.client.SearchOptions;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.transport.rpc.NodeChannels;
+import io.quorate.server.rpc.NodeChannels;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -5,8 +5,8 @@ import io.quorate.server.backup.BackupJob;
 import io.quorate.server.backup.BackupManifest;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.ProgressListener;
-import io.quorate.server.transport.peer.BackupSnapshotDownloader;
-import io.quorate.server.transport.rpc.Dialer;
+import io.quorate.server.peer.BackupSnapshotDownloader;
+import io.quorate.server.rpc.Dialer;
 import java.io.IOException;
 import java.nio.file.Path;
 

@@ -31,7 +31,7 @@ import io.quorate.server.backup.RestorePlan;
 import io.quorate.server.backup.RestorePlanner;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.transport.rpc.NodeChannels;
+import io.quorate.server.rpc.NodeChannels;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,10 +2,10 @@ package io.quorate.server.backup;
 
 import io.quorate.engine.StateVerification;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.replication.snapshot.CheckpointDownloadClient;
+import io.quorate.server.peer.CheckpointDownloadClient;
+import io.quorate.server.peer.Manifest;
+import io.quorate.server.peer.ManifestFile;
 import io.quorate.server.replication.snapshot.CheckpointFetcher;
-import io.quorate.server.replication.snapshot.Manifest;
-import io.quorate.server.replication.snapshot.ManifestFile;
 import io.quorate.server.replication.snapshot.StagedCheckpoint;
 import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.replication.snapshot.TransferStats;

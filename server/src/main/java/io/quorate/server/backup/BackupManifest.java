@@ -10,7 +10,7 @@ import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.quorate.command.Entry;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.replication.snapshot.ManifestFile;
+import io.quorate.server.peer.ManifestFile;
 import io.quorate.store.Keyspace;
 import io.quorate.store.UnknownFormatException;
 import java.io.IOException;

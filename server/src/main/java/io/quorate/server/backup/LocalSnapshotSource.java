@@ -1,9 +1,9 @@
 package io.quorate.server.backup;
 
-import io.quorate.server.replication.snapshot.CheckpointDownloadClient;
+import io.quorate.server.peer.CheckpointDownloadClient;
+import io.quorate.server.peer.ChunkStream;
+import io.quorate.server.peer.Manifest;
 import io.quorate.server.replication.snapshot.CheckpointServer;
-import io.quorate.server.replication.snapshot.ChunkStream;
-import io.quorate.server.replication.snapshot.Manifest;
 import java.io.IOException;
 import java.util.UUID;
 

@@ -1,10 +1,10 @@
 package io.quorate.server.backup;
 
 import com.google.common.util.concurrent.RateLimiter;
-import io.quorate.server.replication.snapshot.CheckpointDownloadClient;
-import io.quorate.server.replication.snapshot.Chunk;
-import io.quorate.server.replication.snapshot.ChunkStream;
-import io.quorate.server.replication.snapshot.Manifest;
+import io.quorate.server.peer.CheckpointDownloadClient;
+import io.quorate.server.peer.Chunk;
+import io.quorate.server.peer.ChunkStream;
+import io.quorate.server.peer.Manifest;
 import java.io.IOException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

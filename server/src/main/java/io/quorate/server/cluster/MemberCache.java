@@ -5,7 +5,7 @@ import io.quorate.engine.Engine;
 import io.quorate.engine.StateView;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.PeerAddress;
-import io.quorate.server.raft.ratis.PeerAddressRegistry;
+import io.quorate.server.ratis.PeerAddressRegistry;
 import io.quorate.server.storage.state.LocalState;
 import java.util.List;
 import java.util.Set;

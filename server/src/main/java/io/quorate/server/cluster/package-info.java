@@ -16,7 +16,7 @@
  * <p>The membership, election and status code imports neither Ratis nor gRPC. It accesses Raft
  * through {@link io.quorate.server.raft.Replicator}, and other nodes through {@code
  * DiscoveryClient}, {@code PeerStatusClient}, {@code StepDownAnnouncer} and {@link
- * io.quorate.server.cluster.PeerAdminClient}.
+ * io.quorate.server.peer.PeerAdminClient}.
  *
  * <p>Requests and background tasks are written as blocking code on virtual threads. They are rare,
  * and a sequential "check, change, wait" is easier to follow than callbacks. Every wait has a

@@ -2,7 +2,7 @@ package io.quorate.server.node;
 
 import io.quorate.server.api.StartupException;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.ratis.EpochLogMigration;
+import io.quorate.server.ratis.EpochLogMigration;
 import io.quorate.server.storage.datadir.DataDirectory;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -19,7 +19,7 @@ import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WriteApi;
-import io.quorate.server.transport.rpc.AsyncCalls;
+import io.quorate.server.rpc.AsyncCalls;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -4,7 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.server.api.RequestException;
-import io.quorate.server.transport.rpc.GrpcErrorMapper;
+import io.quorate.server.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

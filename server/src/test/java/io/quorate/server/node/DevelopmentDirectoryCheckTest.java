@@ -8,7 +8,7 @@ import io.quorate.command.TermIndex;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
-import io.quorate.server.raft.ratis.EpochLogMigration;
+import io.quorate.server.ratis.EpochLogMigration;
 import io.quorate.server.storage.datadir.DataDirectory;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -17,7 +17,7 @@ import io.quorate.proto.v1.Reply;
 import io.quorate.proto.v1.ServerFrame;
 import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.proto.v1.WriteReply;
-import io.quorate.server.transport.rpc.GrpcErrorMapper;
+import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.tls.BearerToken;
 import java.io.IOException;
 import java.net.URI;

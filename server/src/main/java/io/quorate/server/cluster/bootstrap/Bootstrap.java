@@ -10,6 +10,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.api.UnresolvedHostException;
 import io.quorate.server.cluster.NodeProfile;
+import io.quorate.server.peer.DiscoveryClient;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.storage.datadir.NodeIdentity;
 import java.time.Duration;

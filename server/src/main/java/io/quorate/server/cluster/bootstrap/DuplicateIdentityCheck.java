@@ -5,6 +5,7 @@ import io.quorate.proto.internal.v1.HelloRequest;
 import io.quorate.proto.internal.v1.Identity;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.cluster.NodeProfile;
+import io.quorate.server.peer.DiscoveryClient;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.storage.datadir.NodeIdentity;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package io.quorate.server.cluster.election;
 
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.cluster.membership.PeerHealth;
-import io.quorate.server.cluster.status.PeerStatusClient;
+import io.quorate.server.peer.PeerStatusClient;
 import io.quorate.server.raft.ElectionPriority;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;

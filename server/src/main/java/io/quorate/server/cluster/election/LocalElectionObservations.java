@@ -5,7 +5,7 @@ import io.quorate.server.cluster.stall.StallDiagnosis;
 import io.quorate.server.raft.LeaderHistory;
 import io.quorate.server.raft.LeaderHistory.LeaderTerm;
 import io.quorate.server.raft.LeaderHistory.WonElection;
-import io.quorate.server.raft.ratis.RatisGroup;
+import io.quorate.server.ratis.RatisGroup;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -3,7 +3,7 @@ package io.quorate.server.cluster.election;
 import io.quorate.proto.internal.v1.LeadershipIntent;
 import io.quorate.server.cluster.stall.DiskStallHistory;
 import io.quorate.server.raft.Leadership;
-import io.quorate.server.raft.ratis.RatisGroup;
+import io.quorate.server.ratis.RatisGroup;
 import io.quorate.server.storage.disk.DiskHealth;
 import io.quorate.server.storage.disk.DiskWatchdog;
 import org.slf4j.Logger;

@@ -3,12 +3,11 @@
  * process dies or the leader resigns.
  *
  * <p>The kernel closes the sockets of a dead process within milliseconds, and every node keeps a
- * connection to every other node ({@link io.quorate.server.transport.peer.PeerConnectionManager}).
- * When a follower's connection to the leader breaks, the follower immediately reconnects to the
- * same port ({@link io.quorate.server.cluster.failover.ProcessProbe}). A refused connection, or a
- * handshake from a different process, means that the leader's process has exited. A response means
- * that only the connection broke. No response is inconclusive, and the normal election timeout
- * applies.
+ * connection to every other node ({@link io.quorate.server.peer.PeerConnectionManager}). When a
+ * follower's connection to the leader breaks, the follower immediately reconnects to the same port
+ * ({@link io.quorate.server.cluster.failover.ProcessProbe}). A refused connection, or a handshake
+ * from a different process, means that the leader's process has exited. A response means that only
+ * the connection broke. No response is inconclusive, and the normal election timeout applies.
  *
  * <p>A follower that has lost the leader notifies the other voters. Once a majority has lost it
  * ({@link io.quorate.server.cluster.failover.LeaderSuspicionTracker}), the voter with the longest

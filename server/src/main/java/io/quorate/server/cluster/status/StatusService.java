@@ -6,6 +6,7 @@ import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.OkToStopReply;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.peer.PeerStatusClient;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.Replicator;

@@ -3,7 +3,7 @@ package io.quorate.server.node.group;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.server.raft.ratis.RatisGroup;
+import io.quorate.server.ratis.RatisGroup;
 import io.quorate.server.replication.consistency.ConsistencyChecker;
 import io.quorate.server.replication.promotion.PromotionCoordinator;
 import io.quorate.server.storage.state.AuthPolicyStore;

@@ -2,7 +2,7 @@ package io.quorate.server.node.group;
 
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.TuningConstants;
-import io.quorate.server.raft.ratis.RaftSettings;
+import io.quorate.server.ratis.RaftSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;

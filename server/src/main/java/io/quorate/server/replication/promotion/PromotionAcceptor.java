@@ -13,7 +13,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Ballot;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.ratis.log.VoteRestriction;
+import io.quorate.server.ratis.log.VoteRestriction;
 import io.quorate.server.storage.datadir.DataDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;

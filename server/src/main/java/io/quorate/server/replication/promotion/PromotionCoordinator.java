@@ -6,6 +6,7 @@ import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.peer.PromotionTransport;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import java.io.IOException;

@@ -9,6 +9,7 @@ import io.quorate.proto.v1.UncommittedWrites;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.peer.PromotionTransport;
 import io.quorate.server.raft.Ballot;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;

@@ -18,7 +18,7 @@ import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.proto.v1.RolledBackRecord;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.ratis.log.LogSegmentFile;
+import io.quorate.server.ratis.log.LogSegmentFile;
 import io.quorate.store.DurableFiles;
 import io.quorate.store.Keyspace;
 import java.io.BufferedInputStream;

@@ -13,7 +13,7 @@ import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.EmbedderConfig;
 import io.quorate.server.api.DocumentJson;
-import io.quorate.server.raft.ratis.log.OfflineLogEditor;
+import io.quorate.server.ratis.log.OfflineLogEditor;
 import io.quorate.store.DurableFiles;
 import java.io.BufferedWriter;
 import java.io.IOException;

@@ -1,6 +1,8 @@
 package io.quorate.server.replication.snapshot;
 
 import io.quorate.command.TermIndex;
+import io.quorate.server.peer.Manifest;
+import io.quorate.server.peer.ManifestFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,6 +2,9 @@ package io.quorate.server.replication.snapshot;
 
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.peer.ChunkStream;
+import io.quorate.server.peer.Manifest;
+import io.quorate.server.peer.ManifestFile;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,5 +1,8 @@
 package io.quorate.server.replication.snapshot;
 
+import io.quorate.server.peer.Chunk;
+import io.quorate.server.peer.ChunkStream;
+import io.quorate.server.peer.ManifestFile;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;

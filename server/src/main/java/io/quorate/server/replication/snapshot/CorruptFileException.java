@@ -1,5 +1,6 @@
 package io.quorate.server.replication.snapshot;
 
+import io.quorate.server.peer.ManifestFile;
 import java.io.IOException;
 
 /**

@@ -1,5 +1,6 @@
 package io.quorate.server.replication.snapshot;
 
+import io.quorate.server.peer.ManifestFile;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.Keyspace;
 import java.io.IOException;

@@ -1,6 +1,8 @@
 package io.quorate.server.replication.snapshot;
 
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.quorate.server.peer.Manifest;
+import io.quorate.server.peer.ManifestFile;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;

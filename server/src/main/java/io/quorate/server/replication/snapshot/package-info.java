@@ -3,7 +3,7 @@
  * been purged.
  *
  * <p>{@link io.quorate.server.replication.snapshot.CheckpointFetcher} requests a checkpoint through
- * a {@link io.quorate.server.replication.snapshot.CheckpointDownloadClient}. On the sender, {@link
+ * a {@link io.quorate.server.peer.CheckpointDownloadClient}. On the sender, {@link
  * io.quorate.server.replication.snapshot.CheckpointServer} creates the checkpoint from hard links,
  * which use no extra space until compaction, and returns its manifest. The fetcher downloads the
  * files one by one into a {@link io.quorate.server.replication.snapshot.StagingDirectory}, and

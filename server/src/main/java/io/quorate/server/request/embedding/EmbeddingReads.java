@@ -13,7 +13,7 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestTrace;
 import io.quorate.server.api.RequestTrace.Phase;
-import io.quorate.server.transport.rpc.AsyncCalls;
+import io.quorate.server.rpc.AsyncCalls;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

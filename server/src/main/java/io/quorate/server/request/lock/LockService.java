@@ -23,9 +23,9 @@ import io.quorate.server.api.WatchApi;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.VirtualThreadExecutor;
 import io.quorate.server.config.NodeConfig.ClientLimits;
+import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.security.Authorizer.Registration;
 import io.quorate.server.security.ClientLimiter;
-import io.quorate.server.transport.rpc.AsyncCalls;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongUnaryOperator;
 

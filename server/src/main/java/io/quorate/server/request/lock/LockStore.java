@@ -14,7 +14,7 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.transport.rpc.AsyncCalls;
+import io.quorate.server.rpc.AsyncCalls;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -8,11 +8,11 @@ import io.quorate.proto.v1.ScanRequest;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.peer.PeerTransport;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.LeaderChangeNotifier;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.PeerAddress;
-import io.quorate.server.transport.peer.PeerTransport;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 

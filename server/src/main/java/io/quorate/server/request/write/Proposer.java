@@ -14,7 +14,7 @@ import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Leadership;
-import io.quorate.server.transport.rpc.AsyncCalls;
+import io.quorate.server.rpc.AsyncCalls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -1,6 +1,6 @@
 package org.apache.ratis.grpc.server;
 
-import io.quorate.server.raft.ratis.workaround.PrivateFieldAccessor;
+import io.quorate.server.ratis.workaround.PrivateFieldAccessor;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Queue;

@@ -1,9 +1,9 @@
 package org.apache.ratis.server.impl;
 
-import io.quorate.server.raft.ratis.log.LogSegmentFile;
-import io.quorate.server.raft.ratis.log.OfflineLogEditor;
-import io.quorate.server.raft.ratis.log.TruncationMarker;
-import io.quorate.server.raft.ratis.workaround.PrivateFieldAccessor;
+import io.quorate.server.ratis.log.LogSegmentFile;
+import io.quorate.server.ratis.log.OfflineLogEditor;
+import io.quorate.server.ratis.log.TruncationMarker;
+import io.quorate.server.ratis.workaround.PrivateFieldAccessor;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,6 +1,6 @@
 package org.apache.ratis.server.impl;
 
-import io.quorate.server.raft.ratis.workaround.PrivateFieldAccessor;
+import io.quorate.server.ratis.workaround.PrivateFieldAccessor;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.statemachine.TransactionContext;

@@ -1,6 +1,6 @@
 package org.apache.ratis.server.storage;
 
-import io.quorate.server.raft.ratis.workaround.PrivateFieldAccessor;
+import io.quorate.server.ratis.workaround.PrivateFieldAccessor;
 import io.quorate.store.DurableFiles;
 import java.io.File;
 import java.io.IOException;

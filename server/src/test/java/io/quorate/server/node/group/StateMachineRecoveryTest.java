@@ -10,7 +10,7 @@ import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
-import io.quorate.server.raft.ratis.log.VoteRestriction;
+import io.quorate.server.ratis.log.VoteRestriction;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.datadir.GroupDirectory;
 import io.quorate.store.StoreOptions;

@@ -2,8 +2,8 @@ package io.quorate.server.replication.monitor;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.quorate.server.transport.peer.FakeGroup;
-import io.quorate.server.transport.peer.FakePeerTransport;
+import io.quorate.server.peer.FakeGroup;
+import io.quorate.server.peer.FakePeerTransport;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;

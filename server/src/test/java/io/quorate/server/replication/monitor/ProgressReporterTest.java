@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.TermIndex;
-import io.quorate.server.transport.peer.FakeGroup;
-import io.quorate.server.transport.peer.FakePeerTransport;
+import io.quorate.server.peer.FakeGroup;
+import io.quorate.server.peer.FakePeerTransport;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;

@@ -9,7 +9,7 @@ import io.quorate.proto.internal.v1.Progress;
 import io.quorate.proto.v1.ReplicaStatus;
 import io.quorate.proto.v1.UnreplicatedWrites;
 import io.quorate.server.cluster.FakeReplicator;
-import io.quorate.server.transport.peer.FakePeerTransport;
+import io.quorate.server.peer.FakePeerTransport;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;

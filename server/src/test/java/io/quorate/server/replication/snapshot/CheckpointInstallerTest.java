@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.TermIndex;
+import io.quorate.server.peer.Manifest;
+import io.quorate.server.peer.ManifestFile;
 import io.quorate.store.AppliedPosition;
 import io.quorate.store.Batch;
 import io.quorate.store.Checkpoint;

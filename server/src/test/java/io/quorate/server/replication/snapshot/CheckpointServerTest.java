@@ -9,6 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.peer.ChunkStream;
+import io.quorate.server.peer.Manifest;
+import io.quorate.server.peer.ManifestFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

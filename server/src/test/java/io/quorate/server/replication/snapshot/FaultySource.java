@@ -1,5 +1,9 @@
 package io.quorate.server.replication.snapshot;
 
+import io.quorate.server.peer.CheckpointDownloadClient;
+import io.quorate.server.peer.Chunk;
+import io.quorate.server.peer.ChunkStream;
+import io.quorate.server.peer.Manifest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

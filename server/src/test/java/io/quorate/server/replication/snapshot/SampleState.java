@@ -1,6 +1,7 @@
 package io.quorate.server.replication.snapshot;
 
 import io.quorate.command.TermIndex;
+import io.quorate.server.peer.ManifestFile;
 import io.quorate.store.Keyspace;
 import java.io.IOException;
 import java.io.UncheckedIOException;

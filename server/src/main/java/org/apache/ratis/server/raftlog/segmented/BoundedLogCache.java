@@ -1,6 +1,6 @@
 package org.apache.ratis.server.raftlog.segmented;
 
-import io.quorate.server.raft.ratis.workaround.PrivateFieldAccessor;
+import io.quorate.server.ratis.workaround.PrivateFieldAccessor;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

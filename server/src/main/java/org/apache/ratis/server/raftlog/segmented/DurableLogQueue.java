@@ -1,8 +1,8 @@
 package org.apache.ratis.server.raftlog.segmented;
 
-import io.quorate.server.raft.ratis.log.LogSegmentFile;
-import io.quorate.server.raft.ratis.log.TruncationMarker;
-import io.quorate.server.raft.ratis.workaround.PrivateFieldAccessor;
+import io.quorate.server.ratis.log.LogSegmentFile;
+import io.quorate.server.ratis.log.TruncationMarker;
+import io.quorate.server.ratis.workaround.PrivateFieldAccessor;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;

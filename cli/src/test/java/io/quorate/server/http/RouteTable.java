@@ -1,0 +1,65 @@
+package io.quorate.server.http;
+
+import static java.util.stream.Collectors.joining;
+
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.TransportSecurity;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Provides the rows of the endpoint table in docs/reference/http.md. This class is in the server's
+ * package because the routes are not public.
+ */
+public final class RouteTable {
+  private RouteTable() {}
+
+  /** Returns the name, description, query parameters and body fields of every route under /v1. */
+  @SuppressWarnings("NullAway") // The server is never started, so it calls none of its handlers.
+  public static List<List<String>> rows() {
+    var access = new AccessControl(Authorizer.DISABLED, true, false, List.of());
+    var config =
+        new HttpConfig(
+            "",
+            0,
+            TransportSecurity.DISABLED,
+            access,
+            Duration.ZERO,
+            0,
+            NodeConfig.Limits.DEFAULT_CONNECTIONS,
+            "",
+            0,
+            true,
+            List.of());
+    var health =
+        (NodeHealth)
+            Proxy.newProxyInstance(
+                RouteTable.class.getClassLoader(),
+                new Class<?>[] {NodeHealth.class},
+                (_, _, _) -> null);
+    try (var server = new HttpServer(config, null, null, health, null, null, null)) {
+      return server.routes().stream()
+          .filter(route -> route.kind() != Route.Kind.UNVERSIONED)
+          .map(RouteTable::row)
+          .toList();
+    }
+  }
+
+  private static List<String> row(Route<?, ?> route) {
+    String summary = route.summary();
+    return List.of(
+        "`" + route.method() + " " + route.path() + "`",
+        "`" + route.operationId() + "` " + summary + ".",
+        fields(route, Route.Location.QUERY),
+        fields(route, Route.Location.BODY));
+  }
+
+  private static String fields(Route<?, ?> route, Route.Location location) {
+    return route.components(location).stream()
+        .filter(field -> !Json.name(field).endsWith("_base64"))
+        .map(field -> "`" + Json.name(field) + "`" + (Json.isOptional(field) ? "" : " (required)"))
+        .collect(joining(", "));
+  }
+}

@@ -1,0 +1,150 @@
+package io.quorate.server.grpc;
+
+import static io.quorate.server.security.Rule.AUTHENTICATED;
+import static io.quorate.server.security.Rule.CLUSTER_ADMIN;
+import static io.quorate.server.security.Rule.CLUSTER_READ;
+import static io.quorate.server.security.Rule.PUBLIC;
+import static io.quorate.server.security.Rule.UNCONFIRMED_ADMIN;
+
+import com.google.common.collect.ImmutableMap;
+import io.grpc.Contexts;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.health.v1.HealthGrpc;
+import io.grpc.reflection.v1.ServerReflectionGrpc;
+import io.quorate.proto.internal.v1.LogShippingGrpc;
+import io.quorate.proto.internal.v1.NodeGrpc;
+import io.quorate.proto.v1.AuthGrpc;
+import io.quorate.proto.v1.ClusterGrpc;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.KvGrpc;
+import io.quorate.proto.v1.LockGrpc;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.SnapshotsGrpc;
+import io.quorate.proto.v1.WatchGrpc;
+import io.quorate.server.api.Caller;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.rpc.CallerInterceptor;
+import io.quorate.server.rpc.GroupIdentityInterceptor;
+import io.quorate.server.rpc.GrpcErrorMapper;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.Rule;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Checks every call against the rule of its method and the caller's limits, before the service or
+ * its placeholder sees the call. A method without a rule is denied, even while access control is
+ * off. The Node and LogShipping services are exempt, because they check the certificate of a node
+ * or mirror instead.
+ */
+record AuthorizationInterceptor(Authorizer authorizer, GrpcErrorMapper errors)
+    implements ServerInterceptor {
+  private static final Map<String, Rule> RULES =
+      ImmutableMap.<String, Rule>builder()
+          .putAll(rule(PUBLIC, HealthGrpc.getCheckMethod(), HealthGrpc.getWatchMethod()))
+          .putAll(
+              rule(
+                  AUTHENTICATED,
+                  ServerReflectionGrpc.getServerReflectionInfoMethod(),
+                  LockGrpc.getAcquireMethod(),
+                  LockGrpc.getReleaseMethod(),
+                  AuthGrpc.getWhoAmIMethod(),
+                  KvGrpc.getStreamMethod(),
+                  KvGrpc.getWriteMethod(),
+                  KvGrpc.getReadMethod(),
+                  KvGrpc.getScanMethod(),
+                  WatchGrpc.getWatchMethod()))
+          .putAll(
+              rule(
+                  CLUSTER_READ,
+                  ClusterGrpc.getStatusMethod(),
+                  ClusterGrpc.getLocalStatusMethod(),
+                  ClusterGrpc.getElectionsMethod(),
+                  ClusterGrpc.getOkToStopMethod()))
+          .putAll(
+              rule(
+                  CLUSTER_ADMIN,
+                  ClusterGrpc.getConfigureReplicationMethod(),
+                  SnapshotsGrpc.getOpenMethod()))
+          .putAll(
+              rule(
+                  UNCONFIRMED_ADMIN,
+                  AuthGrpc.getGetPolicyMethod(),
+                  AuthGrpc.getChangePolicyMethod(),
+                  ClusterGrpc.getTransferLeadershipMethod(),
+                  ClusterGrpc.getStepDownMethod(),
+                  ClusterGrpc.getAddNodeMethod(),
+                  ClusterGrpc.getRemoveNodeMethod(),
+                  ClusterGrpc.getPromoteNodeMethod(),
+                  ClusterGrpc.getDemoteNodeMethod(),
+                  ClusterGrpc.getDrainNodeMethod(),
+                  ClusterGrpc.getPromoteReplicaMethod(),
+                  ClusterGrpc.getSetReplicationModeMethod(),
+                  ClusterGrpc.getRollbacksMethod(),
+                  ClusterGrpc.getResyncMethod(),
+                  ClusterGrpc.getScrubMethod(),
+                  ClusterGrpc.getPromoteMirrorMethod(),
+                  SnapshotsGrpc.getReadMethod(),
+                  SnapshotsGrpc.getCloseMethod()))
+          .buildOrThrow();
+
+  /** The methods whose services limit the open calls, for HTTP as well. */
+  private static final Set<String> LIMITED_SEPARATELY =
+      Set.of(
+          WatchGrpc.getWatchMethod().getFullMethodName(),
+          LockGrpc.getAcquireMethod().getFullMethodName());
+
+  private static Iterable<Map.Entry<String, Rule>> rule(
+      Rule rule, MethodDescriptor<?, ?>... methods) {
+    return Stream.of(methods).map(method -> Map.entry(method.getFullMethodName(), rule)).toList();
+  }
+
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    MethodDescriptor<Q, R> method = call.getMethodDescriptor();
+    String action = method.getFullMethodName();
+    Rule rule = RULES.get(action);
+    if (rule == PUBLIC
+        || NodeGrpc.SERVICE_NAME.equals(method.getServiceName())
+        || LogShippingGrpc.SERVICE_NAME.equals(method.getServiceName())) {
+      return next.startCall(call, headers);
+    }
+    Caller caller = CallerInterceptor.caller();
+    Authorizer.Registration slot;
+    try {
+      if (rule == null) {
+        throw authorizer.denied(
+            caller,
+            action,
+            RequestException.of(
+                ErrorCode.PERMISSION_DENIED, Outcome.NOT_APPLIED, action + " has no access rule"));
+      }
+      caller = authorizer.authorize(caller, rule, action);
+      if (rule == AUTHENTICATED && !caller.isNode()) {
+        ConnectionSlots.of(call).acquire(caller.hostKey());
+      }
+      // The requests of the Kv service are counted one by one, because a stream carries many.
+      if (!KvGrpc.SERVICE_NAME.equals(method.getServiceName())) {
+        authorizer.countRequest(caller);
+      }
+      slot =
+          LIMITED_SEPARATELY.contains(action)
+              ? Authorizer.Registration.NONE
+              : authorizer.openCall(caller);
+    } catch (RequestException e) {
+      return GroupIdentityInterceptor.reject(call, errors, e);
+    }
+    var authorized = new AuthorizedCall<>(call, authorizer, errors, caller, rule, slot);
+    return Contexts.interceptCall(
+        CallerInterceptor.contextOf(caller),
+        call,
+        headers,
+        (_, _) -> authorized.start(next, headers));
+  }
+}

@@ -1,0 +1,218 @@
+package io.quorate.server.grpc;
+
+import io.grpc.BindableService;
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallExecutorSupplier;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.protobuf.services.HealthStatusManager;
+import io.grpc.protobuf.services.ProtoReflectionServiceV1;
+import io.quorate.proto.v1.GroupIdentity;
+import io.quorate.server.api.StartupException;
+import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.rpc.CallerInterceptor;
+import io.quorate.server.rpc.GroupIdentityInterceptor;
+import io.quorate.server.rpc.GrpcErrorMapper;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.ClientLimiter;
+import io.quorate.server.security.TransportSecurity;
+import io.quorate.server.storage.disk.FileDescriptorBudget;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The node's gRPC server, including the health (grpc.health.v1) and reflection services.
+ *
+ * <p>Services can be added before or after {@link #start}. Health checks report SERVING, for the
+ * server and for each service, only between {@code setServing(true)} and {@code setServing(false)}.
+ */
+public final class GrpcServer {
+  private static final Logger LOG = LoggerFactory.getLogger(GrpcServer.class);
+
+  /** The allowance for encoding overhead that is added to the configured message size limit. */
+  private static final int MESSAGE_SLACK_BYTES = 64 << 10;
+
+  private static final int MAX_CALLS_PER_CONNECTION = 10_000;
+
+  private final String host;
+  private final int port;
+  private final Server server;
+  private final ServiceRegistry registry;
+  private final GroupIdentityInterceptor groupHeader;
+
+  /**
+   * Runs service methods that may block. Uses platform threads because reads from a cold disk can
+   * occupy every carrier of the virtual threads, and requests from peers, probes and operators must
+   * still be served.
+   */
+  private final ExecutorService blockingExecutor =
+      Executors.newCachedThreadPool(NodeThreads.platform().name("quorate-call-", 0).factory());
+
+  private final HealthStatusManager health = new HealthStatusManager();
+
+  /**
+   * Creates the server without binding its port.
+   *
+   * @param port the port to listen on; 0 picks a free port, for tests
+   * @param messageBytes the maximum size of a client message, in bytes
+   */
+  public GrpcServer(String host, int port, int messageBytes, GrpcErrorMapper errors) {
+    this(
+        host,
+        port,
+        messageBytes,
+        NodeConfig.Limits.DEFAULT_CONNECTIONS,
+        errors,
+        () -> "this node is starting",
+        TransportSecurity.DISABLED,
+        Authorizer.DISABLED);
+  }
+
+  /**
+   * Creates the server without binding its port. While a service is unavailable, its calls fail
+   * with the message that {@code unavailableReason} supplies.
+   */
+  public GrpcServer(
+      String host,
+      int port,
+      int messageBytes,
+      NodeConfig.ClientLimits connections,
+      GrpcErrorMapper errors,
+      Supplier<String> unavailableReason,
+      TransportSecurity security,
+      Authorizer authorizer) {
+    this.host = host;
+    this.port = port;
+    this.registry = new ServiceRegistry(errors, unavailableReason);
+    this.groupHeader = new GroupIdentityInterceptor(errors);
+    this.server =
+        NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
+            .protocolNegotiator(
+                new ConnectionLimiter(FileDescriptorBudget.ofThisProcess(), security))
+            .addTransportFilter(new ConnectionSlots(ClientLimiter.ofConnections(connections)))
+            .fallbackHandlerRegistry(registry)
+            .addStreamTracerFactory(InboundMemoryLimit.FACTORY)
+            // The interceptor that is added last sees a call first.
+            .intercept(groupHeader)
+            .intercept(new AuthorizationInterceptor(authorizer, errors))
+            .intercept(new CallerInterceptor(security))
+            .addService(health.getHealthService())
+            .addService(ProtoReflectionServiceV1.newInstance())
+            .executor(Runnable::run)
+            .callExecutor(new ExecutorByService())
+            .maxInboundMessageSize(messageBytes + MESSAGE_SLACK_BYTES)
+            .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
+            // Allow frequent keepalive pings from clients, even on idle connections. The server
+            // pings too, so that the streams of a dead client are released.
+            .permitKeepAliveTime(1, TimeUnit.SECONDS)
+            .permitKeepAliveWithoutCalls(true)
+            .keepAliveTime(10, TimeUnit.SECONDS)
+            .keepAliveTimeout(5, TimeUnit.SECONDS)
+            .build();
+    health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.NOT_SERVING);
+  }
+
+  /**
+   * Registers a service. Calls to a Quorate service fail with UNAVAILABLE until it is registered.
+   */
+  public void add(BindableService service) {
+    registry.add(service);
+  }
+
+  /**
+   * Sets the identity of this node's cluster. From then on, every response carries the identity in
+   * a header, and calls that are addressed to another cluster are rejected.
+   */
+  public void setGroupIdentity(GroupIdentity identity) {
+    groupHeader.setIdentity(identity);
+  }
+
+  /**
+   * Binds the port and starts accepting connections.
+   *
+   * @throws StartupException if the address cannot be bound
+   */
+  public void start() {
+    try {
+      server.start();
+    } catch (IOException e) {
+      throw StartupException.port("gRPC", host, port, "listen.grpc_port", e);
+    }
+  }
+
+  /**
+   * Rejects new client calls with UNAVAILABLE, and makes health checks report NOT_SERVING. Calls
+   * from other nodes and the administrative calls needed for recovery are still served.
+   */
+  public void suspend() {
+    registry.suspend();
+    setServing(false);
+  }
+
+  /**
+   * Accepts client calls again after {@link #suspend}. Health checks keep reporting NOT_SERVING
+   * until {@link #setServing} is called.
+   */
+  public void resume() {
+    registry.resume();
+  }
+
+  public int port() {
+    return server.getPort();
+  }
+
+  /** Sets the status that health checks report. */
+  public void setServing(boolean serving) {
+    ServingStatus status = serving ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
+    health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, status);
+    registry
+        .getServices()
+        .forEach(service -> health.setStatus(service.getServiceDescriptor().getName(), status));
+  }
+
+  /**
+   * Shuts the server down gracefully: rejects new calls, blocks for up to {@code grace} while
+   * in-flight calls finish, and then cancels the rest. Long-lived streams must be closed beforehand
+   * (see {@link KvService#close}).
+   */
+  public void stop(Duration grace) {
+    if (server.isShutdown()) {
+      return;
+    }
+    health.enterTerminalState();
+    server.shutdown();
+    try {
+      if (!server.awaitTermination(grace.toMillis(), TimeUnit.MILLISECONDS)) {
+        LOG.debug(
+            "canceling calls that are still in flight after the grace period of {} ms",
+            grace.toMillis());
+        server.shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
+      }
+    } catch (InterruptedException e) {
+      server.shutdownNow();
+      Thread.currentThread().interrupt();
+    }
+    blockingExecutor.shutdown();
+  }
+
+  private final class ExecutorByService implements ServerCallExecutorSupplier {
+    @Override
+    public <Q, R> @Nullable Executor getExecutor(ServerCall<Q, R> call, Metadata headers) {
+      return registry.isNonBlocking(call.getMethodDescriptor().getServiceName())
+          ? null
+          : blockingExecutor;
+    }
+  }
+}

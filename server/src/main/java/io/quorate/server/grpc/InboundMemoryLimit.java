@@ -1,0 +1,100 @@
+package io.quorate.server.grpc;
+
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import io.quorate.proto.v1.KvGrpc;
+import io.quorate.proto.v1.WatchGrpc;
+import io.quorate.server.api.ReceiveBufferLimiter;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.rpc.AsyncCalls;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/**
+ * Limits the direct memory used by partially received client messages. gRPC buffers a complete
+ * message for every call before the service sees it, and has no limit across calls. A call that
+ * exceeds the limit, or whose message is stalled when the limit is reached, fails with {@code
+ * OVERLOADED}.
+ *
+ * <p>There is one instance per call, used on the call's event loop.
+ */
+final class InboundMemoryLimit extends ServerStreamTracer {
+  private static final ReceiveBufferLimiter BUFFERS =
+      new ReceiveBufferLimiter(Math.max(16 << 20, Runtime.getRuntime().maxMemory() / 8));
+  private static final Context.Key<InboundMemoryLimit> KEY = Context.key("inbound-limit");
+
+  /** A tracer factory that applies the memory limit to every call of the Kv and Watch services. */
+  static final Factory FACTORY =
+      new Factory() {
+        @Override
+        public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+          return method.startsWith(KvGrpc.SERVICE_NAME + "/")
+                  || method.startsWith(WatchGrpc.SERVICE_NAME + "/")
+              ? new InboundMemoryLimit()
+              : new ServerStreamTracer() {};
+        }
+      };
+
+  private final Executor eventLoop = AsyncCalls.eventLoop();
+  private final ReceiveBufferLimiter.Buffer buffered =
+      BUFFERS.open(reason -> AsyncCalls.executeOrRun(eventLoop, () -> fail(reason)));
+  private Consumer<RequestException> abort = reason -> {};
+  private boolean closed;
+
+  /**
+   * Registers the callback that aborts the current gRPC call if its partially received messages
+   * exceed the memory limit.
+   */
+  static void onExceeded(Consumer<RequestException> abort) {
+    InboundMemoryLimit current = KEY.get();
+    if (current != null) {
+      current.abort = abort;
+    }
+  }
+
+  @Override
+  public Context filterContext(Context context) {
+    return context.withValue(KEY, this);
+  }
+
+  @Override
+  public void inboundWireSize(long bytes) {
+    try {
+      reserve(bytes);
+    } catch (RequestException e) {
+      fail(e);
+    }
+  }
+
+  private void fail(RequestException reason) {
+    if (close()) {
+      abort.accept(reason);
+    }
+  }
+
+  private synchronized void reserve(long bytes) {
+    if (!closed) {
+      buffered.grow(bytes);
+    }
+  }
+
+  /** Releases the memory, and returns whether the call was still open. */
+  private synchronized boolean close() {
+    boolean wasOpen = !closed;
+    closed = true;
+    buffered.release();
+    return wasOpen;
+  }
+
+  @Override
+  public void inboundMessageRead(int number, long wireBytes, long uncompressedBytes) {
+    buffered.release();
+  }
+
+  @Override
+  public void streamClosed(Status status) {
+    close();
+  }
+}

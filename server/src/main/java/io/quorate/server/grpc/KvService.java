@@ -1,0 +1,186 @@
+package io.quorate.server.grpc;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Context;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
+import io.grpc.stub.StreamObserver;
+import io.quorate.proto.v1.KvGrpc;
+import io.quorate.proto.v1.ReadReply;
+import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.ScanPage;
+import io.quorate.proto.v1.ScanRequest;
+import io.quorate.proto.v1.ServerFrame;
+import io.quorate.proto.v1.WriteReply;
+import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.ReadApi;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestMemoryLimiter;
+import io.quorate.server.api.TopologySource;
+import io.quorate.server.api.WriteApi;
+import io.quorate.server.rpc.AsyncCalls;
+import io.quorate.server.rpc.CallerInterceptor;
+import io.quorate.server.rpc.GrpcErrorMapper;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Implements the gRPC {@code Kv} service of kv.proto on Netty's event loops. {@link #close} drains
+ * the client streams: new requests are rejected, and in-flight requests complete.
+ */
+public final class KvService implements NonBlockingService, AutoCloseable {
+
+  private final WriteApi writes;
+  private final ReadApi reads;
+  private final TopologySource topology;
+  private final GrpcErrorMapper errors;
+
+  private final Duration scanIdleTimeout;
+  private final Set<KvStream> streams = ConcurrentHashMap.newKeySet();
+  private volatile boolean closed;
+
+  /**
+   * Creates the service.
+   *
+   * @param scanIdleTimeout how long a client may stop reading a scan before the scan fails and
+   *     releases its snapshot
+   */
+  public KvService(
+      WriteApi writes,
+      ReadApi reads,
+      TopologySource topology,
+      GrpcErrorMapper errors,
+      Duration scanIdleTimeout) {
+    this.writes = new IdempotencyKeyBinder(writes);
+    this.reads = reads;
+    this.topology = topology;
+    this.errors = errors;
+
+    this.scanIdleTimeout = scanIdleTimeout;
+  }
+
+  /**
+   * Binds the methods of {@link KvGrpc} so that they receive requests as raw bytes. {@link
+   * RequestDecoder} can then reserve memory for a request before decoding it.
+   */
+  @Override
+  public ServerServiceDefinition bindService() {
+    List<ServerMethodDefinition<?, ?>> methods =
+        List.of(
+            bind(KvGrpc.getStreamMethod(), this::stream),
+            bind(
+                KvGrpc.getWriteMethod(),
+                reply -> new SingleRequestCall<>(reply, errors, this::write)),
+            bind(
+                KvGrpc.getReadMethod(),
+                reply -> new SingleRequestCall<>(reply, errors, this::read)),
+            bind(
+                KvGrpc.getScanMethod(),
+                pages -> new SingleRequestCall<>(pages, errors, this::scan)));
+    var descriptor =
+        ServiceDescriptor.newBuilder(KvGrpc.SERVICE_NAME)
+            .setSchemaDescriptor(KvGrpc.getServiceDescriptor().getSchemaDescriptor());
+    methods.forEach(method -> descriptor.addMethod(method.getMethodDescriptor()));
+    var service = ServerServiceDefinition.builder(descriptor.build());
+    methods.forEach(service::addMethod);
+    return service.build();
+  }
+
+  private static <R> ServerMethodDefinition<ByteString, R> bind(
+      MethodDescriptor<?, R> method, ServerCalls.BidiStreamingMethod<ByteString, R> handler) {
+    return ServerMethodDefinition.create(
+        method.toBuilder(RequestDecoder.ENCODED, method.getResponseMarshaller()).build(),
+        ServerCalls.asyncBidiStreamingCall(handler));
+  }
+
+  private StreamObserver<ByteString> stream(StreamObserver<ServerFrame> frames) {
+    KvStream stream =
+        new KvStream(
+            (ServerCallStreamObserver<ServerFrame>) frames,
+            AsyncCalls.eventLoop(),
+            CallerInterceptor.caller(),
+            writes,
+            reads,
+            topology,
+            errors,
+            streams::remove);
+    streams.add(stream);
+    stream.open();
+    InboundMemoryLimit.onExceeded(stream::abort);
+    // A concurrent close() may have missed this new stream, so start shutting the stream down here.
+    if (closed) {
+      stream.drain();
+    }
+    return stream;
+  }
+
+  private void write(ByteString encoded, SingleRequestCall<WriteReply> exchange) {
+    var request =
+        RequestDecoder.decode(encoded, WriteRequest.getDefaultInstance(), exchange.memory());
+    RequestContext context = requestContext(request.getTimeoutMs(), exchange.memory());
+    exchange.reply(writes.writeAll(List.of(request), context, AsyncCalls.eventLoop()).getFirst());
+  }
+
+  private void read(ByteString encoded, SingleRequestCall<ReadReply> exchange) {
+    var request =
+        RequestDecoder.decode(encoded, ReadRequest.getDefaultInstance(), exchange.memory());
+    exchange.reply(
+        reads.read(
+            request, requestContext(request.getOptions().getTimeoutMs(), exchange.memory())));
+  }
+
+  private void scan(ByteString encoded, SingleRequestCall<ScanPage> exchange) {
+    var request =
+        RequestDecoder.decode(encoded, ScanRequest.getDefaultInstance(), exchange.memory());
+    RequestContext context = requestContext(request.getOptions().getTimeoutMs(), exchange.memory());
+    new ScanStream(exchange, errors, scanIdleTimeout).start(() -> reads.scan(request, context));
+  }
+
+  /**
+   * Creates the request context, using the earlier of the request's timeout and the gRPC deadline.
+   */
+  static RequestContext requestContext(int timeoutMs, RequestMemoryLimiter.Reservation memory) {
+    Deadline requested = Deadline.ofRequest(timeoutMs);
+    io.grpc.Deadline grpcDeadline = Context.current().getDeadline();
+    long remainingNanos =
+        grpcDeadline == null
+            ? Long.MAX_VALUE
+            : Math.max(0, grpcDeadline.timeRemaining(TimeUnit.NANOSECONDS));
+    return new RequestContext(
+        remainingNanos < requested.remaining().toNanos()
+            ? Deadline.after(Duration.ofNanos(remainingNanos))
+            : requested,
+        CallerInterceptor.caller(),
+        memory);
+  }
+
+  /**
+   * Starts draining all streams and returns immediately. Each stream closes once its in-flight
+   * requests have completed.
+   */
+  @Override
+  public void close() {
+    closed = true;
+    streams.forEach(KvStream::drain);
+  }
+
+  /**
+   * Rejects new stream requests and blocks for up to {@code timeout} until in-flight requests have
+   * completed.
+   */
+  public void drain(Duration timeout) throws InterruptedException {
+    close();
+    Deadline deadline = Deadline.after(timeout);
+    while (!streams.isEmpty() && !deadline.isPast()) {
+      TimeUnit.MILLISECONDS.sleep(5);
+    }
+  }
+}

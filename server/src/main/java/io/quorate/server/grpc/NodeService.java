@@ -1,0 +1,204 @@
+package io.quorate.server.grpc;
+
+import io.grpc.BindableService;
+import io.grpc.ServerInterceptors;
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.quorate.proto.internal.v1.CheckpointOpenRequest;
+import io.quorate.proto.internal.v1.HelloReply;
+import io.quorate.proto.internal.v1.HelloRequest;
+import io.quorate.proto.internal.v1.JoinReply;
+import io.quorate.proto.internal.v1.JoinRequest;
+import io.quorate.proto.internal.v1.NodeGrpc;
+import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.proto.internal.v1.PromotionStepReply;
+import io.quorate.proto.internal.v1.PromotionStepRequest;
+import io.quorate.proto.v1.CheckpointChunk;
+import io.quorate.proto.v1.CheckpointCloseReply;
+import io.quorate.proto.v1.CheckpointCloseRequest;
+import io.quorate.proto.v1.CheckpointManifest;
+import io.quorate.proto.v1.CheckpointReadRequest;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.cluster.bootstrap.DiscoveryService;
+import io.quorate.server.cluster.membership.JoinService;
+import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.peer.PeerRequestDispatcher;
+import io.quorate.server.peer.SnapshotRpcErrorCodec;
+import io.quorate.server.rpc.GrpcErrorMapper;
+import io.quorate.server.security.PeerVerifier;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Implements the gRPC {@code Node} service of node.proto, which only other nodes call. Identity
+ * (Hello) and snapshot requests are served from startup. Requests to join the cluster are served
+ * once this node is a running member. Peer streams are accepted once their Raft group is running on
+ * this node.
+ */
+public final class NodeService extends NodeGrpc.NodeImplBase {
+  private final DiscoveryService hello;
+  private final CheckpointEndpoints checkpoints;
+  private final Function<String, Optional<PeerRequestDispatcher>> dispatchers;
+  private final Function<PromotionStepRequest, PromotionStepReply> promotions;
+  private final BiConsumer<String, String> onUnknownGroup;
+  private volatile @Nullable JoinService joinService;
+
+  /**
+   * Creates the service.
+   *
+   * @param dispatchers a function that returns the request dispatcher for a Raft group ID, or empty
+   *     if that group is not running on this node
+   * @param promotions the handler for the requests that promote a new primary; may block
+   * @param onUnknownGroup called with a peer's Raft group ID and address if the peer connects for a
+   *     group that is not running on this node. This means that the peer's group lists this node's
+   *     address as a member
+   */
+  public NodeService(
+      DiscoveryService hello,
+      CheckpointEndpoints checkpoints,
+      Function<String, Optional<PeerRequestDispatcher>> dispatchers,
+      Function<PromotionStepRequest, PromotionStepReply> promotions,
+      BiConsumer<String, String> onUnknownGroup) {
+    this.onUnknownGroup = onUnknownGroup;
+    this.hello = hello;
+    this.checkpoints = checkpoints;
+    this.dispatchers = dispatchers;
+    this.promotions = promotions;
+  }
+
+  /** Returns this service behind the check of node certificates, which every call must pass. */
+  public BindableService verifiedBy(PeerVerifier verifier, GrpcErrorMapper errors) {
+    return () -> ServerInterceptors.intercept(this, new PeerAuthInterceptor(verifier, errors));
+  }
+
+  /**
+   * Starts accepting requests from new nodes to join the cluster. Called once this node has itself
+   * become a member.
+   */
+  public void enableJoins(JoinService service) {
+    joinService = service;
+  }
+
+  @Override
+  public void hello(HelloRequest request, StreamObserver<HelloReply> reply) {
+    reply.onNext(hello.hello(request));
+    reply.onCompleted();
+  }
+
+  @Override
+  public void takeOver(PromotionStepRequest request, StreamObserver<PromotionStepReply> reply) {
+    reply.onNext(promotions.apply(request));
+    reply.onCompleted();
+  }
+
+  @Override
+  public void join(JoinRequest request, StreamObserver<JoinReply> reply) {
+    JoinService service = joinService;
+    if (service == null) {
+      RequestException starting = RequestException.unavailable("this node is starting");
+      reply.onNext(JoinReply.newBuilder().setError(starting.error()).build());
+      reply.onCompleted();
+      return;
+    }
+    NodeThreads.whenDone(
+        service.join(request),
+        (response, failure) -> {
+          if (failure != null) {
+            reply.onError(Status.INTERNAL.withDescription(failure.toString()).asRuntimeException());
+          } else {
+            reply.onNext(response);
+            reply.onCompleted();
+          }
+        });
+  }
+
+  @Override
+  public StreamObserver<PeerFrame> link(StreamObserver<PeerFrame> replies) {
+    // Without a cancel handler, replying to a disconnected peer would throw.
+    ((ServerCallStreamObserver<PeerFrame>) replies).setOnCancelHandler(() -> {});
+    return new GroupRouter(replies);
+  }
+
+  @Override
+  public void checkpointOpen(
+      CheckpointOpenRequest request, StreamObserver<CheckpointManifest> reply) {
+    checkpoints.open(request, reply);
+  }
+
+  @Override
+  public void checkpointRead(
+      CheckpointReadRequest request, StreamObserver<CheckpointChunk> chunks) {
+    checkpoints.read(request, chunks);
+  }
+
+  @Override
+  public void checkpointClose(
+      CheckpointCloseRequest request, StreamObserver<CheckpointCloseReply> reply) {
+    checkpoints.close(request, reply);
+  }
+
+  /**
+   * Routes an incoming peer stream to the dispatcher of the replication group named in the stream's
+   * first frame (the handshake).
+   */
+  private final class GroupRouter implements StreamObserver<PeerFrame> {
+    private final StreamObserver<PeerFrame> replies;
+    private @Nullable StreamObserver<PeerFrame> delegate;
+    private boolean rejected;
+
+    GroupRouter(StreamObserver<PeerFrame> replies) {
+      this.replies = replies;
+    }
+
+    @Override
+    public void onNext(PeerFrame frame) {
+      if (delegate == null && !rejected) {
+        Optional<PeerRequestDispatcher> dispatcher =
+            dispatchers.apply(frame.getHello().getGroupId());
+        rejected = dispatcher.isEmpty();
+        if (rejected) {
+          onUnknownGroup.accept(frame.getHello().getGroupId(), frame.getHello().getGrpc());
+          replies.onError(SnapshotRpcErrorCodec.toWire(rejection(frame)));
+        } else {
+          delegate = dispatcher.get().serve(replies);
+        }
+      }
+      if (delegate != null) {
+        delegate.onNext(frame);
+      }
+    }
+
+    private RequestException rejection(PeerFrame frame) {
+      if (!frame.hasHello()) {
+        return RequestException.invalid("a peer stream must begin with a hello frame");
+      }
+      return joinService == null
+          ? RequestException.unavailable("this node is starting")
+          : RequestException.of(
+              ErrorCode.WRONG_CLUSTER,
+              Outcome.NOT_APPLIED,
+              "this node is not a member of group " + frame.getHello().getGroupId());
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      if (delegate != null) {
+        delegate.onError(failure);
+      }
+    }
+
+    @Override
+    public void onCompleted() {
+      if (delegate != null) {
+        delegate.onCompleted();
+      } else if (!rejected) {
+        replies.onCompleted();
+      }
+    }
+  }
+}

@@ -1,0 +1,116 @@
+package io.quorate.server.grpc;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Message;
+import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
+import io.grpc.KnownLength;
+import io.grpc.MethodDescriptor;
+import io.quorate.command.DecodedSizeEstimator;
+import io.quorate.proto.v1.ClientFrame;
+import io.quorate.proto.v1.Request;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemoryLimiter;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reserves memory for a client request before decoding it. gRPC's default marshaller would decode
+ * the request without any memory check, and a 4 MiB message can need more than 100 MiB of heap.
+ */
+final class RequestDecoder {
+  /**
+   * The maximum number of Java objects that decoding one request may create. Valid requests stay
+   * below this limit, because the number of metadata values is limited and each value needs at most
+   * four objects.
+   */
+  private static final int MAX_OBJECTS = 500_000;
+
+  /** A marshaller that passes messages to the service without decoding them. */
+  static final MethodDescriptor.Marshaller<ByteString> ENCODED =
+      new MethodDescriptor.Marshaller<>() {
+        @Override
+        public InputStream stream(ByteString message) {
+          return message.newInput();
+        }
+
+        @Override
+        public ByteString parse(InputStream in) {
+          try {
+            if (!(in instanceof KnownLength)) {
+              return ByteString.readFrom(in);
+            }
+            byte[] bytes = new byte[in.available()];
+            return UnsafeByteOperations.unsafeWrap(bytes, 0, in.readNBytes(bytes, 0, bytes.length));
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        }
+      };
+
+  private RequestDecoder() {}
+
+  /**
+   * Reserves memory for a message and decodes it.
+   *
+   * @param type any instance of the message type
+   * @throws RequestException if the message is malformed or too large, or memory is short
+   */
+  // The cast is safe, because a message's parser returns messages of the same type.
+  @SuppressWarnings("unchecked")
+  static <T extends Message> T decode(
+      ByteString encoded, T type, RequestMemoryLimiter.Reservation memory) {
+    try {
+      long objects =
+          DecodedSizeEstimator.objects(type.getDescriptorForType(), encoded.newCodedInput());
+      if (objects > MAX_OBJECTS) {
+        throw RequestException.tooLarge(
+            "request has %d fields and values, but at most %d are allowed; split it into smaller requests"
+                .formatted(objects, MAX_OBJECTS));
+      }
+      memory.grow(2L * encoded.size() + objects * DecodedSizeEstimator.OBJECT_BYTES);
+      return (T) type.getParserForType().parseFrom(encoded);
+    } catch (IOException e) {
+      throw malformed(e);
+    }
+  }
+
+  /** Returns the next encoded request of a {@link ClientFrame}, or null at the end of the frame. */
+  static @Nullable ByteString nextRequest(CodedInputStream frame) {
+    try {
+      return seek(frame, ClientFrame.REQUESTS_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED)
+          ? frame.readBytes()
+          : null;
+    } catch (IOException e) {
+      throw malformed(e);
+    }
+  }
+
+  /** Returns the ID of an encoded {@link Request} without decoding the rest. */
+  static long id(ByteString request) {
+    try {
+      CodedInputStream in = request.newCodedInput();
+      return seek(in, Request.ID_FIELD_NUMBER, WireFormat.WIRETYPE_VARINT) ? in.readUInt64() : 0;
+    } catch (IOException e) {
+      throw malformed(e);
+    }
+  }
+
+  private static boolean seek(CodedInputStream in, int field, int wireType) throws IOException {
+    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+      if (WireFormat.getTagFieldNumber(tag) == field
+          && WireFormat.getTagWireType(tag) == wireType) {
+        return true;
+      }
+      in.skipField(tag);
+    }
+    return false;
+  }
+
+  private static RequestException malformed(IOException cause) {
+    return RequestException.invalid("request is malformed: " + cause.getMessage());
+  }
+}

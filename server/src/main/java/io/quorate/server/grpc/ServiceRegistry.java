@@ -1,0 +1,133 @@
+package io.quorate.server.grpc;
+
+import io.grpc.BindableService;
+import io.grpc.HandlerRegistry;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.quorate.proto.internal.v1.LogShippingGrpc;
+import io.quorate.proto.internal.v1.NodeGrpc;
+import io.quorate.proto.v1.AuthGrpc;
+import io.quorate.proto.v1.ClusterGrpc;
+import io.quorate.proto.v1.KvGrpc;
+import io.quorate.proto.v1.LockGrpc;
+import io.quorate.proto.v1.SnapshotsGrpc;
+import io.quorate.proto.v1.WatchGrpc;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.rpc.GroupIdentityInterceptor;
+import io.quorate.server.rpc.GrpcErrorMapper;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A registry to which gRPC services can be added while the server is running. The server must start
+ * before all services exist, because nodes exchange their identities over gRPC during startup.
+ *
+ * <p>A call to a Quorate service that is not registered yet fails with UNAVAILABLE and an
+ * explanation. Clients retry UNAVAILABLE, whereas they would give up on gRPC's default of
+ * UNIMPLEMENTED. Thread-safe.
+ */
+final class ServiceRegistry extends HandlerRegistry {
+  private final Map<String, ServerServiceDefinition> services = new ConcurrentHashMap<>();
+  private final Set<String> nonBlocking = ConcurrentHashMap.newKeySet();
+  private final Map<String, ServerMethodDefinition<?, ?>> rejectingMethods;
+  private volatile boolean suspended;
+
+  /**
+   * Creates an empty registry.
+   *
+   * @param unavailableReason the supplier of the error message for calls to an unavailable service
+   */
+  ServiceRegistry(GrpcErrorMapper errors, Supplier<String> unavailableReason) {
+    this.rejectingMethods =
+        Stream.of(
+                KvGrpc.getServiceDescriptor(),
+                WatchGrpc.getServiceDescriptor(),
+                AuthGrpc.getServiceDescriptor(),
+                ClusterGrpc.getServiceDescriptor(),
+                LockGrpc.getServiceDescriptor(),
+                LogShippingGrpc.getServiceDescriptor(),
+                NodeGrpc.getServiceDescriptor())
+            .flatMap(service -> service.getMethods().stream())
+            .collect(
+                Collectors.toUnmodifiableMap(
+                    MethodDescriptor::getFullMethodName,
+                    method -> rejectingMethod(method, errors, unavailableReason)));
+  }
+
+  void add(BindableService service) {
+    ServerServiceDefinition definition = service.bindService();
+    String name = definition.getServiceDescriptor().getName();
+    if (service instanceof NonBlockingService) {
+      nonBlocking.add(name);
+    }
+    services.put(name, definition);
+  }
+
+  /**
+   * Rejects further client calls with UNAVAILABLE, as during startup. Calls from other nodes and
+   * recovery calls are still served.
+   */
+  void suspend() {
+    suspended = true;
+  }
+
+  /** Accepts client calls again after {@link #suspend}. */
+  void resume() {
+    suspended = false;
+  }
+
+  boolean isNonBlocking(@Nullable String service) {
+    return service != null && nonBlocking.contains(service);
+  }
+
+  @Override
+  public List<ServerServiceDefinition> getServices() {
+    return List.copyOf(services.values());
+  }
+
+  @Override
+  public @Nullable ServerMethodDefinition<?, ?> lookupMethod(
+      String method, @Nullable String authority) {
+    String name = MethodDescriptor.extractFullServiceName(method);
+    ServerServiceDefinition service =
+        name == null || (suspended && !isAlwaysServed(name, method)) ? null : services.get(name);
+    return service == null ? rejectingMethods.get(method) : service.getMethod(method);
+  }
+
+  /**
+   * Returns whether the gRPC method stays available while client calls are rejected. A member that
+   * is waiting for a new primary must still accept the administrative requests that recover the
+   * cluster: promotion, resync, rollback and backup.
+   */
+  private static boolean isAlwaysServed(String service, String method) {
+    return service.equals(NodeGrpc.SERVICE_NAME)
+        || service.equals(SnapshotsGrpc.SERVICE_NAME)
+        || method.equals(ClusterGrpc.getPromoteReplicaMethod().getFullMethodName())
+        || method.equals(ClusterGrpc.getPromoteMirrorMethod().getFullMethodName())
+        || method.equals(ClusterGrpc.getResyncMethod().getFullMethodName())
+        || method.equals(ClusterGrpc.getRollbacksMethod().getFullMethodName());
+  }
+
+  private static <Q, R> ServerMethodDefinition<Q, R> rejectingMethod(
+      MethodDescriptor<Q, R> method, GrpcErrorMapper errors, Supplier<String> unavailableReason) {
+    return ServerMethodDefinition.create(
+        method,
+        new ServerCallHandler<>() {
+          @Override
+          public ServerCall.Listener<Q> startCall(ServerCall<Q, R> call, Metadata headers) {
+            return GroupIdentityInterceptor.reject(
+                call, errors, RequestException.unavailable(unavailableReason.get()));
+          }
+        });
+  }
+}

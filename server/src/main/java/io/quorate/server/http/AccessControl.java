@@ -1,0 +1,133 @@
+package io.quorate.server.http;
+
+import com.google.common.base.CharMatcher;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.api.Caller;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.CommandText;
+import io.quorate.server.security.Rule;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The access policy of the HTTP server. Besides passing its route's rule, a request must not be one
+ * that another site has made a browser send. A browser presents its client certificate to this
+ * server on behalf of any page, so these checks apply with and without access control.
+ *
+ * @param local whether the port is reachable only from this machine
+ * @param insecure whether remote clients may modify state without credentials while access control
+ *     is off
+ * @param hosts the names by which clients may address this node, besides localhost and IP addresses
+ */
+public record AccessControl(
+    Authorizer authorizer, boolean local, boolean insecure, List<String> hosts) {
+  private static final Pattern SCHEME = Pattern.compile("^https?://");
+  private static final Pattern PORT = Pattern.compile(":[0-9]*$");
+  private static final CharMatcher BRACKETS = CharMatcher.anyOf("[]");
+
+  /**
+   * Checks that a request is allowed, and returns the caller with its verified identity.
+   *
+   * @throws HttpException with status 403 if a browser must not send the request
+   * @throws RequestException if the caller does not satisfy the route's rule
+   */
+  Caller check(Route<?, ?> route, Caller caller, Function<String, @Nullable String> headers) {
+    String hostHeader = headers.apply("Host");
+    if (local
+        && (route.mutating() || !route.isParameterless())
+        && hostHeader != null
+        && !isOwnHost(hostHeader)) {
+      throw forbidden(
+          "this port accepts only local requests; connect via localhost or an IP address, or add "
+              + hostName(hostHeader)
+              + " to listen.http_allowed_hosts");
+    }
+    if (route.mutating()) {
+      checkOrigin(hostHeader, headers.apply("Origin"), headers.apply("Sec-Fetch-Site"));
+    }
+    Caller authorized = authorize(route, caller);
+    if (route.mutating() && !local && !insecure && authorized.principal().name().isEmpty()) {
+      throw forbidden(
+          "changes without credentials are disabled because this port is reachable from other"
+              + " machines; present a client certificate or a token, or set insecure: true");
+    }
+    return authorized;
+  }
+
+  Caller authorize(Route<?, ?> route, Caller caller) {
+    return authorizer.authorize(caller, route.rule(), action(route));
+  }
+
+  /** Returns the caller once {@link Authorizer#confirm} has accepted it. Blocks. */
+  Caller confirm(Route<?, ?> route, Caller caller) {
+    boolean debug = route.path().startsWith("/v1/debug/");
+    authorizer.confirm(caller, debug ? "debug bundle" : CommandText.UNKNOWN);
+    return caller;
+  }
+
+  /** Counts a request toward its caller's limits until the result is closed. */
+  Authorizer.Registration admit(Route<?, ?> route, Caller caller) {
+    if (route.rule() == Rule.PUBLIC) {
+      return Authorizer.Registration.NONE;
+    }
+    authorizer.countRequest(caller);
+    return authorizer.openCall(caller);
+  }
+
+  /** Returns the name of a route in the audit log. */
+  static String action(Route<?, ?> route) {
+    return route.method() + " " + route.path();
+  }
+
+  /**
+   * Rejects cross-origin requests from browsers. A proxy may change the Host header, so it is
+   * compared with the origin only if the browser has not sent its own verdict in Sec-Fetch-Site.
+   * The origin must also be a known name, because an attacker can point any DNS name at this node
+   * (DNS rebinding).
+   */
+  private void checkOrigin(
+      @Nullable String hostHeader, @Nullable String origin, @Nullable String site) {
+    if (site != null && !List.of("same-origin", "none").contains(site)) {
+      throw forbidden("cross-origin requests are not allowed to modify state");
+    }
+    if (origin == null) {
+      return;
+    }
+    String authority = SCHEME.matcher(origin).replaceFirst("");
+    if (!"same-origin".equals(site) && !authority.equals(hostHeader)) {
+      throw forbidden(
+          "cross-origin requests are not allowed to modify state: Origin is %s, but Host is %s; a proxy must pass on the client's Host header with its port"
+              .formatted(origin, hostHeader));
+    }
+    if (!isOwnHost(authority)) {
+      throw forbidden(
+          "pages from %s are not allowed to modify state; if that is a name of this node, add it to listen.http_allowed_hosts"
+              .formatted(hostName(authority)));
+    }
+  }
+
+  private static String hostName(String hostHeader) {
+    return PORT.matcher(hostHeader).replaceFirst("");
+  }
+
+  private boolean isOwnHost(String hostHeader) {
+    String name = hostName(hostHeader);
+    if (name.equalsIgnoreCase("localhost") || hosts.stream().anyMatch(name::equalsIgnoreCase)) {
+      return true;
+    }
+    try {
+      InetAddress.ofLiteral(BRACKETS.removeFrom(name));
+      return true;
+    } catch (IllegalArgumentException e) {
+      return false;
+    }
+  }
+
+  private static HttpException forbidden(String message) {
+    return new HttpException(403, ErrorCode.REFUSED, message);
+  }
+}

@@ -1,0 +1,56 @@
+package io.quorate.server.http;
+
+import io.quorate.server.config.EffectiveSetting;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.TransportSecurity;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The settings of the HTTP server, and the replication settings that its endpoints report.
+ *
+ * @param port the port to listen on; 0 picks a free port, for tests
+ * @param clientTimeout how long a client may stay idle, or take to send a request or read a
+ *     response
+ * @param maxBodyBytes the maximum size of a request body, in bytes
+ * @param replicationAddress the address (host:port) on which this node listens for other nodes
+ * @param replicationLogSize the number of operations retained for disconnected or lagging members
+ * @param console whether to serve the web console
+ * @param settings all settings of the node, for debug bundles
+ */
+public record HttpConfig(
+    String host,
+    int port,
+    TransportSecurity security,
+    AccessControl access,
+    Duration clientTimeout,
+    int maxBodyBytes,
+    NodeConfig.ClientLimits connections,
+    String replicationAddress,
+    long replicationLogSize,
+    boolean console,
+    List<EffectiveSetting> settings) {
+  public static final Duration DEFAULT_CLIENT_TIMEOUT = Duration.ofSeconds(30);
+
+  public static HttpConfig of(
+      NodeConfig config, TransportSecurity security, Authorizer authorizer) {
+    List<String> hosts =
+        Stream.concat(
+                Stream.of(config.advertiseHost()), config.listen().httpAllowedHosts().stream())
+            .toList();
+    return new HttpConfig(
+        config.listen().host(),
+        config.listen().httpPort(),
+        security,
+        new AccessControl(authorizer, config.isLocal(), config.insecure(), hosts),
+        DEFAULT_CLIENT_TIMEOUT,
+        config.limits().messageBytes(),
+        config.limits().connections(),
+        config.bindAddress(),
+        config.replication().logSize(),
+        config.consoleEnabled(),
+        config.effectiveSettings());
+  }
+}

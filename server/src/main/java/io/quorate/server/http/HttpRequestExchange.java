@@ -1,0 +1,394 @@
+package io.quorate.server.http;
+
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.TraceContext;
+import io.quorate.server.api.Caller;
+import io.quorate.server.api.Credentials;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.ExceptionCauses;
+import io.quorate.server.api.LimitExceededException;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemoryLimiter;
+import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.rpc.AsyncCalls;
+import io.quorate.server.security.AuditParameters;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.Rule;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLSession;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.ssl.SslConnection;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.thread.Invocable.InvocationType;
+import org.eclipse.jetty.util.thread.Scheduler;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles one HTTP request: reads the body, invokes the matching route and writes the response. All
+ * I/O is asynchronous, so no thread blocks on a client.
+ *
+ * <p>An exchange starts on a selector thread. A small request to a {@linkplain Route#asNonBlocking
+ * non-blocking route} stays there until it waits for its read or write, and its response is sent by
+ * {@link AsyncCalls#HTTP_REPLIES}. Every other request moves to Jetty's thread pool.
+ */
+final class HttpRequestExchange {
+  private static final String JSON = "application/json";
+  private static final byte[] NO_FIELDS = {'{', '}'};
+
+  /**
+   * The multiple of a request body's size that is reserved in memory. The body exists in up to four
+   * forms: the receive buffer, a byte array, the decoded strings and the command for the log.
+   */
+  private static final long BODY_COPIES = 4;
+
+  /** The size of the largest body that is parsed on a selector thread. */
+  static final int MAX_NON_BLOCKING_BODY_BYTES = 16 << 10;
+
+  private final HttpConfig config;
+  private final HttpErrors errors;
+  private final KvRequestExecutor requests;
+  private final LeaderRedirects redirects;
+  private final RequestMemoryLimiter.Reservation memory;
+  private final Request request;
+  private final Response response;
+  private final Callback callback;
+  private final Scheduler scheduler;
+  private final Map<String, String> responseHeaders = new ConcurrentHashMap<>();
+
+  HttpRequestExchange(
+      HttpConfig config,
+      HttpErrors errors,
+      KvRequestExecutor requests,
+      LeaderRedirects redirects,
+      RequestMemoryLimiter.Reservation memory,
+      Request request,
+      Response response,
+      Callback callback) {
+    this.config = config;
+    this.errors = errors;
+    this.requests = requests;
+    this.redirects = redirects;
+    this.memory = memory;
+    this.request = request;
+    this.response = response;
+    this.callback = callback;
+    this.scheduler = request.getComponents().getScheduler();
+  }
+
+  void run(Router router, ConsoleFiles console) {
+    // Ignore Jetty's idle timeout while the request is being handled. Handlers have their own
+    // deadlines, and a large delete that runs in many chunks may outlast the idle timeout.
+    request.addIdleTimeoutListener(_ -> false);
+    String method = request.getMethod();
+    String path = request.getHttpURI().getPath();
+    Router.Match match;
+    try {
+      if (ConsoleFiles.owns(path)) {
+        respondInPool(
+            () ->
+                CompletableFuture.completedFuture(console.get(method, path, request.getHeaders())));
+        return;
+      }
+      match = router.find(method, path);
+    } catch (RuntimeException | Error e) {
+      finish(errors.toReply(e));
+      return;
+    }
+    if (isNonBlocking(match.route())) {
+      respond(() -> dispatch(match), AsyncCalls.HTTP_REPLIES);
+    } else {
+      respondInPool(() -> dispatch(match));
+    }
+  }
+
+  private boolean isNonBlocking(Route<?, ?> route) {
+    return route.nonBlocking()
+        && request.getLength() <= MAX_NON_BLOCKING_BODY_BYTES
+        && !request.getHeaders().contains(HttpHeader.TRANSFER_ENCODING);
+  }
+
+  private void respondInPool(Supplier<CompletableFuture<HttpReply>> handler) {
+    Executor pool = request.getComponents().getExecutor();
+    pool.execute(() -> respond(handler, pool));
+  }
+
+  /**
+   * Runs a handler on the current thread, and sends its response.
+   *
+   * @param sender sends a response that is not ready at once, so that the thread that completes it
+   *     does not have to
+   */
+  private void respond(Supplier<CompletableFuture<HttpReply>> handler, Executor sender) {
+    CompletableFuture<HttpReply> reply;
+    try {
+      reply = handler.get();
+    } catch (RuntimeException | Error e) {
+      reply = CompletableFuture.failedFuture(e);
+    }
+    Executor executor = reply.isDone() ? Runnable::run : sender;
+    NodeThreads.watch(reply.exceptionally(errors::toReply).thenAcceptAsync(this::finish, executor));
+  }
+
+  void fail(RuntimeException failure) {
+    send(errors.toReply(failure));
+  }
+
+  /**
+   * Encodes a route's result as an HTTP response. Responses to writes and to status requests are
+   * exempt from the request memory limit, so that they are always delivered.
+   */
+  private HttpReply encode(Route<?, ?> route, int status, Object content) {
+    return HttpReply.of(
+        status, content, route.mutating() || route.isParameterless() ? bytes -> {} : memory::grow);
+  }
+
+  private CompletableFuture<HttpReply> dispatch(Router.Match match) {
+    Route<?, ?> route = match.route();
+    Caller caller = config.access().check(route, caller(), request.getHeaders()::get);
+    if (route.rule() == Rule.AUTHENTICATED) {
+      admitConnection(caller);
+    }
+    Authorizer.Registration slot = config.access().admit(route, caller);
+    CompletableFuture<HttpReply> reply =
+        AsyncCalls.call(() -> dispatch(route, match.layout(), match.parameters(), caller, slot))
+            .whenComplete((_, _) -> slot.close());
+    return route.kind() == Route.Kind.UNVERSIONED
+        ? reply
+        : reply.exceptionallyCompose(this::redirectOrFail);
+  }
+
+  private void admitConnection(Caller caller) {
+    try {
+      HttpConnectionLimit.of(request).admit(request, caller);
+    } catch (LimitExceededException e) {
+      responseHeaders.put("Connection", "close");
+      throw e;
+    }
+  }
+
+  /** Returns the error response, with status 307 if the leader can serve the request instead. */
+  private CompletableFuture<HttpReply> redirectOrFail(Throwable failure) {
+    HttpReply error = errors.toReply(failure);
+    String scheme = tlsSession() == null ? "http://" : "https://";
+    String target = request.getHttpURI().getPathQuery();
+    return redirects
+        .targetFor(failure)
+        .thenApply(
+            leader -> leader.map(host -> error.redirectTo(scheme + host + target)).orElse(error));
+  }
+
+  private <Q> CompletableFuture<HttpReply> dispatch(
+      Route<Q, ?> route,
+      RequestLayout layout,
+      Map<String, String> parameters,
+      Caller caller,
+      Authorizer.Registration slot) {
+    RequestDecoder<Q> decoder = new RequestDecoder<>(route, layout, parameters, request);
+    if (!layout.hasBody() && (route.kind() == Route.Kind.UNVERSIONED || !hasContent())) {
+      return call(route, decoder, null, caller, slot);
+    }
+    return (hasNoBody() ? CompletableFuture.completedFuture(NO_FIELDS) : readBody(route, layout))
+        .thenCompose(
+            body -> {
+              memory.grow(BODY_COPIES * body.length);
+              memory.grow(Json.heapBytes(body));
+              // The client can delay its body until after it has lost access.
+              return call(route, decoder, body, config.access().authorize(route, caller), slot);
+            });
+  }
+
+  private <Q> CompletableFuture<HttpReply> call(
+      Route<Q, ?> route,
+      RequestDecoder<Q> decoder,
+      byte @Nullable [] body,
+      Caller caller,
+      Authorizer.Registration slot) {
+    Q fields = decoder.decode(body);
+    CallOptions options = decoder.options();
+    var context =
+        withTraceParent(
+            new RequestContext(Deadline.ofRequest(options.timeoutMs()), caller, memory));
+    var call =
+        new ApiCall(
+            requests,
+            request,
+            options,
+            IdempotencyHeader.parse(route, request, body),
+            context,
+            slot,
+            route.statuses().getFirst(),
+            responseHeaders);
+    return handle(route, fields, call).thenApply(content -> encode(route, call.status(), content));
+  }
+
+  /** Adds the W3C trace context from the request's headers, if there is one. */
+  private RequestContext withTraceParent(RequestContext context) {
+    String parent = request.getHeaders().get("traceparent");
+    if (parent == null) {
+      return context;
+    }
+    String state = String.join(",", request.getHeaders().getValuesList("tracestate"));
+    return context.withTraceParent(
+        TraceContext.newBuilder().setTraceparent(parent).setTracestate(state).build());
+  }
+
+  private <Q, A> CompletableFuture<A> handle(Route<Q, A> route, Q fields, ApiCall call) {
+    Caller caller = call.context().caller();
+    Supplier<CompletableFuture<A>> handler = () -> route.handler().handle(fields, call);
+    CompletableFuture<A> result =
+        route.rule() == Rule.CLUSTER_ADMIN
+            ? AdminCalls.run(() -> config.access().confirm(route, caller))
+                .thenCompose(_ -> handler.get())
+            : AsyncCalls.call(handler);
+    if (route.rule().isAdmin()) {
+      config
+          .access()
+          .authorizer()
+          .audit()
+          .adminAction(
+              caller,
+              AccessControl.action(route),
+              AuditParameters.sanitize(Json.toTree(fields)),
+              result.exceptionally(
+                  failure -> {
+                    throw ExceptionCauses.of(failure) instanceof HttpException rejected
+                        ? RequestException.of(
+                            rejected.code(),
+                            Outcome.NOT_APPLIED,
+                            String.valueOf(rejected.getMessage()))
+                        : new CompletionException(failure);
+                  }));
+    }
+    return result;
+  }
+
+  /** Returns the client, with the credentials of its Authorization header or its connection. */
+  private Caller caller() {
+    return new Caller(
+        Caller.Origin.CLIENT,
+        Request.getRemoteAddr(request) + ":" + Request.getRemotePort(request),
+        Credentials.of(
+            config.security().identify(tlsSession()),
+            request.getHeaders().get(HttpHeader.AUTHORIZATION)));
+  }
+
+  /** Returns the connection's TLS session, or null for a plaintext connection. */
+  @Nullable SSLSession tlsSession() {
+    return request.getConnectionMetaData().getConnection().getEndPoint()
+            instanceof SslConnection.SslEndPoint encrypted
+        ? encrypted.getSslConnection().getSSLEngine().getSession()
+        : null;
+  }
+
+  private boolean hasContent() {
+    return request.getLength() > 0 || request.getHeaders().contains(HttpHeader.TRANSFER_ENCODING);
+  }
+
+  private boolean hasNoBody() {
+    return !hasContent() && !request.getHeaders().contains(HttpHeader.CONTENT_TYPE);
+  }
+
+  private CompletableFuture<byte[]> readBody(Route<?, ?> route, RequestLayout layout) {
+    String type = request.getHeaders().get(HttpHeader.CONTENT_TYPE);
+    boolean isJson = type != null && type.split(";", 2)[0].strip().equalsIgnoreCase(JSON);
+    // Some clients send a request without a body as an empty chunked one, which has no type.
+    if (!isJson && layout.hasBody()) {
+      throw new HttpException(
+          415,
+          ErrorCode.INVALID_ARGUMENT,
+          "the request body must be JSON with Content-Type " + JSON + "; found " + type);
+    }
+    if (request.getLength() > config.maxBodyBytes()) {
+      throw HttpException.tooLarge(config.maxBodyBytes());
+    }
+    BodyReader body =
+        new BodyReader(
+            request,
+            config.maxBodyBytes(),
+            isNonBlocking(route) ? InvocationType.NON_BLOCKING : InvocationType.BLOCKING);
+    body.run();
+    failRequestUnlessDone(body);
+    return body;
+  }
+
+  /**
+   * Reads and discards the rest of the request body, then sends the response. The body must be
+   * consumed first, because a client that is still sending it would not see the response.
+   */
+  private void finish(HttpReply reply) {
+    memory.resize(reply.size());
+    if (request.getLength() == 0 || request.getHeaders().contains(HttpHeader.EXPECT)) {
+      send(reply);
+      return;
+    }
+    var consumed = new CompletableFuture<Void>();
+    Content.Source.consumeAll(
+        request,
+        Callback.from(
+            () -> {
+              consumed.complete(null);
+              send(reply);
+            }));
+    failRequestUnlessDone(consumed);
+  }
+
+  private void send(HttpReply reply) {
+    response.setStatus(reply.status());
+    responseHeaders.forEach(response.getHeaders()::put);
+    reply.headers().forEach(response.getHeaders()::put);
+    response.getHeaders().put(HttpHeader.CONTENT_TYPE, reply.type());
+    EventSource events = reply.events();
+    if (events == null) {
+      sendBody(reply);
+    } else if (request.getMethod().equals("HEAD")) {
+      // Nothing would be written, so the server would never notice that the client has left.
+      events.close();
+      callback.succeeded();
+    } else {
+      new EventStreamWriter(events, response, errors, memory, callback).start();
+    }
+  }
+
+  private void sendBody(HttpReply reply) {
+    EndPoint client = request.getConnectionMetaData().getConnection().getEndPoint();
+    response.getHeaders().put(HttpHeader.CONTENT_LENGTH, reply.size());
+    var sent = new CompletableFuture<Void>();
+    Content.copy(
+        Content.Source.from(reply.body().toArray(ByteBuffer[]::new)),
+        response,
+        Callback.from(() -> sent.complete(null), callback));
+    scheduleTimeout(
+        sent,
+        () ->
+            client.close(
+                new TimeoutException("timed out waiting for the client to read the response")));
+  }
+
+  private void failRequestUnlessDone(CompletableFuture<?> read) {
+    scheduleTimeout(read, () -> request.fail(new TimeoutException()));
+  }
+
+  /**
+   * Runs an action if a transfer that has started does not complete within the timeout for slow
+   * clients. Most transfers complete at once, and need no timer.
+   */
+  private void scheduleTimeout(CompletableFuture<?> transfer, Runnable onTimeout) {
+    if (!transfer.isDone()) {
+      Scheduler.Task timeout = scheduler.schedule(onTimeout, config.clientTimeout());
+      NodeThreads.whenDone(transfer, (_, _) -> timeout.cancel());
+    }
+  }
+}

@@ -1,0 +1,15 @@
+/**
+ * The node's HTTP server, which serves the JSON API as well as load balancers, orchestrators and
+ * monitoring. Liveness never depends on a quorum. Readiness means that the node serves reads, and
+ * writability means that a write could be committed now. A failing probe returns the reason. All
+ * responses except metrics are JSON, including errors.
+ *
+ * <p>A {@link io.quorate.server.http.Route} defines one endpoint, with records for its request and
+ * response fields. {@link io.quorate.server.http.JettyListener} runs Jetty with resource limits,
+ * and {@link io.quorate.server.http.ExchangeHandler} dispatches each request to its route. Routes
+ * run on Jetty's platform threads and must not block for long.
+ */
+@NullMarked
+package io.quorate.server.http;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,190 @@
+package io.quorate.server.mirror;
+
+import io.quorate.proto.v1.AddNodeRequest;
+import io.quorate.proto.v1.AuthChange;
+import io.quorate.proto.v1.AuthPolicy;
+import io.quorate.proto.v1.ChangePolicyReply;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.ElectionList;
+import io.quorate.proto.v1.ElectionsRequest;
+import io.quorate.proto.v1.LeaderChange;
+import io.quorate.proto.v1.MembershipReply;
+import io.quorate.proto.v1.NodeRequest;
+import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.OkToStopReply;
+import io.quorate.proto.v1.RollbackReply;
+import io.quorate.proto.v1.RollbackRequest;
+import io.quorate.proto.v1.ScrubReport;
+import io.quorate.proto.v1.ScrubRequest;
+import io.quorate.proto.v1.StatusRequest;
+import io.quorate.proto.v1.StepDownRequest;
+import io.quorate.proto.v1.TopologyNode;
+import io.quorate.proto.v1.TransferRequest;
+import io.quorate.server.api.AuthApi;
+import io.quorate.server.api.Caller;
+import io.quorate.server.api.ClusterActivity;
+import io.quorate.server.api.ClusterApi;
+import io.quorate.server.api.ExceptionCauses;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.cluster.ClusterRegistry;
+import io.quorate.server.cluster.admin.ActivityService;
+import io.quorate.server.cluster.admin.AuthAdmin;
+import io.quorate.server.cluster.election.ElectionRecorder;
+import io.quorate.server.metrics.ActivityHistory;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Serves the administrative calls on a mirror. A mirror reports status, elections, its own activity
+ * and the access control policy. It refuses everything else, because its certificate may not change
+ * the cluster.
+ */
+final class MirrorAdmin implements ClusterApi, AuthApi {
+  private final String name;
+  private final MirrorSource source;
+  private final MirrorStatusReporter reporter;
+  private final ClusterRegistry registry;
+  private final ActivityHistory activity;
+  private final Supplier<NodeStatus> localStatus;
+  private final Function<RequestContext, CompletableFuture<AuthPolicy>> policy;
+
+  MirrorAdmin(
+      String name,
+      MirrorSource source,
+      MirrorStatusReporter reporter,
+      ClusterRegistry registry,
+      ActivityHistory activity,
+      Supplier<NodeStatus> localStatus,
+      Function<RequestContext, CompletableFuture<AuthPolicy>> policy) {
+    this.name = name;
+    this.source = source;
+    this.reporter = reporter;
+    this.registry = registry;
+    this.activity = activity;
+    this.localStatus = localStatus;
+    this.policy = policy;
+  }
+
+  @Override
+  public CompletableFuture<ClusterStatus> status(StatusRequest request, RequestContext context) {
+    return source
+        .clusterStatus(context.deadline())
+        .thenApply(ClusterStatus::toBuilder)
+        .exceptionally(
+            failure ->
+                reporter.ownView(
+                    ExceptionCauses.of(failure) instanceof RequestException e
+                        ? e.error().getMessage()
+                        : String.valueOf(failure)))
+        .thenApply(reporter::withOwnMirrors);
+  }
+
+  @Override
+  public CompletableFuture<NodeStatus> localStatus(StatusRequest request, RequestContext context) {
+    return CompletableFuture.completedFuture(localStatus.get());
+  }
+
+  @Override
+  public CompletableFuture<ElectionList> elections(
+      ElectionsRequest request, RequestContext context) {
+    return CompletableFuture.completedFuture(ElectionRecorder.list(registry, request.getLimit()));
+  }
+
+  @Override
+  public CompletableFuture<ClusterActivity> activity(Duration window, RequestContext context) {
+    List<String> members =
+        source.topology().getNodesList().stream().map(TopologyNode::getName).toList();
+    return CompletableFuture.completedFuture(
+        ActivityService.merge(List.of(activity.recent(window)), members, window));
+  }
+
+  @Override
+  public CompletableFuture<AuthPolicy> policy(RequestContext call) {
+    return policy.apply(call).thenApply(AuthAdmin::withoutHashes);
+  }
+
+  /** Returns a handler that refuses every request, because only a member can serve it. */
+  <Q, R> BiFunction<Q, Caller, R> refusing() {
+    return (_, _) -> {
+      throw refusal();
+    };
+  }
+
+  RequestException refusal() {
+    String leader = source.topology().getLeader();
+    return RequestException.refused(
+        "%s is a mirror, not a member of the cluster; send this request to a member%s"
+            .formatted(name, leader.isEmpty() ? "" : ", such as " + leader));
+  }
+
+  @Override
+  public CompletableFuture<ChangePolicyReply> change(AuthChange change, RequestContext call) {
+    throw refusal();
+  }
+
+  @Override
+  public CompletableFuture<LeaderChange> transferLeadership(
+      TransferRequest request, RequestContext context) {
+    throw refusal();
+  }
+
+  @Override
+  public CompletableFuture<LeaderChange> stepDown(StepDownRequest request, RequestContext context) {
+    throw refusal();
+  }
+
+  @Override
+  public CompletableFuture<NodeStatus> memberStatus(String member, RequestContext context) {
+    throw refusal();
+  }
+
+  @Override
+  public CompletableFuture<RollbackReply> memberRollbacks(
+      String member, RollbackRequest request, RequestContext context) {
+    throw refusal();
+  }
+
+  @Override
+  public CompletableFuture<MembershipReply> addNode(
+      AddNodeRequest request, RequestContext context) {
+    throw refusal();
+  }
+
+  @Override
+  public CompletableFuture<MembershipReply> removeNode(
+      NodeRequest request, RequestContext context) {
+    throw refusal();
+  }
+
+  @Override
+  public CompletableFuture<MembershipReply> promoteNode(
+      NodeRequest request, RequestContext context) {
+    throw refusal();
+  }
+
+  @Override
+  public CompletableFuture<MembershipReply> demoteNode(
+      NodeRequest request, RequestContext context) {
+    throw refusal();
+  }
+
+  @Override
+  public CompletableFuture<MembershipReply> drainNode(NodeRequest request, RequestContext context) {
+    throw refusal();
+  }
+
+  @Override
+  public CompletableFuture<OkToStopReply> okToStop(NodeRequest request, RequestContext context) {
+    throw refusal();
+  }
+
+  @Override
+  public CompletableFuture<ScrubReport> scrub(ScrubRequest request, RequestContext context) {
+    throw refusal();
+  }
+}

@@ -1,0 +1,86 @@
+package io.quorate.server.mirror;
+
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.ReadReply;
+import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.ScanRequest;
+import io.quorate.server.api.ExceptionCauses;
+import io.quorate.server.api.ReadApi;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.rpc.AsyncCalls;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/**
+ * Serves reads from a {@link MirrorState}. Rejects them while the mirror has no usable data, and
+ * repeats those that fail because the data was replaced. Thread-safe; never blocks.
+ */
+final class MirrorReads implements ReadApi {
+  private final MirrorState state;
+  private final ReadApi reads;
+
+  MirrorReads(MirrorState state, ReadApi reads) {
+    this.state = state;
+    this.reads = reads;
+  }
+
+  @Override
+  public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext context) {
+    return serve(context, () -> reads.read(request, context));
+  }
+
+  @Override
+  public List<CompletableFuture<ReadReply>> readAll(
+      List<ReadRequest> gets, RequestContext context, Executor replyExecutor) {
+    if (state.notServingReason().isPresent()) {
+      return ReadApi.super.readAll(gets, context, replyExecutor);
+    }
+    long generation = state.local().generation();
+    List<CompletableFuture<ReadReply>> replies = reads.readAll(gets, context, replyExecutor);
+    var results = new ArrayList<CompletableFuture<ReadReply>>(replies.size());
+    for (int i = 0; i < replies.size(); i++) {
+      ReadRequest get = gets.get(i);
+      results.add(
+          repeatAfterSwitch(replies.get(i), generation, context, () -> reads.read(get, context)));
+    }
+    return results;
+  }
+
+  @Override
+  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
+    return serve(context, () -> reads.scan(request, context));
+  }
+
+  /** Runs a read unless the mirror has no usable data. */
+  <T> CompletableFuture<T> serve(RequestContext context, Supplier<CompletableFuture<T>> read) {
+    long generation = state.local().generation();
+    Optional<String> reason = state.notServingReason();
+    return reason.isPresent()
+        ? CompletableFuture.failedFuture(
+            RequestException.unavailable(reason.get() + "; try another node"))
+        : repeatAfterSwitch(read.get(), generation, context, read);
+  }
+
+  private <T> CompletableFuture<T> repeatAfterSwitch(
+      CompletableFuture<T> attempt,
+      long generation,
+      RequestContext context,
+      Supplier<CompletableFuture<T>> read) {
+    return attempt.exceptionallyCompose(
+        failure -> {
+          CompletableFuture<Void> switching = state.switching();
+          boolean overlapped = !switching.isDone() || state.local().generation() != generation;
+          return overlapped
+                  && !context.deadline().isPast()
+                  && ExceptionCauses.of(failure) instanceof RequestException e
+                  && e.error().getCode() == ErrorCode.UNAVAILABLE
+              ? switching.thenComposeAsync(_ -> serve(context, read), AsyncCalls.VIRTUAL_THREADS)
+              : attempt;
+        });
+  }
+}

@@ -1,0 +1,243 @@
+package io.quorate.server.peer;
+
+import io.grpc.ManagedChannel;
+import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.proto.internal.v1.PeerHello;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.concurrent.Ticker;
+import io.quorate.server.raft.Consensus;
+import io.quorate.server.raft.PeerAddress;
+import io.quorate.server.rpc.Dialer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Maintains this node's connections to the other members, at the addresses in the current
+ * membership. Connections are opened eagerly, replaced when a peer's address changes, and closed
+ * when the peer leaves the group. Thread-safe.
+ */
+public final class PeerConnectionManager
+    implements PeerTransport, PeerConnectionListener, AutoCloseable {
+  /**
+   * The interval between checks for membership changes, as a number of runs of the periodic
+   * connection maintenance task.
+   */
+  private static final int MEMBERSHIP_CHECK_SWEEPS = 20;
+
+  private static final Duration RECONNECT_DELAY = Duration.ofMillis(300);
+
+  private final Consensus consensus;
+  private final Dialer dialer;
+  private final Duration reconnectDelay;
+  private final Logger log;
+  private final PeerFrameHeaderCodec frames;
+  private final ConcurrentHashMap<String, PeerConnection> connections = new ConcurrentHashMap<>();
+
+  /**
+   * The single thread that sends requests on all peer connections. After shutdown, a submitted task
+   * runs on the calling thread instead, so that its request fails rather than hangs.
+   */
+  private final ExecutorService sender =
+      new ThreadPoolExecutor(
+          1,
+          1,
+          0,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(),
+          NodeThreads.platform().name("quorate-links").factory(),
+          (task, executor) -> task.run());
+
+  private final Ticker.Registration sweepTask;
+  // This counter lets sweep() check for membership changes only on some of its runs. A single
+  // thread uses it.
+  private int sweeps;
+  private final List<PeerConnectionListener> listeners = new CopyOnWriteArrayList<>();
+  private final Set<String> connectedPeers = ConcurrentHashMap.newKeySet();
+  private volatile boolean closed;
+
+  public PeerConnectionManager(Consensus consensus, Dialer dialer, Ticker ticker, Logger log) {
+    this(consensus, dialer, ticker, RECONNECT_DELAY, log);
+  }
+
+  /**
+   * Creates the manager and starts connecting to the other members.
+   *
+   * @param reconnectDelay the delay between attempts to reach a peer while no request needs the
+   *     connection; dialing costs CPU time
+   * @param log the logger for connection failures
+   */
+  public PeerConnectionManager(
+      Consensus consensus, Dialer dialer, Ticker ticker, Duration reconnectDelay, Logger log) {
+    this.log = log;
+    this.reconnectDelay = reconnectDelay;
+    this.consensus = consensus;
+    this.dialer = dialer;
+    this.frames = PeerFrameHeaderCodec.of(consensus.groupId());
+    this.sweepTask = ticker.register(this::sweep);
+  }
+
+  /** Registers a listener for future connection events. */
+  public void addListener(PeerConnectionListener listener) {
+    listeners.add(listener);
+  }
+
+  /**
+   * Returns the random ID that the peer process sent in the last handshake, or 0 if there has been
+   * no handshake. The ID changes when the peer restarts.
+   */
+  public long incarnation(String peer) {
+    PeerConnection connection = connections.get(peer);
+    return connection == null ? 0 : connection.incarnation();
+  }
+
+  /** Returns the minimum recent round-trip time to the peer, or empty if it is unknown. */
+  public Optional<Duration> roundTrip(String peer) {
+    PeerConnection connection = connections.get(peer);
+    return connection == null ? Optional.empty() : connection.roundTrip();
+  }
+
+  @Override
+  public CompletableFuture<PeerFrame> request(String peer, PeerFrame request, Deadline deadline) {
+    PeerConnection connection = connectionTo(peer);
+    if (connection == null) {
+      return CompletableFuture.failedFuture(
+          PeerConnectionException.broken(
+              false,
+              closed ? "the peer connections are closed" : "no address is known for node " + peer));
+    }
+    return connection.request(request, deadline);
+  }
+
+  @Override
+  public void sendNotification(String peer, PeerFrame notification) {
+    PeerConnection connection = connectionTo(peer);
+    if (connection != null) {
+      connection.sendNotification(notification);
+    }
+  }
+
+  private @Nullable PeerConnection connectionTo(String peer) {
+    Optional<String> address = address(peer);
+    if (closed || address.isEmpty()) {
+      return null;
+    }
+    PeerConnection connection = connections.get(peer);
+    if (connection != null && connection.address().equals(address.get())) {
+      return connection;
+    }
+    PeerConnection current =
+        connections.compute(
+            peer,
+            (id, existing) ->
+                existing != null && existing.address().equals(address.get())
+                    ? existing
+                    : new PeerConnection(
+                        peer,
+                        address.get(),
+                        dialer,
+                        frames,
+                        () -> hello(peer),
+                        this,
+                        sender,
+                        reconnectDelay,
+                        log));
+    if (connection != null && connection != current) {
+      var _ = connection.close();
+    }
+    return current;
+  }
+
+  private Optional<String> address(String peer) {
+    return consensus.membership().peer(peer).map(PeerAddress::grpc).filter(grpc -> !grpc.isEmpty());
+  }
+
+  private PeerHello hello(String peer) {
+    return PeerHello.newBuilder()
+        .setGroupId(consensus.groupId())
+        .setFrom(consensus.self())
+        .setTo(peer)
+        .setGrpc(address(consensus.self()).orElse(""))
+        .build();
+  }
+
+  private void sweep() {
+    if (sweeps++ % MEMBERSHIP_CHECK_SWEEPS == 0) {
+      syncWithMembership();
+    }
+    connections.values().forEach(PeerConnection::sweep);
+  }
+
+  private void syncWithMembership() {
+    for (PeerAddress peer : consensus.membership().peers()) {
+      if (!peer.id().equals(consensus.self())) {
+        var _ = connectionTo(peer.id());
+      }
+    }
+    connections.forEach(
+        (peer, connection) -> {
+          if (address(peer).isEmpty() && connections.remove(peer, connection)) {
+            var _ = connection.close();
+          }
+        });
+  }
+
+  @Override
+  public boolean isUp(String peer) {
+    return connectedPeers.contains(peer);
+  }
+
+  @Override
+  public boolean isBroken(String peer) {
+    PeerConnection connection = connections.get(peer);
+    return connection != null && connection.isBroken();
+  }
+
+  @Override
+  public void onPeerUp(String peer, boolean restarted) {
+    connectedPeers.add(peer);
+    listeners.forEach(listener -> listener.onPeerUp(peer, restarted));
+  }
+
+  @Override
+  public void onPeerDown(String peer) {
+    connectedPeers.remove(peer);
+    listeners.forEach(listener -> listener.onPeerDown(peer));
+  }
+
+  /** Fails all in-flight requests, and waits up to one second for each connection to close. */
+  @Override
+  public void close() {
+    closed = true;
+    sweepTask.close();
+    for (PeerConnection connection : connections.values()) {
+      ManagedChannel channel = connection.close().join();
+      if (channel != null) {
+        awaitTermination(channel);
+      }
+    }
+    connections.clear();
+    sender.shutdown();
+  }
+
+  private void awaitTermination(ManagedChannel channel) {
+    try {
+      if (!channel.awaitTermination(1, TimeUnit.SECONDS)) {
+        log.warn("a peer connection did not close within 1 s");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

@@ -1,0 +1,254 @@
+package io.quorate.server.ratis;
+
+import io.quorate.command.Command;
+import io.quorate.command.Entry;
+import io.quorate.command.ProposedCommand;
+import io.quorate.command.ReplicaSet;
+import io.quorate.command.TermIndex;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.raft.CommittedEntry;
+import io.quorate.server.raft.EpochHistory;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.ratis.workaround.StalledSnapshotInstallFix;
+import io.quorate.server.storage.state.LocalState;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.RoleAssignment;
+import org.apache.ratis.util.LifeCycle;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Switches a running Raft group to a new epoch (the tenure of a primary) during a promotion. This
+ * node first stops accepting entries from the old primary, which is called sealing, and then enters
+ * the new epoch. On the new primary, this class also appends the epoch's first entry. The public
+ * methods run on the thread that handles the promotion request.
+ */
+public final class EpochTransition {
+  private static final Logger LOG = LoggerFactory.getLogger(EpochTransition.class);
+  private static final Duration SEAL_TIMEOUT = Duration.ofSeconds(2);
+
+  private final RatisGroup group;
+  private final LocalRaftMember division;
+  private final LocalState state;
+  private final StalledSnapshotInstallFix checkpoint;
+  private final EpochFencingInterceptor epochGate;
+  private final HighWatermarkGate watermarkGate;
+  private final DamagedLogVoteGuard voteGuard;
+  private final LeaderReadiness readiness;
+  private final PendingEntries pending;
+  private final RaftEventExecutor events;
+
+  /**
+   * The Raft term in which this node, after its promotion to primary, appended the entry that
+   * starts its epoch. Accessed only by the Raft events thread.
+   */
+  private long epochStartTerm = -1;
+
+  EpochTransition(
+      RatisGroup group,
+      LocalRaftMember division,
+      LocalState state,
+      StalledSnapshotInstallFix checkpoint,
+      EpochFencingInterceptor epochGate,
+      HighWatermarkGate watermarkGate,
+      DamagedLogVoteGuard voteGuard,
+      LeaderReadiness readiness,
+      PendingEntries pending,
+      RaftEventExecutor events) {
+    this.group = group;
+    this.division = division;
+    this.state = state;
+    this.checkpoint = checkpoint;
+    this.epochGate = epochGate;
+    this.watermarkGate = watermarkGate;
+    this.voteGuard = voteGuard;
+    this.readiness = readiness;
+    this.pending = pending;
+    this.events = events;
+  }
+
+  /**
+   * Stops this primary from appending log entries during a promotion. Appends stay blocked until
+   * {@link #continueIn} completes the promotion on this node.
+   */
+  public void blockLocalAppends() {
+    epochGate.blockLocalAppends();
+    events.leadershipChanged();
+  }
+
+  /**
+   * Freezes this node's log for a promotion, and blocks until the log is on disk. The node has no
+   * Raft role until {@link #continueIn} is called.
+   *
+   * @return true if the log was frozen; false if the caller must close the Raft group to freeze it
+   */
+  public boolean seal() {
+    epochGate.close();
+    events.leadershipChanged();
+    // Connect to the other members now, because this node may soon be their primary and have to
+    // replicate to them.
+    group.otherMemberIds().forEach(group.electionControl()::onPeerReachable);
+    boolean sealed = isRunning() && group.log().flush(SEAL_TIMEOUT) && tryResign();
+    events.run(() -> pending.failAll("another node is being promoted to primary"));
+    return sealed;
+  }
+
+  /**
+   * Makes this node give up its Raft role if it is a voter, and returns whether that succeeded. A
+   * leader takes a while to step down, so this method is called early in a promotion, while the new
+   * primary is still preparing.
+   */
+  private boolean tryResign() {
+    try {
+      if (!isLearner()) {
+        RoleAssignment.resign(Objects.requireNonNull(division.current()));
+      }
+      return true;
+    } catch (IOException e) {
+      LOG.warn("cannot step down while the group is running; closing the group instead", e);
+      return false;
+    }
+  }
+
+  private boolean isRunning() {
+    RaftServer.Division current = division.current();
+    return current != null
+        && current.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING
+        && current.getRaftLog().isOpened();
+  }
+
+  /**
+   * Returns whether this node can switch to the epoch of a newly promoted primary without closing
+   * its Raft group. This is possible if this node is the new primary, or has no data that the new
+   * primary lacks. It is not possible while a snapshot is being received, because the snapshot may
+   * contain such data.
+   */
+  public boolean canContinueIn(GroupSpec next) {
+    EpochHistory history = next.lineage();
+    if (history == null
+        || next.isElected()
+        || !isRunning()
+        || !epochGate.isClosed()
+        || isInFullSync()) {
+      return false;
+    }
+    if (history.founding().primary().equals(group.self())) {
+      return true;
+    }
+    // A learner's unapplied log entries may be truncated if the promotion was not forced, because
+    // clients never saw those entries.
+    boolean mayTruncate = isLearner() && !history.founding().forced();
+    TermIndex reached = mayTruncate ? state.applied() : group.log().end();
+    return watermarkGate.isIdle()
+        && state.applied().index() >= (isLearner() ? 0 : reached.index())
+        && history
+            .forkPoint(group.origin())
+            .filter(split -> reached.compareTo(split) <= 0)
+            .isPresent();
+  }
+
+  /**
+   * Returns whether this node is receiving or installing a snapshot (a full sync). This remains
+   * true until the snapshot has replaced the local data, even if Ratis already considers the
+   * installation finished.
+   */
+  private boolean isInFullSync() {
+    RaftServer.Division current = division.current();
+    return checkpoint.exists()
+        || (current != null && current.getRaftLog().getSnapshotIndex() > state.applied().index());
+  }
+
+  private boolean isLearner() {
+    RaftServer.Division current = division.current();
+    return current != null && current.getInfo().isListener();
+  }
+
+  /**
+   * Switches to the epoch of a newly promoted primary without closing the Raft group. {@link
+   * #canContinueIn} must have returned true for that epoch. Blocks briefly.
+   *
+   * @throws IOException if the switch failed, in which case the Raft group must be closed to enter
+   *     the epoch
+   */
+  public void continueIn(GroupSpec next) throws IOException {
+    RaftServer.Division current = Objects.requireNonNull(division.current());
+    boolean isFirstPrimary =
+        next.voters().stream().anyMatch(voter -> voter.id().equals(group.self()));
+    List<RaftPeer> members = RaftPeerConverter.of(next.voters(), next.learners());
+    TermIndex end = group.log().end();
+    if (isFirstPrimary || !isLearner()) {
+      // Persist the new configuration, so that the local Raft member keeps its new role even if it
+      // restarts before the next entry arrives.
+      Path directory = current.getRaftStorage().getStorageDir().getCurrentDir().toPath();
+      EpochLogMigration.writeConfiguration(
+          directory, next, end, isFirstPrimary || group.log().endsInConfiguration());
+    }
+    if (isFirstPrimary) {
+      enterEpoch(next);
+      RoleAssignment.becomeLeader(current, members, next.termBefore());
+    } else {
+      if (!isLearner()) {
+        RoleAssignment.becomeLearner(current, members, next.termBefore());
+        if (!group.log().end().equals(end)) {
+          throw new IOException(
+              "the demoted primary appended an entry after its log was frozen for the promotion");
+        }
+      }
+      enterEpoch(next);
+    }
+    epochGate.open(next);
+    events.leadershipChanged();
+  }
+
+  private void enterEpoch(GroupSpec next) {
+    watermarkGate.enterEpoch(Objects.requireNonNull(next.lineage()));
+    group.setOrigin(next);
+    // Unlike a restarted primary, a newly promoted one need not wait for the replicas to confirm
+    // its role. Either they agreed to the promotion, or the operator forced it.
+    readiness.confirm();
+    voteGuard.refresh();
+  }
+
+  /**
+   * Appends the entry with which a newly promoted primary starts its epoch, unless the log already
+   * has that entry. Called repeatedly, because an attempt can fail while the local Raft member is
+   * starting or {@link EpochFencingInterceptor} still blocks appends.
+   */
+  void appendEpochStartEntry() {
+    if (watermarkGate.isStartingEpoch() && readiness.readyTerm() == group.currentTerm()) {
+      events.run(() -> appendEpochStartEntry(readiness.readyTerm()));
+    }
+  }
+
+  private void appendEpochStartEntry(long term) {
+    RaftServer.Division current = group.ratisDivision();
+    if (current == null || term == epochStartTerm || !watermarkGate.needsEpochStartEntry()) {
+      return;
+    }
+    ReplicaSet initialSet = Objects.requireNonNull(group.origin().lineage()).founding();
+    ProposedCommand first = ProposedCommand.of(new Command.SetReplicas(initialSet));
+    Entry entry = new Entry(Entry.REPLICA_SETS, 0, 0, List.of(first));
+    CompletableFuture<CommittedEntry> logged = pending.add();
+    NodeThreads.whenDone(
+        logged,
+        (done, failure) -> {
+          if (failure != null) {
+            events.run(() -> epochStartTerm = -1);
+          }
+        });
+    if (epochGate.tryAppend(() -> pending.submit(current, entry, logged))) {
+      epochStartTerm = term;
+    } else {
+      logged.completeExceptionally(
+          RequestException.unavailable("this node has not entered the new epoch yet"));
+    }
+  }
+}

@@ -1,0 +1,86 @@
+package io.quorate.server.ratis;
+
+import io.quorate.command.ReplicaSet;
+import io.quorate.server.raft.EpochHistory;
+import io.quorate.server.raft.GroupSpec;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.ratis.server.RaftServer;
+
+/**
+ * Computes the high watermark, the index up to which entries may be applied. It is lower than
+ * Ratis' commit index on a leader whose writes must reach additional replicas (see {@link
+ * HighWatermarkGate}), and equal to it on all other nodes. Thread-safe.
+ */
+final class HighWatermark {
+  private final RatisGroup group;
+  private final HighWatermarkGate watermarkGate;
+
+  /**
+   * The last log index when this node became leader. It covers every write that a primary may have
+   * acknowledged before a restart.
+   */
+  private volatile long lastIndexAtElection = -1;
+
+  HighWatermark(RatisGroup group, HighWatermarkGate watermarkGate) {
+    this.group = group;
+    this.watermarkGate = watermarkGate;
+  }
+
+  /**
+   * Records the last log index at the moment when Ratis reports that this node is ready to act as
+   * leader.
+   */
+  void onLeaderReady() {
+    lastIndexAtElection = group.log().lastIndex();
+  }
+
+  /**
+   * Returns an upper bound on the log index of any write that was reported to a client as
+   * committed.
+   */
+  long commitIndex() {
+    return delaysCommit()
+        ? Math.max(group.log().commitIndex(), lastIndexAtElection)
+        : group.log().commitIndex();
+  }
+
+  /** Returns the index up to which other members may apply entries, given the Raft commit index. */
+  long cappedCommitIndex(long committed) {
+    return delaysCommit() ? Math.min(committed, watermarkGate.lastAppliedIndex()) : committed;
+  }
+
+  /**
+   * Returns whether entries that Ratis has committed must still wait for a write quorum or sync
+   * quorum before this node applies them.
+   */
+  boolean delaysCommit() {
+    if (!watermarkGate.hasSyncQuorum()) {
+      return isPrimary();
+    }
+    RaftServer.Division current = group.currentDivision();
+    return current != null && current.getInfo().isLeader();
+  }
+
+  /**
+   * Returns whether this node is the primary. Until the in-sync set is known, a sole voter is
+   * assumed to be a primary.
+   */
+  private boolean isPrimary() {
+    GroupSpec spec = group.origin();
+    String self = group.self();
+    if (spec.isElected()) {
+      return false;
+    }
+    EpochHistory history = spec.lineage();
+    // Prefer the primary that the last promotion recorded, because the state machine may not have
+    // applied that promotion yet.
+    if (history != null) {
+      return history.founding().primary().equals(self);
+    }
+    Optional<ReplicaSet> known = watermarkGate.replicas();
+    return known.isPresent()
+        ? known.get().primary().equals(self)
+        : Set.of(self).containsAll(group.membership().voters());
+  }
+}

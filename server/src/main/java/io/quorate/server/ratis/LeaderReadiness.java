@@ -1,0 +1,214 @@
+package io.quorate.server.ratis;
+
+import io.quorate.command.ReplicaSet;
+import io.quorate.server.raft.EpochConfirmation;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.Leadership;
+import io.quorate.server.raft.Role;
+import io.quorate.text.TermFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.util.LifeCycle;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Determines this node's role, and whether it may accept writes as the leader. It is not enough
+ * that Ratis considers the leader ready. The node must also store data (not be a witness), have a
+ * working disk and be in contact with a majority. A newly promoted or restarted primary must also
+ * be accepted by enough replicas. Thread-safe.
+ */
+final class LeaderReadiness {
+  private static final Logger LOG = LoggerFactory.getLogger(LeaderReadiness.class);
+
+  private final RatisGroup group;
+  private final LocalRaftMember division;
+  private final EpochFencingInterceptor epochGate;
+  private final HighWatermarkGate watermarkGate;
+  private final DiskFence fence;
+
+  private volatile long readyTerm = -1;
+
+  /**
+   * Whether replicas have confirmed that this node is still the primary after its restart. {@link
+   * #requireConfirmation} sets this to false. It becomes true again when the replicas confirm or a
+   * new promotion completes.
+   */
+  private volatile boolean confirmed = true;
+
+  private volatile Optional<String> unconfirmedReason = Optional.empty();
+
+  LeaderReadiness(
+      RatisGroup group,
+      LocalRaftMember division,
+      EpochFencingInterceptor epochGate,
+      HighWatermarkGate watermarkGate,
+      DiskFence fence) {
+    this.group = group;
+    this.division = division;
+    this.epochGate = epochGate;
+    this.watermarkGate = watermarkGate;
+    this.fence = fence;
+  }
+
+  Leadership leadership() {
+    RaftServer.Division current = division.current();
+    if (current == null) {
+      return new Leadership(Role.NONE, 0, "", false);
+    }
+    DivisionInfo info = current.getInfo();
+    long term = info.getCurrentTerm();
+    // Report no role while the Raft member is not running or a promotion is in progress. A term
+    // outside the current epoch means that this node has not heard from the new leader yet.
+    if (info.getLifeCycleState() != LifeCycle.State.RUNNING
+        || epochGate.blocksLocalAppends()
+        || !group.origin().hasTerm(term)) {
+      return new Leadership(Role.NONE, term, "", false);
+    }
+    Role role = RaftPeerConverter.role(info.getCurrentRole());
+    RaftPeerId leader = info.getLeaderId();
+    boolean ready =
+        role == Role.LEADER
+            && mayLead(term)
+            && info.isLeaderReady()
+            && readyTerm == term
+            && confirmed
+            && !watermarkGate.isStartingEpoch()
+            && group.keepsData();
+    return new Leadership(role, term, leader == null ? "" : leader.toString(), ready);
+  }
+
+  boolean isBecomingLeader() {
+    Leadership now = leadership();
+    return now.isLeader()
+        && !now.ready()
+        && mayLead(now.term())
+        && group.keepsData()
+        && unconfirmedReason().isEmpty();
+  }
+
+  /**
+   * Returns whether this node is allowed and healthy enough to act as the leader of the given term.
+   */
+  boolean mayLead(long term) {
+    GroupSpec spec = group.origin();
+    // After a promotion without automatic failover, only the new primary may be the leader,
+    // although Ratis may still consider the former primary a voter.
+    return (spec.lineage() == null
+            || spec.lineage().founding().hasVote(group.self())
+            || spec.isElected())
+        && !division.isLogFailed()
+        && division.applyFailure() == null
+        && !group.elections().isIsolated(term)
+        && !fence.isRaised();
+  }
+
+  String notReadyReason(long term) {
+    if (!group.keepsData()) {
+      return "this node is a witness and has the newest log; it will transfer leadership as soon as"
+          + " a member with data has caught up";
+    }
+    if (watermarkGate.isStartingEpoch()) {
+      return "this node has just become the primary and is waiting for enough members to follow it";
+    }
+    return fence
+        .reason()
+        .map(reason -> "this leader's disk does not accept writes: " + reason)
+        .or(this::unconfirmedReason)
+        .orElseGet(
+            () ->
+                group.elections().isIsolated(term)
+                    ? "this leader has lost contact with a majority of the voters: no response from"
+                        + " "
+                        + group.membership().names(unresponsiveVoters())
+                    : "elected in " + TermFormat.format(term) + " and not ready yet");
+  }
+
+  private List<String> unresponsiveVoters() {
+    return group
+        .membership()
+        .allVoters()
+        .filter(id -> !id.equals(group.self()))
+        .filter(
+            id ->
+                group
+                    .sinceLastReply(id)
+                    .filter(since -> since.compareTo(group.minElectionTimeout()) < 0)
+                    .isEmpty())
+        .toList();
+  }
+
+  /**
+   * Returns the last term in which Ratis reported that this node, as leader, was ready to serve
+   * requests, or -1 if there is none.
+   */
+  long readyTerm() {
+    return readyTerm;
+  }
+
+  /** Records that Ratis considers this newly elected leader ready to serve requests. */
+  void onLeaderReady() {
+    if (!confirmed) {
+      checkConfirmation();
+    }
+    readyTerm = group.currentTerm();
+  }
+
+  /**
+   * Prevents a restarted primary from serving requests until replicas confirm that it is still the
+   * primary.
+   */
+  void requireConfirmation() {
+    confirmed = false;
+  }
+
+  /**
+   * Lets this primary serve requests without waiting for replicas to confirm that it is still the
+   * primary.
+   */
+  void confirm() {
+    confirmed = true;
+  }
+
+  /**
+   * Checks whether enough replicas have now confirmed that this node is still the primary. Returns
+   * true only on the call that detects the confirmation.
+   */
+  boolean pollConfirmation() {
+    return !confirmed && readyTerm == group.currentTerm() && checkConfirmation();
+  }
+
+  /**
+   * Returns whether enough replicas have confirmed that this node is still the primary. Any reply
+   * to an append counts as a confirmation, because a replica that has taken part in another node's
+   * promotion rejects the call instead (see {@link EpochFencingInterceptor}). Call this method only
+   * after Ratis has reported this leader ready, so that all in-sync set changes in the log are
+   * known.
+   */
+  private boolean checkConfirmation() {
+    Set<String> replied =
+        group.otherMemberIds().stream()
+            .filter(id -> group.sinceLastReply(id).isPresent())
+            .collect(Collectors.toSet());
+    List<ReplicaSet> possibleInSyncSets = watermarkGate.possibleInSyncSets();
+    Optional<String> waiting =
+        EpochConfirmation.waitingFor(group.self(), group.membership(), possibleInSyncSets, replied);
+    if (!waiting.equals(unconfirmedReason)) {
+      LOG.info("{}", waiting.orElse("replicas have confirmed that this node is still the primary"));
+    }
+    unconfirmedReason = waiting;
+    if (waiting.isEmpty() && !watermarkGate.isStartingEpoch()) {
+      confirmed = true;
+    }
+    return confirmed;
+  }
+
+  Optional<String> unconfirmedReason() {
+    return confirmed ? Optional.empty() : unconfirmedReason;
+  }
+}

@@ -1,0 +1,329 @@
+package io.quorate.server.ratis;
+
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.Membership;
+import io.quorate.server.raft.PeerAddress;
+import io.quorate.server.ratis.log.LogSegmentFile;
+import io.quorate.store.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.RaftConfiguration;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.VoteFile;
+import org.apache.ratis.util.LifeCycle;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Wraps one Ratis division (this node's member of a Raft group), and tracks whether it is running,
+ * its membership and its failures. One thread starts and stops the division; any thread may read
+ * its status.
+ */
+final class LocalRaftMember implements RaftMemberLifecycle {
+  private static final Logger LOG = LoggerFactory.getLogger(LocalRaftMember.class);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration NO_TIMEOUT = Duration.ofDays(365);
+
+  private final RaftServerHost host;
+  private final GroupSpec spec;
+  private final RaftGroupId group;
+  private final RaftAdminRequestFactory requests;
+  private final PendingEntries pending;
+  private final RaftEventExecutor events;
+  private final Supplier<Map<String, PeerAddress>> registry;
+
+  private volatile RaftServer.@Nullable Division current;
+  private volatile @Nullable Throwable logFailure;
+  private volatile @Nullable Throwable applyFailure;
+  private volatile @Nullable CachedMembership cached;
+  private volatile Membership lastKnown = new Membership(Set.of(), Set.of(), Set.of(), List.of());
+
+  /**
+   * The Ratis division (local Raft member) that is currently starting or has failed to start, or
+   * null if there is none.
+   */
+  private volatile RaftServer.@Nullable Division startingDivision;
+
+  /**
+   * The pending request to start the local Raft member, or null if no start is in progress. Written
+   * only by the thread that starts and stops the member.
+   */
+  private volatile @Nullable CompletableFuture<RaftClientReply> pendingStart;
+
+  private record CachedMembership(
+      RaftConfiguration configuration, Map<String, PeerAddress> registry, Membership membership) {}
+
+  LocalRaftMember(
+      RaftServerHost host,
+      GroupSpec spec,
+      RaftAdminRequestFactory requests,
+      PendingEntries pending,
+      RaftEventExecutor events,
+      Supplier<Map<String, PeerAddress>> registry) {
+    this.host = host;
+    this.spec = spec;
+    this.group = RaftServerHost.id(spec);
+    this.requests = requests;
+    this.pending = pending;
+    this.events = events;
+    this.registry = registry;
+  }
+
+  /** Records the Ratis division (local Raft member) that is being started. Thread-safe. */
+  void onStarting(RaftServer.Division division) {
+    startingDivision = division;
+  }
+
+  private void onStarted() throws IOException {
+    current = host.server().getDivision(group);
+    startingDivision = null;
+    events.leadershipChanged();
+  }
+
+  RaftServer.@Nullable Division current() {
+    return current;
+  }
+
+  /**
+   * Returns the group's current membership, or the last known membership if the local Raft member
+   * is stopped.
+   */
+  @SuppressWarnings("ReferenceEquality")
+  Membership membership() {
+    RaftServer.Division division = current;
+    if (division == null) {
+      return lastKnown;
+    }
+    RaftConfiguration configuration = division.getRaftConf();
+    Map<String, PeerAddress> names = registry.get();
+    CachedMembership last = cached;
+    // Both objects are immutable, so comparing references is enough to detect a change.
+    if (last == null || last.configuration != configuration || last.registry != names) {
+      last =
+          new CachedMembership(
+              configuration, names, RaftPeerConverter.membership(configuration, names));
+      cached = last;
+    }
+    return last.membership;
+  }
+
+  /**
+   * Records that writing to the Raft log has failed. Returns whether this is the first such failure
+   * since the local Raft member started.
+   */
+  boolean logFailed(Throwable cause) {
+    boolean first = logFailure == null;
+    if (first) {
+      logFailure = cause;
+    }
+    return first;
+  }
+
+  boolean isLogFailed() {
+    return logFailure != null;
+  }
+
+  void applyFailed(Throwable cause) {
+    applyFailure = cause;
+  }
+
+  @Override
+  public Optional<String> failureReason() {
+    RaftServer.Division division = current;
+    if (division == null || events.isStopped()) {
+      return Optional.empty();
+    }
+    LifeCycle.State lifeCycle = division.getInfo().getLifeCycleState();
+    if (isLogFailed()) {
+      return Optional.of("the log cannot be written");
+    }
+    if (applyFailure != null) {
+      return Optional.of("an entry could not be applied");
+    }
+    if (lifeCycle.isClosingOrClosed() || lifeCycle == LifeCycle.State.EXCEPTION) {
+      return Optional.of("the local Raft member is " + lifeCycle);
+    }
+    if (!division.getRaftLog().isOpened()) {
+      return Optional.of("the log is closed");
+    }
+    return Optional.empty();
+  }
+
+  @Override
+  public void repairVoteFile() throws IOException {
+    RaftServer.Division division = current;
+    if (division != null
+        && division.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING
+        && (VoteFile.isStuckCandidate(division) || !VoteFile.isCurrent(division))) {
+      VoteFile.repair(division);
+    }
+  }
+
+  @Override
+  public boolean isStarting() {
+    RaftServer.Division division = current;
+    return division != null && division.getInfo().getLifeCycleState() == LifeCycle.State.STARTING;
+  }
+
+  @Override
+  public boolean logIsFull() {
+    for (Throwable cause = logFailure; cause != null; cause = cause.getCause()) {
+      if (String.valueOf(cause.getMessage()).contains("No space left on device")) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  @Override
+  public @Nullable Throwable applyFailure() {
+    return applyFailure;
+  }
+
+  @Override
+  public boolean isStopped() {
+    return current == null;
+  }
+
+  @Override
+  public void stop() throws IOException {
+    lastKnown = membership();
+    try {
+      join(host.close(requests.removeGroup()));
+    } finally {
+      current = null;
+      pending.failAll("the local Raft member was stopped");
+      events.leadershipChanged();
+    }
+  }
+
+  @Override
+  public void deleteLogSegments(long upTo) throws IOException {
+    LogSegmentFile.delete(directory().resolve("current"), upTo);
+  }
+
+  /** Fsyncs the directory of the log and its metadata. */
+  void syncDirectory() throws IOException {
+    DurableFiles.sync(directory().resolve("current"));
+  }
+
+  private Path directory() {
+    return host.hosted(group).settings().storage().resolve(spec.groupId());
+  }
+
+  @Override
+  public void start() throws IOException {
+    CompletableFuture<RaftClientReply> start = pendingStart;
+    // If an earlier start request timed out, Ratis is still processing it and would reject a
+    // second one, so keep waiting for the same request.
+    if (start == null || start.isCompletedExceptionally()) {
+      closeFailedStart();
+      start = requestStart();
+      pendingStart = start;
+    }
+    // Use no timeout when the Raft member first starts in this process. Startup reads the whole
+    // log, which can take long, and a retry would only start over.
+    join(start, lastKnown.peers().isEmpty() ? NO_TIMEOUT : REQUEST_TIMEOUT);
+    pendingStart = null;
+    onStarted();
+  }
+
+  /**
+   * Closes the Ratis division (local Raft member) that a failed start left behind. Ratis abandons
+   * it with its directory locked and its log and state machine open, which would make every later
+   * start fail.
+   */
+  private void closeFailedStart() throws IOException {
+    RaftServer.Division failed = startingDivision;
+    if (failed != null) {
+      failed.close();
+      // Close the state machine here, because Ratis' updater thread, which normally closes it, does
+      // not do so after a failed start.
+      failed.getStateMachine().close();
+      startingDivision = null;
+    }
+  }
+
+  private CompletableFuture<RaftClientReply> requestStart() {
+    logFailure = null;
+    applyFailure = null;
+    Membership known = lastKnown;
+    // No membership is known yet when the Raft member first starts in this process, so use the
+    // initial member list.
+    if (known.peers().isEmpty()) {
+      return host.open(
+          requests.addGroup(spec.voters(), spec.learners()), Files.notExists(directory()));
+    }
+    List<PeerAddress> voters =
+        known.peers().stream().filter(peer -> known.voters().contains(peer.id())).toList();
+    List<PeerAddress> learners =
+        known.peers().stream().filter(peer -> known.learners().contains(peer.id())).toList();
+    return host.open(requests.addGroup(voters, learners), false);
+  }
+
+  /**
+   * Stops the local Raft member permanently and unregisters the group from the {@link
+   * RaftServerHost}.
+   */
+  void close() {
+    CompletableFuture<RaftClientReply> start = pendingStart;
+    try {
+      // Wait for a pending start, because Ratis cannot remove a group that is still starting.
+      if (start != null) {
+        join(start);
+        startingDivision = null;
+      }
+    } catch (IOException e) {
+      LOG.debug(
+          "the pending start of the local Raft member failed during shutdown: {}", e.toString());
+    }
+    try {
+      join(host.close(requests.removeGroup()));
+    } catch (IOException e) {
+      // Ignore the failure, which is expected if the Raft member has already been stopped.
+      LOG.debug("failed to close the local Raft member: {}", e.toString());
+    }
+    try {
+      closeFailedStart();
+    } catch (IOException e) {
+      LOG.warn(
+          "cannot close the local Raft member left behind by a failed start: {}", e.toString());
+    }
+    host.unregister(group);
+  }
+
+  static void join(CompletableFuture<RaftClientReply> call) throws IOException {
+    join(call, REQUEST_TIMEOUT);
+  }
+
+  private static void join(CompletableFuture<RaftClientReply> call, Duration timeout)
+      throws IOException {
+    try {
+      RaftClientReply reply = call.get(timeout.toSeconds(), TimeUnit.SECONDS);
+      if (reply.getException() != null) {
+        throw reply.getException();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted", e);
+    } catch (ExecutionException e) {
+      throw new IOException(e.getCause());
+    } catch (TimeoutException e) {
+      throw new IOException("Ratis did not respond within " + timeout.toSeconds() + " s", e);
+    }
+  }
+}

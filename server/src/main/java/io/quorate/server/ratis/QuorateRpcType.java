@@ -1,0 +1,299 @@
+package io.quorate.server.ratis;
+
+import io.quorate.server.raft.ReplicationTracker;
+import java.util.function.LongUnaryOperator;
+import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.grpc.GrpcFactory;
+import org.apache.ratis.grpc.server.GrpcLogAppender;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.rpc.RpcFactory;
+import org.apache.ratis.rpc.RpcType;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.CheckpointNotice;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.leader.LogAppender;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.raftlog.RaftLogIOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Ratis' gRPC transport with custom log appenders. The appenders report each follower's progress to
+ * the {@link ReplicationTracker}, send heartbeats at the configured interval, and send nothing
+ * while the {@link DiskFence} is raised. Ratis instantiates this class by name, so the {@link
+ * RaftServerHost} is passed in the {@link Parameters}.
+ */
+public final class QuorateRpcType implements RpcType {
+  static final String HOST = "quorate.host";
+
+  @Override
+  public String name() {
+    return getClass().getName();
+  }
+
+  @Override
+  public RpcFactory newFactory(Parameters parameters) {
+    return new Factory(parameters);
+  }
+
+  private static final class Factory extends GrpcFactory {
+    private final RaftServerHost host;
+
+    Factory(Parameters parameters) {
+      super(parameters);
+      this.host = parameters.getNonNull(HOST, RaftServerHost.class);
+    }
+
+    /**
+     * Creates a log appender. Ratis calls this for every follower in every term in which this node
+     * is the leader.
+     */
+    @Override
+    public LogAppender newLogAppender(
+        RaftServer.Division division, LeaderState state, FollowerInfo follower) {
+      RaftServerHost.HostedGroup group = host.hosted(division.getMemberId().getGroupId());
+      ReplicationTracker tracker = group.tracker();
+      var member =
+          tracker.onFollowerAdded(division.getInfo().getCurrentTerm(), follower.getId().toString());
+      FollowerProgressInterceptor tracking =
+          new FollowerProgressInterceptor(
+              state,
+              tracker,
+              member,
+              division,
+              group.host()::cappedCommitIndex,
+              () -> group.memberName().apply(follower.getId().toString()));
+      // When Ratis restarts replication to an existing member, it treats the member as new and
+      // still catching up. Mark the member as caught up again, so that membership changes do not
+      // wait for it.
+      tracking.endBootstrap(follower);
+      resumeAtLastEntry(division, follower);
+      Appender appender =
+          new Appender(
+              division,
+              tracking,
+              follower,
+              group.settings().heartbeatInterval().toMillis(),
+              group.fence(),
+              group.host()::cappedCommitIndex);
+      member.setWakeCallback(appender::notifyLogAppender);
+      return appender;
+    }
+
+    /**
+     * Makes replication to an existing member start near the end of the leader's log, as it does
+     * after an election. When Ratis 3.3.0 restarts a failed appender, it starts at index 0. If that
+     * entry has been purged, the member would be told to fetch a snapshot that it does not need.
+     */
+    private static void resumeAtLastEntry(RaftServer.Division division, FollowerInfo follower) {
+      RaftPeer member =
+          division
+              .getRaftConf()
+              .getPeer(follower.getId(), RaftPeerRole.FOLLOWER, RaftPeerRole.LISTENER);
+      if (member != null && follower.getNextIndex() == RaftLog.LEAST_VALID_LOG_INDEX) {
+        // Resend the last entry, because only a reply to entries reports the match index.
+        follower.setNextIndex(division.getRaftLog().getNextIndex() - 1);
+      }
+    }
+  }
+
+  private static final class Appender extends GrpcLogAppender {
+    private final FollowerProgressInterceptor progress;
+    private final long intervalMs;
+    private final DiskFence fence;
+    private final LongUnaryOperator highWatermark;
+    private final CommitNotificationTimer commitNotifier = new CommitNotificationTimer();
+
+    /** The term in which this node was elected leader. */
+    private final long term;
+
+    /**
+     * Whether entries were sent since the appender thread last waited. Accessed only by that
+     * thread.
+     */
+    private boolean entriesSent;
+
+    /**
+     * Whether the replication thread is sleeping, or about to sleep, for so long that it must be
+     * woken up to send a new commit index on time.
+     */
+    private volatile boolean inLongSleep = true;
+
+    Appender(
+        RaftServer.Division division,
+        FollowerProgressInterceptor state,
+        FollowerInfo follower,
+        long intervalMs,
+        DiskFence fence,
+        LongUnaryOperator highWatermark) {
+      super(division, state, follower);
+      this.progress = state;
+      this.term = division.getInfo().getCurrentTerm();
+      this.highWatermark = highWatermark;
+      this.intervalMs = intervalMs;
+      this.fence = fence;
+    }
+
+    /**
+     * Returns the time until the next heartbeat, based on the configured interval instead of Ratis'
+     * half of the minimum election timeout. As in Ratis, heartbeats are at least half an interval
+     * apart.
+     */
+    @Override
+    public long getHeartbeatWaitTimeMs() {
+      if (fence.isRaised()) {
+        return intervalMs;
+      }
+      FollowerInfo follower = getFollower();
+      long sinceResponse = follower.getLastRpcResponseTime().elapsedTimeMs();
+      long sinceHeartbeat = follower.getLastHeartbeatSendTime().elapsedTimeMs();
+      return Math.max(intervalMs - sinceResponse, intervalMs / 2 - sinceHeartbeat);
+    }
+
+    @Override
+    public InstallSnapshotRequestProto newInstallSnapshotNotificationRequest(TermIndex first) {
+      progress.onCheckpointNotice(getFollower());
+      return CheckpointNotice.of(getServer(), getFollowerId(), term, first);
+    }
+
+    /**
+     * Accepts a follower's report that its log is shorter than it previously acknowledged, which
+     * happens after it truncates a corrupt tail. Ratis would ignore that report for the rest of the
+     * term (RATIS-2523).
+     */
+    @Override
+    protected long getNextIndexForInconsistency(long requestFirstIndex, long replyNextIndex) {
+      return replyNextIndex <= getFollower().getMatchIndex() && replyNextIndex != requestFirstIndex
+          ? replyNextIndex
+          : super.getNextIndexForInconsistency(requestFirstIndex, replyNextIndex);
+    }
+
+    @Override
+    public boolean shouldSendAppendEntries() {
+      return !fence.isRaised() && super.shouldSendAppendEntries();
+    }
+
+    /**
+     * Returns the next AppendEntries request, or null if there is nothing to send. Ratis also calls
+     * this when the follower's commit index lags behind the leader's.
+     */
+    @Override
+    public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(
+        long callId, boolean heartbeat) throws RaftLogIOException {
+      if (fence.isRaised()) {
+        return null;
+      }
+      AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, heartbeat);
+      if (request != null) {
+        if (isAlreadyAcknowledged(request)) {
+          return null;
+        }
+        entriesSent = request.getEntriesCount() > 0;
+        commitNotifier.onAppendSent(request.getLeaderCommit(), entriesSent, System.nanoTime());
+        return request;
+      }
+      long commit = highWatermarkIndex();
+      if (!canSendCommitIndex() || !commitNotifier.isDue(commit, System.nanoTime())) {
+        return null;
+      }
+      commitNotifier.onEmptyAppendSent(commit);
+      return super.newAppendEntriesRequest(callId, true);
+    }
+
+    /**
+     * Returns whether the follower acknowledged entries beyond this request while the request was
+     * being read from the log. Ratis 3.3.0 advances the follower's next index without the
+     * appender's lock, and the appender would fail if it then sent the older entries.
+     */
+    private boolean isAlreadyAcknowledged(AppendEntriesRequestProto request) {
+      return request.getEntriesCount() > 0
+          && request.getEntriesList().getLast().getIndex() + 1 < getFollower().getNextIndex();
+    }
+
+    /**
+     * Returns how long the thread that replicates to this follower may sleep, so that it wakes up
+     * in time to send a new commit index. After sending entries, the thread sleeps only briefly
+     * because their commit will follow soon, which saves an explicit wakeup per commit.
+     *
+     * <p>This override also prevents a busy loop. Ratis does not sleep while it has no connection,
+     * yet it connects only when there is something to send.
+     */
+    @Override
+    public long getWaitTimeMs() {
+      // Set the flag before computing the sleep time, so that any later change to the commit index
+      // wakes this thread.
+      inLongSleep = true;
+      long maxMs = hasAppendEntries() ? super.getWaitTimeMs() : getHeartbeatWaitTimeMs();
+      if (entriesSent) {
+        entriesSent = false;
+        maxMs = Math.min(maxMs, commitNotifier.delayMs());
+      }
+      long waitMs =
+          canSendCommitIndex()
+              ? commitNotifier.waitMs(highWatermarkIndex(), System.nanoTime(), maxMs)
+              : maxMs;
+      inLongSleep = waitMs > CommitNotificationTimer.MAX_DELAY_MS;
+      return waitMs;
+    }
+
+    /**
+     * Wakes the thread that replicates to this follower, but only if there is something to send.
+     * Ratis calls this method whenever an entry is appended, acknowledged or committed, and most of
+     * those calls need no action. Thread-safe.
+     */
+    @Override
+    public void notifyLogAppender() {
+      // Do not read the log once this replication thread has stopped. The log may be closed, or
+      // locked for a long time by an append from another leader.
+      if (!isRunning()) {
+        super.notifyLogAppender();
+        return;
+      }
+      boolean hasUnsentCommit = canSendCommitIndex();
+      if (hasUnsentCommit) {
+        commitNotifier.onCommit(System.nanoTime());
+      }
+      if (shouldSendAppendEntries() || (hasUnsentCommit && inLongSleep)) {
+        super.notifyLogAppender();
+      }
+    }
+
+    /**
+     * Returns whether a new commit index can be sent to the follower now. It cannot while entries
+     * are in flight, because requests sent then do not carry the commit index. Ratis also sends no
+     * request if the follower already knows the index.
+     */
+    private boolean canSendCommitIndex() {
+      return !fence.isRaised()
+          && !hasPendingDataRequests()
+          && highWatermarkIndex() > getFollower().getCommitIndex();
+    }
+
+    /**
+     * Returns the highest log index that the follower may apply, which is sent to it as the commit
+     * index.
+     */
+    private long highWatermarkIndex() {
+      return highWatermark.applyAsLong(getRaftLog().getLastCommittedIndex());
+    }
+
+    /**
+     * Returns the log position that a snapshot must cover for a lagging follower to catch up, or
+     * null if no snapshot is needed. The position is one index higher than Ratis would ask for.
+     * Otherwise, a follower whose log ends just before the start of the leader's log would decline
+     * the snapshot. That follower would then be stuck, because Ratis cannot send entries that
+     * directly follow a purged entry.
+     */
+    @Override
+    public @Nullable TermIndex shouldNotifyToInstallSnapshot() {
+      TermIndex first = fence.isRaised() ? null : super.shouldNotifyToInstallSnapshot();
+      return first == null || first.getIndex() == 0
+          ? first
+          : TermIndex.valueOf(first.getTerm(), first.getIndex() + 1);
+    }
+  }
+}

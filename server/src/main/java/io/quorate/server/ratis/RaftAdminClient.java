@@ -1,0 +1,65 @@
+package io.quorate.server.ratis;
+
+import io.quorate.server.api.RequestException;
+import io.quorate.server.raft.PeerAddress;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.server.RaftServer;
+
+/** Submits membership changes and leadership transfers to the local {@code RaftServer}. */
+final class RaftAdminClient {
+  private final RaftServer server;
+  private final RaftAdminRequestFactory requests;
+  private final RaftExceptionTranslator failures;
+
+  private volatile Runnable beforeTransfer = () -> {};
+  private volatile Runnable afterTransfer = () -> {};
+
+  RaftAdminClient(
+      RaftServer server, RaftAdminRequestFactory requests, RaftExceptionTranslator failures) {
+    this.server = server;
+    this.requests = requests;
+    this.failures = failures;
+  }
+
+  void aroundTransfer(Runnable before, Runnable after) {
+    beforeTransfer = before;
+    afterTransfer = after;
+  }
+
+  CompletableFuture<Void> setConfiguration(
+      Collection<PeerAddress> voters, Collection<PeerAddress> learners) {
+    return result(() -> server.setConfigurationAsync(requests.setConfiguration(voters, learners)));
+  }
+
+  CompletableFuture<Void> transferLeadership(String target, Duration timeout) {
+    beforeTransfer.run();
+    return result(
+            () -> server.transferLeadershipAsync(requests.transferLeadership(target, timeout)))
+        .whenComplete((done, failure) -> afterTransfer.run());
+  }
+
+  private interface Call {
+    CompletableFuture<RaftClientReply> start() throws IOException;
+  }
+
+  private CompletableFuture<Void> result(Call call) {
+    try {
+      return call.start()
+          .handle(
+              (reply, failure) -> {
+                Throwable cause = failure != null ? failure : reply.getException();
+                if (cause != null) {
+                  throw failures.ofAdmin(cause);
+                }
+                return null;
+              });
+    } catch (IOException | RuntimeException e) {
+      RequestException failure = failures.ofAdmin(e);
+      return CompletableFuture.failedFuture(failure);
+    }
+  }
+}

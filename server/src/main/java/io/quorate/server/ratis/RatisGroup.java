@@ -1,0 +1,510 @@
+package io.quorate.server.ratis;
+
+import io.quorate.command.Entry;
+import io.quorate.command.ReplicaSet;
+import io.quorate.command.TermIndex;
+import io.quorate.server.concurrent.Ticker;
+import io.quorate.server.raft.CommitPolicy;
+import io.quorate.server.raft.CommittedEntry;
+import io.quorate.server.raft.ElectionControl;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.Leadership;
+import io.quorate.server.raft.MajorityCommitPolicy;
+import io.quorate.server.raft.Membership;
+import io.quorate.server.raft.PeerAddress;
+import io.quorate.server.raft.ReplicationTracker;
+import io.quorate.server.raft.Replicator;
+import io.quorate.server.ratis.workaround.DurableAppendInterceptor;
+import io.quorate.server.ratis.workaround.FollowerLog;
+import io.quorate.server.ratis.workaround.NextIndexBackoffFix;
+import io.quorate.server.ratis.workaround.PeerChannels;
+import io.quorate.server.ratis.workaround.StalledSnapshotInstallFix;
+import io.quorate.server.storage.state.StateMachineResources;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.LastLeaderContact;
+import org.apache.ratis.server.impl.PromotedLearner;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Implements consensus for one Raft group with Apache Ratis. The group runs in this node's {@link
+ * RaftServerHost}.
+ *
+ * <p>This class wires the parts of the group and reports its status. {@link LeaderReadiness}
+ * decides whether the leader may accept writes, {@link RaftEntrySubmitter} appends them, {@link
+ * StateMachineCallbacks} handles the callbacks from Ratis, and {@link EpochTransition} performs
+ * this node's steps in a promotion. Thread-safe.
+ */
+public final class RatisGroup implements Replicator, AutoCloseable {
+  private final RaftSettings settings;
+  private final String self;
+  private final RaftGroupId group;
+  private final StateMachineResources local;
+  private final ReplicationTracker tracker;
+  private final DurableAppendInterceptor appends;
+  private final StalledSnapshotInstallFix checkpoint;
+  private final DiskFence fence = new DiskFence();
+  private final EpochFencingInterceptor epochGate;
+  private final DamagedLogVoteGuard voteGuard;
+  private final FollowerAppendMonitor appendMonitor = new FollowerAppendMonitor(System::nanoTime);
+  private final RaftServer server;
+  private final RaftAdminRequestFactory requests;
+  private final RaftEventExecutor events = new RaftEventExecutor();
+  private final PendingEntries pending;
+  private final LocalRaftMember division;
+  private final RaftAdminClient admin;
+  private final RaftLogProgress log;
+  private final ElectionMonitor elections;
+  private final PeerChannels channels;
+  private final RatisElectionControl electionControl;
+  private final HighWatermarkGate watermarkGate;
+  private final HighWatermark highWatermark;
+  private final LeaderReadiness readiness;
+  private final RaftEntrySubmitter submitter;
+  private final EpochTransition epochs;
+  private final StateMachineCallbacks callbacks;
+  private final Ticker.Registration pollTask;
+  private volatile GroupSpec spec;
+  private volatile Supplier<CommitPolicy> policy = () -> MajorityCommitPolicy.INSTANCE;
+
+  /**
+   * The Raft membership seen at the previous poll, which is kept to detect changes. Accessed only
+   * by the polling thread.
+   */
+  private @Nullable Membership lastMembership;
+
+  /**
+   * Creates the group without opening it. Call {@link #start} to open it.
+   *
+   * @param registry a supplier of the replicated names and addresses by peer ID; it returns the
+   *     same map instance until an entry changes
+   * @param ticker the ticker that polls for changes for which Ratis has no callback
+   */
+  public RatisGroup(
+      RaftServerHost host,
+      RaftSettings settings,
+      GroupSpec spec,
+      StateMachineResources local,
+      ReplicationTracker tracker,
+      Supplier<Map<String, PeerAddress>> registry,
+      Ticker ticker) {
+    this.settings = settings;
+    this.spec = spec;
+    this.self = host.self();
+    this.group = RaftServerHost.id(spec);
+    this.epochGate = new EpochFencingInterceptor(spec);
+    this.local = local;
+    this.tracker = tracker;
+    this.server = host.server();
+    this.appends =
+        new DurableAppendInterceptor(
+            FollowerLog.of(this::ratisDivision),
+            LoggerFactory.getLogger(DurableAppendInterceptor.class));
+    this.checkpoint =
+        new StalledSnapshotInstallFix(this::ratisDivision, local.checkpoints()::discardStaged);
+    this.requests = new RaftAdminRequestFactory(self, group);
+    RaftExceptionTranslator failures = new RaftExceptionTranslator(this::leaderAddress);
+    this.pending = new PendingEntries(failures);
+    this.division = new LocalRaftMember(host, spec, requests, pending, events, registry);
+    this.admin = new RaftAdminClient(server, requests, failures);
+    this.watermarkGate =
+        new HighWatermarkGate(
+            self,
+            spec.lineage(),
+            index -> tracker.membersWith(index, false),
+            this::onEntryReleased,
+            events::leadershipChanged);
+    this.highWatermark = new HighWatermark(this, watermarkGate);
+    this.readiness = new LeaderReadiness(this, division, epochGate, watermarkGate, fence);
+    this.submitter = new RaftEntrySubmitter(this, division, readiness, epochGate, fence, pending);
+    this.log =
+        new RaftLogProgress(division, appends, local.state(), highWatermark::cappedCommitIndex);
+    this.voteGuard = new DamagedLogVoteGuard(this::origin, log::end);
+    this.elections = new ElectionMonitor(this, server, settings, events::leadershipChanged);
+    this.channels = new PeerChannels(this, host.connections());
+    this.electionControl =
+        new RatisElectionControl(
+            server,
+            group,
+            division::current,
+            appends,
+            channels::reset,
+            () -> !fence.isRaised() && voteGuard.damage().isEmpty(),
+            LoggerFactory.getLogger(RatisElectionControl.class));
+    this.epochs =
+        new EpochTransition(
+            this,
+            division,
+            local.state(),
+            checkpoint,
+            epochGate,
+            watermarkGate,
+            voteGuard,
+            readiness,
+            pending,
+            events);
+    this.callbacks =
+        new StateMachineCallbacks(
+            this,
+            division,
+            local,
+            watermarkGate,
+            highWatermark,
+            readiness,
+            voteGuard,
+            appendMonitor,
+            pending,
+            events);
+    tracker.onAdvance(watermarkGate::onReplicationProgress);
+    host.register(
+        group,
+        new RaftServerHost.HostedGroup(
+            settings,
+            callbacks,
+            tracker,
+            id -> Optional.of(membership().nameOf(id)),
+            fence,
+            () -> leadership().isFollowing() && appends.isDiskKeepingUp(),
+            List.of(
+                appends,
+                checkpoint,
+                new NextIndexBackoffFix(FollowerLog.of(this::ratisDivision)),
+                appendMonitor,
+                voteGuard,
+                new PromotedLearner(this::ratisDivision),
+                elections.votes(),
+                epochGate)));
+    this.pollTask = ticker.register(this::poll);
+  }
+
+  /**
+   * Registers actions to run before and after every leadership transfer from this node. The leader
+   * lease must not be trusted during a transfer.
+   */
+  public void aroundTransfer(Runnable before, Runnable after) {
+    admin.aroundTransfer(before, after);
+  }
+
+  /**
+   * Sets the source of the replication mode, which is consensus by default. Call before {@link
+   * #start}.
+   */
+  public void useCommitPolicy(Supplier<CommitPolicy> selector) {
+    policy = selector;
+    watermarkGate.require(() -> selector.get().syncQuorum());
+  }
+
+  @Override
+  public CommitPolicy commitPolicy() {
+    return policy.get();
+  }
+
+  /**
+   * Returns whether the state machine is waiting for an entry that Ratis has committed to reach the
+   * write quorum. No later entry can be applied until then.
+   */
+  public boolean isBlocked() {
+    return watermarkGate.isBlocked();
+  }
+
+  /**
+   * Returns how many entries proposed since this node's last election have failed with an unknown
+   * outcome, meaning that they may still commit.
+   */
+  public long unknownOutcomeCount() {
+    return pending.unknownCount();
+  }
+
+  public ElectionMonitor elections() {
+    return elections;
+  }
+
+  public RaftLogProgress log() {
+    return log;
+  }
+
+  public EpochTransition epochs() {
+    return epochs;
+  }
+
+  StateMachineCallbacks callbacks() {
+    return callbacks;
+  }
+
+  private void onEntryReleased() {
+    if (highWatermark.delaysCommit()) {
+      tracker.wakeAppenders();
+    }
+  }
+
+  private void poll() {
+    Membership now = membership();
+    // Notify the leadership listeners of any membership change, because a member's address may
+    // have changed and clients need to learn the new one.
+    if (!now.equals(lastMembership)) {
+      lastMembership = now;
+      events.leadershipChanged();
+    }
+    log.poll();
+    if (readiness.pollConfirmation()) {
+      events.leadershipChanged();
+    }
+    if (watermarkGate.hasSyncQuorum()) {
+      // Recheck the entries that are waiting for replicas, because a membership change can also
+      // alter the quorum that they need.
+      watermarkGate.onReplicationProgress();
+    }
+    voteGuard.refresh();
+    epochs.appendEpochStartEntry();
+    channels.poll(System.nanoTime());
+    elections.poll();
+  }
+
+  public ElectionControl electionControl() {
+    return electionControl;
+  }
+
+  @Override
+  public Optional<Duration> sinceLeaderContact() {
+    RaftServer.Division current = division.current();
+    if (current == null) {
+      return Optional.empty();
+    }
+    return LastLeaderContact.since(current);
+  }
+
+  /**
+   * Prevents a restarted primary from serving requests until replicas confirm that it is still the
+   * primary. Call before {@link #start}.
+   */
+  public void requireConfirmation() {
+    readiness.requireConfirmation();
+  }
+
+  @Override
+  public Optional<String> unconfirmedReason() {
+    return readiness.unconfirmedReason();
+  }
+
+  /**
+   * Opens the group from its directory, creating the directory if necessary. Blocks until the local
+   * Raft member has started.
+   */
+  public void start() throws IOException {
+    division.start();
+    log.opened();
+  }
+
+  /**
+   * Fences this node because its disk does not accept writes. The node neither acts as leader nor
+   * starts elections until {@link #unfence} is called, and pending proposals fail with outcome
+   * UNKNOWN. Never blocks, even if the disk hangs.
+   */
+  public void fence(String reason) {
+    fence.raise(reason);
+    events.run(() -> pending.failAll("this node's disk does not accept writes: " + reason));
+    events.leadershipChanged();
+  }
+
+  public void unfence() {
+    fence.lower();
+    events.leadershipChanged();
+  }
+
+  /**
+   * Returns the reason this node is fenced from leading and from starting elections, or empty if it
+   * is not fenced.
+   */
+  public Optional<String> fenceReason() {
+    return fence.reason();
+  }
+
+  /**
+   * Returns a description of the corruption if this node's log was damaged and may still be missing
+   * entries that the node had acknowledged. Returns empty otherwise.
+   */
+  public Optional<String> logDamage() {
+    return voteGuard.damage();
+  }
+
+  /**
+   * Returns the reason why this node may be unable to append the leader's entries, such as a
+   * damaged log or a snapshot installation. Returns empty if there is no such problem.
+   */
+  public Optional<String> appendBlockedReason() {
+    Optional<String> damage = logDamage();
+    if (damage.isPresent()) {
+      return Optional.of(
+          "the Raft log is damaged and may lack acknowledged entries (%s); waiting for a member that has them. If no member does, see `quorate %s`"
+              .formatted(
+                  damage.get(),
+                  commitPolicy().hasRecordedPrimary()
+                      ? "replication promote --dry-run"
+                      : "recover plan"));
+    }
+    Leadership now = leadership();
+    if (now.isLeader() || now.leader().isEmpty()) {
+      return Optional.empty();
+    }
+    return checkpoint.exists()
+        ? Optional.of("this node accepts no entries until its full sync has finished")
+        : appendMonitor.blockedReason();
+  }
+
+  /**
+   * Returns the operations with which {@link RaftMemberSupervisor} inspects, stops and restarts the
+   * local Raft member.
+   */
+  RaftMemberLifecycle division() {
+    return division;
+  }
+
+  @Override
+  public String self() {
+    return self;
+  }
+
+  @Override
+  public GroupSpec origin() {
+    return spec;
+  }
+
+  void setOrigin(GroupSpec next) {
+    spec = next;
+  }
+
+  @Override
+  public Leadership leadership() {
+    return readiness.leadership();
+  }
+
+  @Override
+  public boolean isBecomingLeader() {
+    return readiness.isBecomingLeader();
+  }
+
+  @Override
+  public Membership membership() {
+    return division.membership();
+  }
+
+  @Override
+  public long commitIndex() {
+    return highWatermark.commitIndex();
+  }
+
+  @Override
+  public long acknowledgedIndex() {
+    return submitter.acknowledgedIndex();
+  }
+
+  @Override
+  public long configurationIndex() {
+    RaftServer.Division current = division.current();
+    return current == null ? -1 : current.getRaftConf().getLogEntryIndex();
+  }
+
+  @Override
+  public Duration minElectionTimeout() {
+    return settings.electionTimeoutMin();
+  }
+
+  @Override
+  public long matchIndex(String peer) {
+    return tracker.matchIndex(peer);
+  }
+
+  @Override
+  public Optional<Duration> sinceLastReply(String peer) {
+    return tracker.sinceLastReply(peer);
+  }
+
+  @Override
+  public void onLeadershipChange(Runnable listener) {
+    events.onLeadershipChange(listener);
+  }
+
+  @Override
+  public CompletableFuture<CommittedEntry> propose(Entry entry) {
+    return submitter.submit(entry, null);
+  }
+
+  @Override
+  public CompletableFuture<CommittedEntry> propose(Entry entry, Consumer<TermIndex> onDisk) {
+    return submitter.submit(entry, onDisk);
+  }
+
+  @Override
+  public CompletableFuture<Void> setConfiguration(
+      Collection<PeerAddress> voters, Collection<PeerAddress> learners) {
+    return admin.setConfiguration(voters, learners);
+  }
+
+  @Override
+  public CompletableFuture<Void> transferLeadership(String target, Duration timeout) {
+    return admin.transferLeadership(target, timeout);
+  }
+
+  /**
+   * Returns the Ratis division (the local Raft member) as soon as Ratis has created it, even if it
+   * is still starting. Returns null if it is stopped.
+   */
+  RaftServer.@Nullable Division ratisDivision() {
+    try {
+      return server.getDivision(group);
+    } catch (IOException e) {
+      return null;
+    }
+  }
+
+  /**
+   * Returns the current term. This also works while the local Raft member is starting, because the
+   * member can win an election before its startup has completed.
+   */
+  long currentTerm() {
+    RaftServer.Division known = ratisDivision();
+    return known == null ? 0 : known.getInfo().getCurrentTerm();
+  }
+
+  RaftServer.@Nullable Division currentDivision() {
+    return division.current();
+  }
+
+  /** Returns whether this node stores user data, which a witness does not. */
+  boolean keepsData() {
+    return !local.witness();
+  }
+
+  @Override
+  public Optional<ReplicaSet> replicas() {
+    return watermarkGate.replicas();
+  }
+
+  @Override
+  public Optional<ReplicaSet> nextReplicas() {
+    return watermarkGate.nextReplicas();
+  }
+
+  @Override
+  public void close() {
+    // Reject further log entries, because open gRPC streams may outlive the Raft group.
+    epochGate.close();
+    events.stop();
+    pollTask.close();
+    electionControl.close();
+    local.state().stop();
+    division.close();
+    pending.failAll("the node stopped");
+    events.close();
+  }
+}

@@ -1,0 +1,111 @@
+package io.quorate.server.rpc;
+
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.protobuf.ProtoUtils;
+import io.grpc.stub.MetadataUtils;
+import io.quorate.proto.internal.v1.DelegatedCaller;
+import io.quorate.server.api.Caller;
+import io.quorate.server.api.Credentials;
+import io.quorate.server.security.TransportSecurity;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the address and credentials of a call's sender available to services through the gRPC
+ * context. This interceptor must see a call before the others.
+ */
+public final class CallerInterceptor implements ServerInterceptor {
+  private static final Metadata.Key<String> AUTHORIZATION =
+      Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+  private static final Metadata.Key<DelegatedCaller> DELEGATED =
+      Metadata.Key.of(
+          "quorate-caller-bin",
+          ProtoUtils.metadataMarshaller(DelegatedCaller.getDefaultInstance()));
+  private static final Context.Key<Caller> CALLER = Context.key("caller");
+  private static final Context.Key<Credentials> CONNECTION = Context.key("connection");
+
+  private final TransportSecurity security;
+
+  public CallerInterceptor(TransportSecurity security) {
+    this.security = security;
+  }
+
+  /** Returns the sender of the call that the current thread is handling. */
+  public static Caller caller() {
+    return CALLER.get();
+  }
+
+  /** Returns the current gRPC context with another sender. */
+  public static Context contextOf(Caller caller) {
+    return Context.current().withValue(CALLER, caller);
+  }
+
+  /** Runs an action for a caller of another transport, so that it can be forwarded to a node. */
+  public static <T> T callAs(Caller caller, Supplier<T> action) {
+    Context context = contextOf(caller);
+    Context previous = context.attach();
+    try {
+      return action.get();
+    } finally {
+      context.detach(previous);
+    }
+  }
+
+  /**
+   * Wraps a channel to another node so that its calls are made on behalf of the sender of the call
+   * that the current thread is handling. The other node authorizes that sender again.
+   */
+  public static Channel onBehalfOfCaller(Channel channel) {
+    Caller caller = CALLER.get();
+    Metadata headers = new Metadata();
+    // Without this header, the call would have the unlimited permissions of the node's certificate.
+    headers.put(
+        DELEGATED, caller == null ? DelegatedCaller.getDefaultInstance() : caller.delegate());
+    return ClientInterceptors.intercept(
+        channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+
+  /** Returns the identity of the current call's connection, regardless of any token. */
+  public static Credentials connection() {
+    return CONNECTION.get();
+  }
+
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    String address =
+        String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR))
+            .replaceFirst("^/", "");
+    Credentials connection =
+        security.identify(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+    DelegatedCaller client = security.isPeer(connection) ? delegatedCaller(headers) : null;
+    var caller =
+        client == null
+            ? new Caller(
+                Caller.Origin.CLIENT,
+                address,
+                Credentials.of(connection, headers.get(AUTHORIZATION)))
+            : new Caller(
+                Caller.Origin.NODE,
+                connection instanceof Credentials.NodeCertificate node ? node.name() : address,
+                new Credentials.Delegated(client));
+    return Contexts.interceptCall(
+        Context.current().withValues(CALLER, caller, CONNECTION, connection), call, headers, next);
+  }
+
+  private static @Nullable DelegatedCaller delegatedCaller(Metadata headers) {
+    try {
+      return headers.get(DELEGATED);
+    } catch (IllegalArgumentException malformed) {
+      return DelegatedCaller.getDefaultInstance();
+    }
+  }
+}

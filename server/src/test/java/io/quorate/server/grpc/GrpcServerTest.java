@@ -1,0 +1,317 @@
+package io.quorate.server.grpc;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.health.v1.HealthGrpc;
+import io.grpc.reflection.v1.ServerReflectionGrpc;
+import io.grpc.reflection.v1.ServerReflectionRequest;
+import io.grpc.reflection.v1.ServerReflectionResponse;
+import io.grpc.stub.StreamObserver;
+import io.quorate.proto.v1.AddNodeRequest;
+import io.quorate.proto.v1.ClusterGrpc;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.ElectionList;
+import io.quorate.proto.v1.ElectionsRequest;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.LeaderChange;
+import io.quorate.proto.v1.MembershipReply;
+import io.quorate.proto.v1.NodeRequest;
+import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.OkToStopReply;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.PromoteMirrorReply;
+import io.quorate.proto.v1.PromotionReply;
+import io.quorate.proto.v1.ReplicationSettings;
+import io.quorate.proto.v1.ResyncReply;
+import io.quorate.proto.v1.RollbackReply;
+import io.quorate.proto.v1.RollbackRequest;
+import io.quorate.proto.v1.ScrubReport;
+import io.quorate.proto.v1.ScrubRequest;
+import io.quorate.proto.v1.StatusRequest;
+import io.quorate.proto.v1.StepDownRequest;
+import io.quorate.proto.v1.TransferRequest;
+import io.quorate.server.api.ClusterActivity;
+import io.quorate.server.api.ClusterApi;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.StartupException;
+import io.quorate.server.concurrent.ColdReads;
+import io.quorate.server.config.ReplicationSettingsStore;
+import io.quorate.server.rpc.GrpcErrorMapper;
+import io.quorate.server.rpc.NodeHandlers;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+
+/** Tests the gRPC server's health checks, startup, shutdown and late registration of services. */
+class GrpcServerTest {
+  @Test
+  void healthChecksReflectTheServingState() {
+    try (TestGrpcServer server = new TestGrpcServer()) {
+      assertEquals(ServingStatus.NOT_SERVING, health(server, ""));
+      server.grpcServer.setServing(true);
+      assertEquals(ServingStatus.SERVING, health(server, ""));
+      assertEquals(ServingStatus.SERVING, health(server, "quorate.v1.Kv"));
+      server.grpcServer.setServing(false);
+      assertEquals(ServingStatus.NOT_SERVING, health(server, ""));
+      assertEquals(ServingStatus.NOT_SERVING, health(server, "quorate.v1.Kv"));
+    }
+  }
+
+  /**
+   * Creates the gRPC cluster administration service with a fake handler for replication settings,
+   * which echoes the JSON that it receives.
+   */
+  private static ClusterService cluster(TestGrpcServer server) {
+    return new ClusterService(
+        FakeCluster::new,
+        new NodeHandlers(
+            json -> new ReplicationSettingsStore.Reply(true, "", json),
+            (_, _) -> PromotionReply.getDefaultInstance(),
+            (_, _) -> RollbackReply.getDefaultInstance(),
+            (_, _) -> ResyncReply.getDefaultInstance(),
+            (_, _) -> PromoteMirrorReply.getDefaultInstance()),
+        server.errors);
+  }
+
+  @Test
+  void replicationSettingsUseTheFieldNamesOfTheGuides() {
+    try (TestGrpcServer server = new TestGrpcServer()) {
+      server.grpcServer.add(cluster(server));
+      var settings =
+          ReplicationSettings.newBuilder()
+              .setRole("replica")
+              .setPrimaryAddress("n1:7400")
+              .setHeartbeatIntervalS(5);
+      assertEquals(
+          "{\"role\":\"replica\",\"master_address\":\"n1:7400\",\"heartbeat_interval\":5}",
+          ClusterGrpc.newBlockingStub(server.channel)
+              .configureReplication(settings.build())
+              .getMessage());
+    }
+  }
+
+  @Test
+  void anUnregisteredServiceIsUnavailable() {
+    try (TestGrpcServer server = new TestGrpcServer()) {
+      var cluster = ClusterGrpc.newBlockingStub(server.channel);
+      var early =
+          assertThrows(
+              StatusRuntimeException.class,
+              () -> cluster.status(StatusRequest.getDefaultInstance()));
+      assertEquals(Status.Code.UNAVAILABLE, early.getStatus().getCode());
+      var error = GrpcErrorMapper.fromStatus(early).error();
+      assertEquals(ErrorCode.UNAVAILABLE, error.getCode());
+      assertEquals(Outcome.NOT_APPLIED, error.getOutcome());
+      assertEquals("this node is starting", error.getMessage());
+
+      server.grpcServer.add(cluster(server));
+      assertEquals("shop", cluster.status(StatusRequest.getDefaultInstance()).getCluster());
+      var rejected =
+          assertThrows(
+              StatusRuntimeException.class,
+              () -> cluster.removeNode(NodeRequest.getDefaultInstance()));
+      assertEquals(ErrorCode.REFUSED, GrpcErrorMapper.fromStatus(rejected).error().getCode());
+    }
+  }
+
+  @Test
+  void servesStatusAndProbesWhileReadsWaitForAColdDisk() throws InterruptedException {
+    try (TestGrpcServer server = new TestGrpcServer()) {
+      server.grpcServer.add(cluster(server));
+      server.grpcServer.setServing(true);
+      var reads = new ColdReads();
+      var status =
+          ClusterGrpc.newBlockingStub(server.channel)
+              .localStatus(StatusRequest.getDefaultInstance());
+      assertTrue(status.getReason().startsWith("quorate-call-"), "ran on " + status.getReason());
+      assertTrue(status.getLeader().startsWith("127.0.0.1:"), "called from " + status.getLeader());
+      assertEquals(ServingStatus.SERVING, health(server, ""));
+      assertTrue(reads.areStillBlocking());
+    }
+  }
+
+  @Test
+  void reportsTheAddressOfAPortInUse() {
+    try (TestGrpcServer server = new TestGrpcServer()) {
+      GrpcServer second =
+          new GrpcServer(
+              "127.0.0.1", server.grpcServer.port(), TestGrpcServer.MESSAGE_BYTES, server.errors);
+      var failure = assertThrows(StartupException.class, second::start);
+      String message = String.valueOf(failure.getMessage());
+      assertTrue(
+          message.startsWith(
+              "cannot listen for gRPC on 127.0.0.1:"
+                  + server.grpcServer.port()
+                  + ": another process is using the port"),
+          message);
+      second.stop(Duration.ofSeconds(1));
+    }
+  }
+
+  @Test
+  void reflectionListsTheServices() {
+    try (TestGrpcServer server = new TestGrpcServer()) {
+      List<ServerReflectionResponse> responses = new CopyOnWriteArrayList<>();
+      var requests =
+          ServerReflectionGrpc.newStub(server.channel).serverReflectionInfo(collect(responses));
+      requests.onNext(ServerReflectionRequest.newBuilder().setListServices("").build());
+      await().until(() -> !responses.isEmpty());
+      requests.onCompleted();
+      List<String> names =
+          responses.getFirst().getListServicesResponse().getServiceList().stream()
+              .map(service -> service.getName())
+              .toList();
+      assertTrue(
+          names.containsAll(List.of("quorate.v1.Kv", "grpc.health.v1.Health")), names.toString());
+    }
+  }
+
+  @Test
+  void stopWaitsForInFlightCallsUpToTheGracePeriod() throws InterruptedException {
+    TestGrpcServer server = new TestGrpcServer();
+    server.writes.paused = true;
+    var reply =
+        io.quorate.proto.v1.KvGrpc.newFutureStub(server.channel).write(TestGrpcServer.put(1, 1));
+    await().until(() -> server.writes.pending.size() == 1);
+    Thread stopping =
+        Thread.ofVirtual().start(() -> server.grpcServer.stop(Duration.ofSeconds(20)));
+    assertFalse(reply.isDone());
+    server.writes.pending.getFirst().reply().complete(FakeWrites.reply(TestGrpcServer.put(1, 1)));
+    assertTrue(
+        stopping.join(Duration.ofSeconds(10)), "the server did not stop after the last reply");
+    await().until(reply::isDone);
+    server.close();
+
+    TestGrpcServer stuck = new TestGrpcServer();
+    TestGrpcServer.Client client = stuck.stream().receiveAll();
+    await().until(() -> !client.frames.isEmpty());
+    stuck.grpcServer.stop(Duration.ofMillis(100));
+    await().until(() -> client.failure != null);
+    stuck.close();
+  }
+
+  private static ServingStatus health(TestGrpcServer server, String service) {
+    return HealthGrpc.newBlockingStub(server.channel)
+        .check(HealthCheckRequest.newBuilder().setService(service).build())
+        .getStatus();
+  }
+
+  private static StreamObserver<ServerReflectionResponse> collect(
+      List<ServerReflectionResponse> responses) {
+    return new StreamObserver<>() {
+      @Override
+      public void onNext(ServerReflectionResponse response) {
+        responses.add(response);
+      }
+
+      @Override
+      public void onError(Throwable failure) {}
+
+      @Override
+      public void onCompleted() {}
+    };
+  }
+
+  private static final class FakeCluster implements ClusterApi {
+    @Override
+    public CompletableFuture<ClusterActivity> activity(Duration window, RequestContext context) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<NodeStatus> memberStatus(String member, RequestContext context) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<RollbackReply> memberRollbacks(
+        String member, RollbackRequest request, RequestContext context) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<ClusterStatus> status(StatusRequest request, RequestContext context) {
+      return CompletableFuture.completedFuture(
+          ClusterStatus.newBuilder().setCluster("shop").build());
+    }
+
+    @Override
+    public CompletableFuture<NodeStatus> localStatus(
+        StatusRequest request, RequestContext context) {
+      return CompletableFuture.completedFuture(
+          NodeStatus.newBuilder()
+              .setReason(Thread.currentThread().getName())
+              .setLeader(context.caller().name())
+              .build());
+    }
+
+    @Override
+    public CompletableFuture<LeaderChange> transferLeadership(
+        TransferRequest request, RequestContext context) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<LeaderChange> stepDown(
+        StepDownRequest request, RequestContext context) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<ElectionList> elections(
+        ElectionsRequest request, RequestContext context) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<MembershipReply> addNode(
+        AddNodeRequest request, RequestContext context) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<MembershipReply> removeNode(
+        NodeRequest request, RequestContext context) {
+      throw RequestException.refused("it would stop the cluster");
+    }
+
+    @Override
+    public CompletableFuture<MembershipReply> promoteNode(
+        NodeRequest request, RequestContext context) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<MembershipReply> demoteNode(
+        NodeRequest request, RequestContext context) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<MembershipReply> drainNode(
+        NodeRequest request, RequestContext context) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<ScrubReport> scrub(ScrubRequest request, RequestContext context) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<OkToStopReply> okToStop(NodeRequest request, RequestContext context) {
+      throw new UnsupportedOperationException();
+    }
+  }
+}

@@ -1,0 +1,46 @@
+package io.quorate.server.grpc;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.KvGrpc;
+import io.quorate.server.api.RequestException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class InboundMemoryLimitTest {
+  @Test
+  void aStalledMessageIsAbortedWhenAnotherCallNeedsItsMemory() throws Exception {
+    var aborted = new CompletableFuture<RequestException>();
+    ServerStreamTracer stalled = startCall(aborted);
+    try {
+      stalled.inboundWireSize(Runtime.getRuntime().maxMemory());
+      await().until(InboundMemoryLimitTest::acceptsALargeMessage);
+      assertEquals(ErrorCode.OVERLOADED, aborted.get(30, TimeUnit.SECONDS).error().getCode());
+    } finally {
+      stalled.streamClosed(Status.CANCELLED);
+    }
+  }
+
+  private static boolean acceptsALargeMessage() {
+    var aborted = new CompletableFuture<RequestException>();
+    ServerStreamTracer call = startCall(aborted);
+    call.inboundWireSize(1 << 20);
+    call.streamClosed(Status.OK);
+    return !aborted.isDone();
+  }
+
+  private static ServerStreamTracer startCall(CompletableFuture<RequestException> aborted) {
+    ServerStreamTracer call =
+        InboundMemoryLimit.FACTORY.newServerStreamTracer(
+            KvGrpc.getWriteMethod().getFullMethodName(), new Metadata());
+    call.filterContext(Context.ROOT).run(() -> InboundMemoryLimit.onExceeded(aborted::complete));
+    return call;
+  }
+}

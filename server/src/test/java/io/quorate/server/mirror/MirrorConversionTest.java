@@ -1,0 +1,143 @@
+package io.quorate.server.mirror;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.command.Command;
+import io.quorate.command.Entry;
+import io.quorate.command.ProposedCommand;
+import io.quorate.engine.Engine;
+import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.PromoteMirrorReply;
+import io.quorate.server.ServerNodes;
+import io.quorate.server.cluster.NodeProfile;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.node.ServerNode;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.storage.datadir.DataDirectory;
+import io.quorate.server.storage.datadir.GroupDirectory;
+import io.quorate.server.storage.datadir.MirrorPromotionFile;
+import io.quorate.store.DurableFiles;
+import io.quorate.store.StoreOptions;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Starts a node on the directories that a crash during a mirror's promotion can leave behind. */
+@Tag("integration")
+class MirrorConversionTest {
+  private static final String SOURCE = UUID.randomUUID().toString();
+  private static final String PROMOTED = UUID.randomUUID().toString();
+  private static final int INDEX = 50;
+
+  /** The last step that was completed before the crash. */
+  enum Step {
+    PREPARED,
+    COMMITTED,
+    LOG_CREATED,
+    GROUP_ENTERED,
+    STATE_MOVED,
+    MIRROR_PARTLY_DELETED
+  }
+
+  @TempDir private Path root;
+
+  @ParameterizedTest
+  @EnumSource(Step.class)
+  void aCrashLeavesEitherTheMirrorOrTheNewCluster(Step last) throws Exception {
+    NodeConfig config = config();
+    crashAfter(last, config);
+    try (ServerNode node = ServerNodes.create(config, UnaryOperator.identity())) {
+      node.start();
+      if (last == Step.PREPARED) {
+        assertEquals(INDEX, node.status().getMirror().getAppliedIndex());
+        assertFalse(Files.exists(root.resolve("mirror/promotion")));
+      } else {
+        NodeStatus status =
+            await().atMost(Duration.ofSeconds(30)).until(node::status, NodeStatus::getLeaderReady);
+        assertTrue(status.getAppliedIndex() > INDEX, status::toString);
+        assertTrue(Files.exists(root.resolve("groups").resolve(PROMOTED)));
+        assertFalse(Files.exists(root.resolve("mirror")));
+      }
+    }
+  }
+
+  private void crashAfter(Step last, NodeConfig config) throws IOException {
+    try (var directory = DataDirectory.open(root, config.cluster(), "m1")) {
+      GroupDirectory mirror = directory.mirrorDirectory();
+      try (var engine = Engine.open(mirror.state(), StoreOptions.SMALL)) {
+        for (int i = 1; i <= INDEX; i++) {
+          engine.apply(3, i, new Entry(i, i, List.of(ProposedCommand.of(new Command.Noop()))));
+        }
+        Path record = mirror.root().resolve("mirror.json");
+        MirrorRecord.read(record).withGroupId(SOURCE).write(record);
+        assertEquals(INDEX, MirrorConversion.prepare(engine, SOURCE, mirror).index());
+      }
+      var staged = new GroupDirectory(mirror.root().resolve("promotion"));
+      GroupDirectory group = directory.groupDirectory(PROMOTED);
+      for (Step step : EnumSet.range(Step.PREPARED, last)) {
+        switch (step) {
+          case PREPARED -> {}
+          case COMMITTED ->
+              MirrorPromotionFile.write(
+                  root, PromoteMirrorReply.newBuilder().setGroupId(PROMOTED).build());
+          case LOG_CREATED -> {
+            directory.recordInitialMembers(List.of("m1"));
+            DurableFiles.createDirectories(group.log());
+          }
+          case GROUP_ENTERED -> {
+            var address =
+                NodeProfile.of(config, config.node().role(), "").address(directory.nodeId());
+            directory.enter(
+                new GroupSpec(PROMOTED, 1, List.of(GroupSpec.Member.of(address, true))));
+          }
+          case STATE_MOVED -> DurableFiles.rename(staged.state(), group.state());
+          case MIRROR_PARTLY_DELETED -> {
+            DurableFiles.rename(staged.installedCheckpoint(), group.installedCheckpoint());
+            DurableFiles.deleteTree(staged.root());
+          }
+        }
+      }
+    }
+  }
+
+  private NodeConfig config() throws IOException {
+    try (var grpc = new ServerSocket(0);
+        var raft = new ServerSocket(0);
+        var http = new ServerSocket(0)) {
+      return NodeConfig.load(
+          null,
+          Map.of(),
+          Map.of(
+              "node.name",
+              "m1",
+              "node.data_dir",
+              root.toString(),
+              "mirror.upstreams",
+              "127.0.0.1:1",
+              "election.warm_up",
+              "false",
+              "disk.ballast_bytes",
+              "0",
+              "listen.grpc_port",
+              Integer.toString(grpc.getLocalPort()),
+              "listen.raft_port",
+              Integer.toString(raft.getLocalPort()),
+              "listen.http_port",
+              Integer.toString(http.getLocalPort())));
+    }
+  }
+}

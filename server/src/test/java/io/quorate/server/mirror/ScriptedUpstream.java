@@ -1,0 +1,93 @@
+package io.quorate.server.mirror;
+
+import io.grpc.stub.StreamObserver;
+import io.quorate.proto.internal.v1.LogBatch;
+import io.quorate.proto.internal.v1.LogShippingGrpc;
+import io.quorate.proto.internal.v1.TailRequest;
+import io.quorate.proto.internal.v1.TailResponse;
+import io.quorate.proto.internal.v1.UpstreamInfo;
+import io.quorate.proto.internal.v1.UpstreamNode;
+import io.quorate.proto.v1.CheckpointManifest;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.MirrorStatus;
+import io.quorate.proto.v1.OpenSnapshotRequest;
+import io.quorate.proto.v1.StatusRequest;
+import io.quorate.server.grpc.GrpcServer;
+import io.quorate.server.rpc.GrpcErrorMapper;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+
+/** An upstream that sends fixed messages on each stream, and by default knows no leader. */
+final class ScriptedUpstream extends LogShippingGrpc.LogShippingImplBase implements AutoCloseable {
+  final AtomicInteger checkpointRequests = new AtomicInteger();
+  final AtomicInteger statusRequests = new AtomicInteger();
+  final AtomicInteger streams = new AtomicInteger();
+  volatile ClusterStatus status = ClusterStatus.getDefaultInstance();
+
+  private final GrpcServer server =
+      new GrpcServer("127.0.0.1", 0, 1 << 20, new GrpcErrorMapper("fake"));
+  private final Function<MirrorStatus, List<TailResponse.Builder>> script;
+
+  /** Creates the upstream. The script receives the position of the mirror that has connected. */
+  ScriptedUpstream(Function<MirrorStatus, List<TailResponse.Builder>> script) {
+    this.script = script;
+  }
+
+  /** Opens the port, and returns its address. */
+  String start() {
+    server.add(this);
+    server.start();
+    return "127.0.0.1:" + server.port();
+  }
+
+  static LogBatch.Builder batchAfter(MirrorStatus mirror) {
+    return LogBatch.newBuilder()
+        .setPreviousTerm(mirror.getTerm())
+        .setPreviousIndex(mirror.getAppliedIndex());
+  }
+
+  @Override
+  public StreamObserver<TailRequest> tail(StreamObserver<TailResponse> responses) {
+    streams.incrementAndGet();
+    return new StreamObserver<>() {
+      @Override
+      public void onNext(TailRequest request) {
+        if (request.hasStart()) {
+          var info =
+              UpstreamInfo.newBuilder()
+                  .setGroupId(request.getStart().getGroupId())
+                  .addPath(UpstreamNode.newBuilder().setName("fake"));
+          responses.onNext(TailResponse.newBuilder().setUpstream(info).build());
+          script.apply(request.getStart().getMirror()).forEach(it -> responses.onNext(it.build()));
+        }
+      }
+
+      @Override
+      public void onError(Throwable failure) {}
+
+      @Override
+      public void onCompleted() {}
+    };
+  }
+
+  @Override
+  public void status(StatusRequest request, StreamObserver<ClusterStatus> reply) {
+    statusRequests.incrementAndGet();
+    reply.onNext(status);
+    reply.onCompleted();
+  }
+
+  @Override
+  public void checkpointOpen(
+      OpenSnapshotRequest request, StreamObserver<CheckpointManifest> reply) {
+    checkpointRequests.incrementAndGet();
+    super.checkpointOpen(request, reply);
+  }
+
+  @Override
+  public void close() {
+    server.stop(Duration.ZERO);
+  }
+}

@@ -1,0 +1,128 @@
+package io.quorate.server.peer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.grpc.Server;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
+import io.quorate.proto.internal.v1.NodeGrpc;
+import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.proto.internal.v1.PeerHello;
+import io.quorate.proto.internal.v1.TermRequest;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.concurrent.Ticker;
+import io.quorate.server.raft.Membership;
+import io.quorate.server.rpc.Dialer;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tests a peer whose connection stays open but delivers no responses, as after a network partition.
+ */
+@Timeout(60)
+@Tag("integration")
+class UnresponsivePeerTest {
+  private static final PeerFrame TERM =
+      PeerFrame.newBuilder().setTermRequest(TermRequest.newBuilder().setTerm(7)).build();
+
+  private final FakeGroup local = new FakeGroup("a", "a", "b").becomeFollower("b", 7);
+  private final Ticker ticker = new Ticker();
+  private final PeerConnectionManager connections =
+      new PeerConnectionManager(
+          local, Dialer.plaintext(), ticker, LoggerFactory.getLogger(PeerConnectionManager.class));
+  private final AtomicInteger streams = new AtomicInteger();
+  private final AtomicInteger hellos = new AtomicInteger();
+  private volatile int maxHelloReplies = 1;
+  private Server server;
+
+  @BeforeEach
+  void start() throws IOException {
+    server =
+        NettyServerBuilder.forAddress(new InetSocketAddress("localhost", 0))
+            .addService(
+                new NodeGrpc.NodeImplBase() {
+                  @Override
+                  public StreamObserver<PeerFrame> link(StreamObserver<PeerFrame> replies) {
+                    streams.incrementAndGet();
+                    return new HellosOnly(replies);
+                  }
+                })
+            .build()
+            .start();
+    local.membership =
+        new Membership(
+            Set.of("a", "b"),
+            Set.of(),
+            Set.of(),
+            List.of(FakeGroup.peer("b", "localhost:" + server.getPort())));
+  }
+
+  @AfterEach
+  void stop() {
+    connections.close();
+    ticker.close();
+    server.shutdownNow();
+  }
+
+  private final class HellosOnly implements StreamObserver<PeerFrame> {
+    private final StreamObserver<PeerFrame> replies;
+
+    HellosOnly(StreamObserver<PeerFrame> replies) {
+      this.replies = replies;
+    }
+
+    @Override
+    public void onNext(PeerFrame frame) {
+      if (frame.hasHello() && frame.getId() == 0 && hellos.incrementAndGet() <= maxHelloReplies) {
+        replies.onNext(
+            PeerFrame.newBuilder().setHello(PeerHello.newBuilder().setFrom("b")).build());
+      }
+    }
+
+    @Override
+    public void onError(Throwable failure) {}
+
+    @Override
+    public void onCompleted() {}
+  }
+
+  private PeerConnectionException sendAndExpectFailure(Duration timeout) {
+    var response = connections.request("b", TERM, Deadline.after(timeout));
+    ExecutionException failure =
+        assertThrows(ExecutionException.class, () -> response.get(30, TimeUnit.SECONDS));
+    return assertInstanceOf(PeerConnectionException.class, failure.getCause());
+  }
+
+  @Test
+  void closesAStreamThatDoesNotRespondToAProbe() {
+    PeerConnectionException failure = sendAndExpectFailure(Duration.ofSeconds(30));
+    assertTrue(failure.sent());
+    assertFalse(failure.timedOut(), "the request should fail before its deadline");
+    assertEquals(2, hellos.get(), "the peer should have been probed once");
+    assertFalse(connections.isBroken("b"), "an unresponsive peer is not reported as disconnected");
+  }
+
+  @Test
+  void keepsTheStreamToASlowPeerThatRespondsToProbes() {
+    maxHelloReplies = Integer.MAX_VALUE;
+    PeerConnectionException failure = sendAndExpectFailure(Duration.ofSeconds(4));
+    assertTrue(failure.timedOut());
+    assertEquals(1, streams.get());
+  }
+}

@@ -1,0 +1,138 @@
+package io.quorate.server.ratis;
+
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.Engine;
+import io.quorate.server.concurrent.Ticker;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.ReplicationTracker;
+import io.quorate.server.raft.Role;
+import io.quorate.server.storage.state.LocalState;
+import io.quorate.server.storage.state.StateMachineResources;
+import io.quorate.store.StoreOptions;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests a single node whose disk fails while its Ratis division (the local Raft member) is
+ * restarting.
+ */
+class FailedStartTest {
+  private static final UUID GROUP = new UUID(7, 8);
+
+  private final Ticker ticker = new Ticker();
+  private final Path log;
+  private final RaftServerHost host;
+  private final RatisGroup replicator;
+  private final RaftMemberLifecycle division;
+
+  private Runnable beforeOpening = () -> {};
+  private Runnable afterOpening = () -> {};
+
+  FailedStartTest(@TempDir Path directory) throws IOException {
+    var self = TestRatis.peer("a", TestRatis.freePort());
+    log = directory.resolve("raft").resolve(GROUP.toString()).resolve("current");
+    var settings =
+        TestRatis.settings(
+            directory.resolve("raft"),
+            Integer.parseInt(self.raft().replaceFirst(".*:", "")),
+            Duration.ofMillis(100));
+    host = TestRatis.host("a", settings);
+    replicator =
+        new RatisGroup(
+            host,
+            settings,
+            GroupSpec.bootstrap(GROUP.toString(), List.of(self)),
+            new StateMachineResources(
+                new LocalState(Runnable::run),
+                () -> {
+                  beforeOpening.run();
+                  Engine engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL);
+                  afterOpening.run();
+                  return engine;
+                },
+                new NoCheckpoints()),
+            new ReplicationTracker(Runnable::run),
+            Map::of,
+            ticker);
+    division = replicator.division();
+  }
+
+  @BeforeEach
+  void stopTheDivision() throws IOException {
+    replicator.start();
+    division.stop();
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    replicator.close();
+    host.close();
+    ticker.close();
+  }
+
+  @Test
+  void startsAfterTheStateFailedToOpen() throws IOException {
+    beforeOpening =
+        () -> {
+          throw new UncheckedIOException(new IOException("read-only file system"));
+        };
+    assertThrows(IOException.class, division::start);
+    assertThrows(IOException.class, division::start);
+
+    beforeOpening = () -> {};
+    division.start();
+    assertNotEquals(Role.NONE, replicator.leadership().role());
+  }
+
+  @Test
+  void startsAfterTheLogFailedToOpen() throws IOException {
+    Path voteFile = log.resolve("raft-meta");
+    Path movedAway = log.resolveSibling("away");
+    afterOpening = () -> move(log, movedAway);
+    assertThrows(IOException.class, division::start);
+
+    move(movedAway, log);
+    afterOpening = () -> {};
+    division.start();
+    assertNotEquals(Role.NONE, replicator.leadership().role());
+    assertTrue(Files.exists(voteFile));
+  }
+
+  /**
+   * Ratis would create a new, empty log if it could not list the log directory, for example because
+   * the process is out of file descriptors.
+   */
+  @Test
+  void doesNotRecreateAMissingLog() throws IOException {
+    Path groupDirectory = log.resolve("..").normalize();
+    Path movedAway = groupDirectory.resolveSibling("away");
+    move(groupDirectory, movedAway);
+    assertThrows(IOException.class, division::start);
+    assertTrue(Files.notExists(groupDirectory));
+
+    move(movedAway, groupDirectory);
+    division.start();
+    assertNotEquals(Role.NONE, replicator.leadership().role());
+  }
+
+  private static void move(Path from, Path to) {
+    try {
+      Files.move(from, to);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

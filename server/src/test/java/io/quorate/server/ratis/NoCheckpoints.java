@@ -1,0 +1,24 @@
+package io.quorate.server.ratis;
+
+import io.quorate.command.TermIndex;
+import io.quorate.server.raft.PeerAddress;
+import io.quorate.server.storage.state.CheckpointTransfer;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * A stub whose snapshot downloads always fail, for test nodes that have no peer to download from.
+ */
+final class NoCheckpoints implements CheckpointTransfer {
+  @Override
+  public CompletableFuture<TermIndex> fetch(Supplier<PeerAddress> leader, long minimumIndex) {
+    return CompletableFuture.failedFuture(new IOException("no checkpoint is available"));
+  }
+
+  @Override
+  public void installStaged() {}
+
+  @Override
+  public void discardStaged(long index) {}
+}

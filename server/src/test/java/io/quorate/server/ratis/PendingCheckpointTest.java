@@ -1,0 +1,248 @@
+package io.quorate.server.ratis;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.command.ReplicaSet;
+import io.quorate.command.TermIndex;
+import io.quorate.engine.Engine;
+import io.quorate.server.concurrent.Ticker;
+import io.quorate.server.raft.EpochHistory;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.PeerAddress;
+import io.quorate.server.raft.ReplicationTracker;
+import io.quorate.server.storage.state.CheckpointTransfer;
+import io.quorate.server.storage.state.LocalState;
+import io.quorate.server.storage.state.StateMachineResources;
+import io.quorate.store.StoreOptions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Tests elections and promotions that happen after a member has started to download a snapshot and
+ * before it has installed the snapshot.
+ */
+class PendingCheckpointTest implements CheckpointTransfer {
+  private static final long FIRST = 100;
+  private static final TermIndex FETCHED = new TermIndex(1, 120);
+
+  private final Ticker ticker = new Ticker();
+  private final BlockingQueue<CompletableFuture<TermIndex>> fetches = new LinkedBlockingQueue<>();
+  private final List<Long> discarded = new CopyOnWriteArrayList<>();
+  private final LocalState state = new LocalState(Runnable::run);
+  private final AtomicInteger openings = new AtomicInteger();
+  private final int port = TestRatis.freePort();
+  private final GroupSpec group;
+  private final RaftServerHost host;
+  private final RatisGroup member;
+  private final SimulatedLeader first;
+  private final SimulatedLeader second;
+  private volatile Supplier<String> source = () -> "nobody";
+  private volatile CompletableFuture<Boolean> mayInstall = CompletableFuture.completedFuture(true);
+
+  PendingCheckpointTest(@TempDir Path directory) throws IOException {
+    var settings = TestRatis.settings(directory.resolve("raft"), port, Duration.ofMinutes(5));
+    group =
+        GroupSpec.bootstrap(
+                SimulatedLeader.GROUP.toString(),
+                List.of(TestRatis.peer("first", 1), TestRatis.peer("second", 2)))
+            .withLearner(TestRatis.peer("member", port));
+    host = TestRatis.host("member", settings);
+    member =
+        new RatisGroup(
+            host,
+            settings,
+            group,
+            new StateMachineResources(state, () -> open(directory.resolve("state")), this),
+            new ReplicationTracker(Runnable::run),
+            Map::of,
+            ticker);
+    member.start();
+    first = new SimulatedLeader("first", 1, "member", port);
+    second = new SimulatedLeader("second", 2, "member", port);
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    first.close();
+    second.close();
+    member.close();
+    host.close();
+    ticker.close();
+  }
+
+  /**
+   * Opens the storage engine. The first call returns an empty engine, and later calls simulate an
+   * engine into which the downloaded snapshot has been installed.
+   */
+  private Engine open(Path directory) {
+    Engine engine = Engine.open(directory, StoreOptions.SMALL);
+    if (openings.incrementAndGet() > 1) {
+      mayInstall.join();
+      engine.advance(FETCHED.term(), FETCHED.index());
+      engine.flush();
+    }
+    return engine;
+  }
+
+  private void assertInstalls(long firstIndex) throws Exception {
+    assertEquals(InstallSnapshotResult.SNAPSHOT_INSTALLED, second.notifyCheckpoint(firstIndex));
+    Awaitility.await().until(() -> state.applied().equals(FETCHED));
+  }
+
+  @Override
+  public CompletableFuture<TermIndex> fetch(Supplier<PeerAddress> leader, long minimumIndex) {
+    source = () -> leader.get().name();
+    var fetch = new CompletableFuture<TermIndex>();
+    fetches.add(fetch);
+    return fetch;
+  }
+
+  @Override
+  public void installStaged() {}
+
+  @Override
+  public void discardStaged(long index) {
+    discarded.add(index);
+  }
+
+  private CompletableFuture<TermIndex> beginFetch() throws Exception {
+    assertEquals(InstallSnapshotResult.IN_PROGRESS, first.notifyCheckpoint(FIRST));
+    var fetch = fetches.poll(10, TimeUnit.SECONDS);
+    assertNotNull(fetch, "the member did not start fetching a checkpoint");
+    return fetch;
+  }
+
+  private static AppendResult append(SimulatedLeader leader, long to) throws InterruptedException {
+    leader.append(0, to);
+    return leader.reply().getResult();
+  }
+
+  @Test
+  void discardsTheCheckpointWhenALaterLeaderSendsEntries() throws Exception {
+    var fetch = beginFetch();
+    assertEquals(AppendResult.INCONSISTENCY, append(second, 3));
+    fetch.complete(FETCHED);
+
+    assertEquals(AppendResult.SUCCESS, append(second, 3));
+    assertEquals(List.of(FETCHED.index()), discarded);
+  }
+
+  @Test
+  void retriesTheFetchFromTheLaterLeader() throws Exception {
+    var _ = beginFetch();
+    assertEquals("first", source.get());
+
+    assertEquals(AppendResult.INCONSISTENCY, append(second, 3));
+
+    assertEquals("second", source.get());
+  }
+
+  @Test
+  void installsForALaterLeaderWhoseLogStartsEarlier() throws Exception {
+    var fetch = beginFetch();
+    assertEquals(InstallSnapshotResult.IN_PROGRESS, second.notifyCheckpoint(FIRST - 10));
+    fetch.complete(FETCHED);
+
+    assertInstalls(FIRST - 10);
+  }
+
+  @Test
+  void uncommittedTailDoesNotStopTheNotifications() throws Exception {
+    assertEquals(AppendResult.SUCCESS, append(first, FIRST + 1));
+    var _ = beginFetch();
+
+    first.append(List.of());
+
+    assertEquals(0, first.reply().getNextIndex());
+  }
+
+  @Test
+  void keepsTheCheckpointOnAHeartbeatOrAnAppendFromAFormerLeader() throws Exception {
+    beginFetch().complete(FETCHED);
+    second.append(List.of());
+    assertEquals(AppendResult.INCONSISTENCY, second.reply().getResult());
+    assertEquals(AppendResult.NOT_LEADER, append(first, 3));
+
+    assertInstalls(FIRST);
+    assertEquals(List.of(), discarded);
+  }
+
+  @Test
+  void fetchesFromALeaderThatJoinedWhileTheMemberWasDown() throws Exception {
+    var members =
+        RaftPeerConverter.of(
+            List.of(TestRatis.peer("joined", 3), TestRatis.peer("member", port)), List.of());
+    try (var joined = new SimulatedLeader("joined", 2, "member", port)) {
+      assertEquals(
+          InstallSnapshotResult.SNAPSHOT_UNAVAILABLE, joined.notifyCheckpoint(FIRST, members));
+      assertEquals(InstallSnapshotResult.IN_PROGRESS, joined.notifyCheckpoint(FIRST, members));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void cannotContinueInTheNextEpochWhileFetching(boolean fetching) throws Exception {
+    first.commit(3);
+    assertEquals(AppendResult.SUCCESS, append(first, 3));
+    Awaitility.await().until(() -> state.applied().index() == 3);
+    if (fetching) {
+      var _ = beginFetch();
+    }
+    assertTrue(member.epochs().seal());
+
+    // The promotion rolls back the last entry that the downloaded snapshot covers.
+    assertEquals(
+        !fetching, member.epochs().canContinueIn(nextEpoch(new TermIndex(1, FETCHED.index() - 1))));
+  }
+
+  @Test
+  void cannotContinueInTheNextEpochWhileInstalling() throws Exception {
+    first.commit(3);
+    assertEquals(AppendResult.SUCCESS, append(first, 3));
+    Awaitility.await().until(() -> state.applied().index() == 3);
+    beginFetch().complete(FETCHED);
+    mayInstall = new CompletableFuture<>();
+    try {
+      assertEquals(InstallSnapshotResult.SNAPSHOT_INSTALLED, first.notifyCheckpoint(FIRST));
+
+      assertFalse(
+          member.epochs().seal()
+              && member.epochs().canContinueIn(nextEpoch(new TermIndex(1, FETCHED.index() - 1))));
+    } finally {
+      mayInstall.complete(true);
+    }
+  }
+
+  private GroupSpec nextEpoch(TermIndex end) {
+    var initialSet =
+        new ReplicaSet("second", Set.of("second", "member"), 1, "async", 1, false, 2, false);
+    var before = new EpochHistory.Ancestor(group.epochId(), 1, end.term(), end.index(), false);
+    return new GroupSpec(
+        group.groupId(),
+        2,
+        group.peers(),
+        new EpochHistory("next", List.of(before), initialSet, List.of()));
+  }
+}

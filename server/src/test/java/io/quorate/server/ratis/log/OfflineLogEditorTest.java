@@ -1,0 +1,64 @@
+package io.quorate.server.ratis.log;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.command.TermIndex;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the truncation of logs that Ratis wrote. */
+class OfflineLogEditorTest {
+  @TempDir static Path ratis;
+  private static Path written;
+
+  @TempDir Path temp;
+  private Path log;
+  private TermIndex last;
+
+  @BeforeAll
+  static void ratisWritesALogOfSeveralSegments() throws Exception {
+    try (RatisLog ratisLog = new RatisLog(ratis.resolve("storage"), 20_000)) {
+      for (int i = 0; i < 20; i++) {
+        ratisLog.append(3_000);
+      }
+      written = ratisLog.copy(ratis.resolve("written"));
+    }
+  }
+
+  @BeforeEach
+  void copy() throws IOException {
+    log = Files.createDirectories(temp.resolve("current"));
+    try (Stream<Path> files = Files.list(written)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, log.resolve(file.getFileName()));
+      }
+    }
+    last = LogVerifier.verify(log).last();
+    assertEquals(last, OfflineLogEditor.end(log));
+  }
+
+  @Test
+  void theLogStaysValidAfterTruncationAtAnyIndex() throws IOException {
+    for (long index = last.index(); index >= 0; index--) {
+      OfflineLogEditor.truncateAfter(log, new TermIndex(last.term(), index));
+      LogSummary remaining = LogVerifier.verify(log);
+      assertEquals(index, remaining.last().index());
+      assertEquals(Optional.empty(), remaining.tornRecord());
+      assertEquals(index, OfflineLogEditor.last(log).orElseThrow().getIndex());
+    }
+  }
+
+  @Test
+  void removesEntriesOfALaterTerm() throws IOException {
+    OfflineLogEditor.truncateAfter(log, new TermIndex(last.term() - 1, last.index()));
+    assertTrue(OfflineLogEditor.end(log).term() < last.term());
+  }
+}

@@ -1,0 +1,65 @@
+package io.quorate.server.warmup;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("integration")
+class FailoverJitWarmupTest {
+  @TempDir Path directory;
+
+  @Test
+  void completesWithoutLeavingFilesOrThreads() {
+    var before = threads();
+    var warmupDirectory = directory.resolve("warm-up");
+    try (var warmup =
+        FailoverJitWarmup.start(warmupDirectory, Duration.ZERO, () -> false, () -> true)) {
+      Awaitility.await().atMost(Duration.ofMinutes(3)).until(() -> warmup.duration().isPresent());
+      assertFalse(Files.exists(warmupDirectory));
+    }
+    Awaitility.await()
+        .untilAsserted(
+            () -> {
+              var left = threads();
+              left.removeAll(before);
+              assertEquals(Set.of(), left, "leaked threads");
+            });
+  }
+
+  /** Returns the names of the live threads that the JIT warm-up could have leaked. */
+  private static Set<String> threads() {
+    return Thread.getAllStackTraces().keySet().stream()
+        .map(Thread::getName)
+        .filter(name -> name.contains("@group") || name.startsWith("quorate-"))
+        .collect(Collectors.toSet());
+  }
+
+  @Test
+  void stopsOnCloseAndDeletesItsDirectory() {
+    var warmupDirectory = directory.resolve("warm-up");
+    var warmup = FailoverJitWarmup.start(warmupDirectory, Duration.ZERO, () -> false, () -> true);
+    Awaitility.await().until(() -> Files.exists(warmupDirectory));
+    warmup.close();
+    Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> !Files.exists(warmupDirectory));
+    assertTrue(warmup.duration().isEmpty());
+  }
+
+  @Test
+  void doesNothingIfNotUseful() {
+    var warmupDirectory = directory.resolve("warm-up");
+    var warmup = FailoverJitWarmup.start(warmupDirectory, Duration.ZERO, () -> false, () -> false);
+    warmup.close();
+    assertFalse(Files.exists(warmupDirectory));
+    assertTrue(warmup.duration().isEmpty());
+  }
+}
