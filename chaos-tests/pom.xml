@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-chaos-tests</artifactId>
   <name>Quorate: chaos-tests</name>
-  <description>Jepsen-style fault injection tests against real server processes</description>
+  <description>End-to-end tests, and Jepsen-style fault injection tests against real server processes</description>
 
   <dependencies>
     <dependency>
@@ -48,7 +48,6 @@
       <groupId>com.google.errorprone</groupId>
       <artifactId>error_prone_annotations</artifactId>
     </dependency>
-    <!-- For GuidesIT. The dependency also keeps a parallel build from running both modules' clusters at the same time. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-embedded</artifactId>
@@ -73,6 +72,16 @@
 
   <build>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <systemPropertyVariables>
+            <!-- Selects the port region in TestPorts. Without the leading zero, Maven would evaluate the placeholder to null before Surefire replaces it. -->
+            <quorate.test.fork>0${surefire.forkNumber}</quorate.test.fork>
+          </systemPropertyVariables>
+        </configuration>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>

@@ -34,24 +34,9 @@
       <groupId>io.quorate</groupId>
       <artifactId>quorate-client</artifactId>
     </dependency>
-    <dependency>
-      <groupId>ch.qos.logback</groupId>
-      <artifactId>logback-classic</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
   <build>
     <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <systemPropertyVariables>
-            <!-- Selects the port region in TestPorts. Without the leading zero, Maven would evaluate the placeholder to null before Surefire replaces it. -->
-            <quorate.test.fork>0${surefire.forkNumber}</quorate.test.fork>
-          </systemPropertyVariables>
-        </configuration>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-source-plugin</artifactId>

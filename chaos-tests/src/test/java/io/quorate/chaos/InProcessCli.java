@@ -11,10 +11,10 @@ import java.util.List;
 import java.util.Map;
 
 /** Launches the command line inside the test JVM, which avoids a JVM start for each command. */
-final class InProcessCli {
+public final class InProcessCli {
   private InProcessCli() {}
 
-  static Result run(String... args) {
+  public static Result run(String... args) {
     var out = new ByteArrayOutputStream();
     var err = new ByteArrayOutputStream();
     var terminal =

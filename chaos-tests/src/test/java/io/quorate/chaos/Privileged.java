@@ -6,7 +6,7 @@ import java.util.Optional;
  * Fails a test whose prerequisites, such as root privileges, are missing. Skipping the test instead
  * would let the build pass without that coverage.
  */
-final class Privileged {
+public final class Privileged {
   private Privileged() {}
 
   /**
@@ -15,7 +15,7 @@ final class Privileged {
    * @param feature the fault or feature under test
    * @param missing why it cannot be tested on this machine; empty if it can
    */
-  static void require(String feature, Optional<String> missing) {
+  public static void require(String feature, Optional<String> missing) {
     if (missing.isPresent()) {
       throw new AssertionError(
           "cannot test %s: %s; see the prerequisites in docs/testing.md"

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
  * A JUnit extension that shares one cluster among all tests of a class and checks it after each
  * test. After a failure, the next test gets a new cluster.
  */
-final class SharedCluster
+public final class SharedCluster
     implements BeforeAllCallback,
         TestInstancePreConstructCallback,
         AfterEachCallback,
@@ -23,11 +23,11 @@ final class SharedCluster
   private final ClusterBuilder builder;
   private @Nullable Cluster cluster;
 
-  SharedCluster(ClusterBuilder builder) {
+  public SharedCluster(ClusterBuilder builder) {
     this.builder = builder;
   }
 
-  Cluster get() {
+  public Cluster get() {
     return Objects.requireNonNull(cluster);
   }
 

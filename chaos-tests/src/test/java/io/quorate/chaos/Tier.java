@@ -4,7 +4,7 @@ package io.quorate.chaos;
  * The JUnit tags that assign a test to a tier. A test has at most one of them, apart from {@link
  * #SERIAL}, and a test without one runs with {@code -Pintegration}. See docs/testing.md.
  */
-final class Tier {
+public final class Tier {
   /**
    * The tag of tests that run with {@code mvn verify}. These tests must not need root or any
    * program besides the JDK.
@@ -15,7 +15,7 @@ final class Tier {
    * The tag of tests of elections, network faults, clock skew and operator errors. They run with
    * {@code -Pchaos}.
    */
-  static final String CONSENSUS = "consensus";
+  public static final String CONSENSUS = "consensus";
 
   /**
    * The tag of tests of promotions and of former primaries that rejoin. They run with {@code
@@ -40,7 +40,7 @@ final class Tier {
    * timeouts, check a time limit, or wait for a search index, which is built at a low priority.
    * Outside the chaos tier, all other classes run two at a time.
    */
-  static final String SERIAL = "serial";
+  public static final String SERIAL = "serial";
 
   private Tier() {}
 }

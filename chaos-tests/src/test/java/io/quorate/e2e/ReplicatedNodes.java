@@ -1,0 +1,137 @@
+package io.quorate.e2e;
+
+import static org.awaitility.Awaitility.await;
+
+import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateClientBuilder;
+import io.quorate.embedded.EmbeddedNode;
+import io.quorate.embedded.Quorate;
+import io.quorate.proto.v1.ClusterGrpc;
+import io.quorate.proto.v1.StatusRequest;
+import io.quorate.server.rpc.NodeChannels;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import org.awaitility.core.ConditionFactory;
+
+/**
+ * Runs a primary, n1, and its replicas in this JVM. Each node keeps its data directory and address
+ * across restarts.
+ */
+public final class ReplicatedNodes implements AutoCloseable {
+  private final Path directory;
+  private final Map<String, Integer> ports = new TreeMap<>();
+  private final Map<String, EmbeddedNode> running = new ConcurrentHashMap<>();
+
+  private final Map<String, String> settings = new TreeMap<>();
+
+  /** Assigns ports to {@code count} nodes without starting them. */
+  public ReplicatedNodes(Path directory, String mode, int count) {
+    this.directory = directory;
+    settings.put("replication.mode", mode);
+    for (var i = 1; i <= count; i++) {
+      ports.put("n" + i, TestPorts.allocate());
+    }
+  }
+
+  public static ConditionFactory soon() {
+    return await()
+        .atMost(Duration.ofSeconds(30))
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(10));
+  }
+
+  /** Sets a configuration key for all nodes that start from now on. */
+  public void set(String key, String value) {
+    settings.put(key, value);
+  }
+
+  public List<String> names() {
+    return List.copyOf(ports.keySet());
+  }
+
+  public String address(String name) {
+    return "127.0.0.1:" + ports.get(name);
+  }
+
+  public String httpAddress(String name) {
+    return "127.0.0.1:" + (Objects.requireNonNull(ports.get(name)) + 2);
+  }
+
+  public QuorateClientBuilder client(String name) {
+    return QuorateClient.builder().endpoints(address(name)).timeout(Duration.ofSeconds(30));
+  }
+
+  public void startAll() {
+    names().forEach(this::start);
+    awaitHealthy("n1");
+  }
+
+  /**
+   * Waits until every replica is connected and in sync, and the primary enforces the full
+   * configured write quorum.
+   */
+  public void awaitHealthy(String primary) {
+    try (var client = client(primary).build()) {
+      soon()
+          .until(
+              () -> client.admin().status().writeQuorum().orElseThrow(),
+              replication -> replication.members() == replication.desiredMembers());
+      soon().until(() -> client.replication().status().connectedReplicas() == ports.size() - 1);
+    }
+    // Also wait for any pending change to the set of in-sync replicas. The primary does not append
+    // new writes to its log until such a change has been committed.
+    try (var channels = new NodeChannels()) {
+      var node = ClusterGrpc.newBlockingStub(channels.to(address(primary)));
+      soon()
+          .until(
+              () -> node.localStatus(StatusRequest.getDefaultInstance()).getReplication(),
+              replication -> replication.getMemberIdsCount() == ports.size());
+    }
+  }
+
+  /**
+   * Starts a node and blocks until it serves requests, which it can do only if the cluster has a
+   * primary.
+   */
+  public void start(String name) {
+    var node = Quorate.embedded();
+    settings.forEach(node::set);
+    running.put(
+        name,
+        (name.equals("n1") ? node.primary() : node.replicaOf(address("n1")))
+            .name(name)
+            .dataDir(directory.resolve(name))
+            .listen("127.0.0.1", Objects.requireNonNull(ports.get(name)))
+            .set("preset", "lan")
+            .start());
+  }
+
+  /** Returns the status code and the body of the node's readiness probe. */
+  public String readyz(String name) throws IOException, InterruptedException {
+    var port = Objects.requireNonNull(ports.get(name)) + 2;
+    var request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/readyz"));
+    try (var http = HttpClient.newHttpClient()) {
+      var response = http.send(request.build(), HttpResponse.BodyHandlers.ofString());
+      return response.statusCode() + " " + response.body();
+    }
+  }
+
+  public void stop(String name) {
+    Objects.requireNonNull(running.remove(name)).close();
+  }
+
+  @Override
+  public void close() {
+    running.values().parallelStream().forEach(EmbeddedNode::close);
+  }
+}

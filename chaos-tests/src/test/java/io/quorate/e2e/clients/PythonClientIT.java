@@ -1,0 +1,91 @@
+package io.quorate.e2e.clients;
+
+import static io.quorate.harness.local.CertificateDirectory.ADMIN;
+import static java.util.stream.Collectors.joining;
+
+import io.quorate.chaos.Privileged;
+import io.quorate.chaos.TestLog;
+import io.quorate.chaos.cluster.CliRunner;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ServerProcess;
+import io.quorate.harness.os.PortAllocator;
+import io.quorate.harness.os.Shell;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Installs the Python client with pip, and runs its pytest suite against one cluster. */
+class PythonClientIT {
+  private static final Path PYTHON = Path.of("target", "python", "bin", "python").toAbsolutePath();
+  private static final Path CLIENT = Path.of("..", "integrations", "python").toAbsolutePath();
+
+  @Test
+  void testSuitePasses(@TempDir Path temp) throws Exception {
+    Privileged.require(
+        "the Python client",
+        Files.isExecutable(PYTHON) ? Optional.empty() : Optional.of("Python is not installed"));
+    var packages = temp.resolve("packages");
+    Shell.run(
+        PYTHON.toString(),
+        "-m",
+        "pip",
+        "install",
+        "--no-index",
+        "--no-deps",
+        "--no-build-isolation",
+        "--target=" + packages,
+        CLIENT.toString());
+    Cluster.named("python-client")
+        .primary("semi-sync")
+        .tls()
+        .run(
+            cluster -> {
+              int newNodePort = PortAllocator.block();
+              cluster.onClose(startNewNode(temp, newNodePort)::close);
+              var files = cluster.security().certificates();
+              var token = cluster.client().admin().auth().createToken(ADMIN, "pytest");
+              var endpoints =
+                  cluster.nodes().stream()
+                      .map(node -> "https://" + node.http())
+                      .collect(joining(","));
+              TestLog.line(
+                  "%s",
+                  Shell.run(
+                      "env",
+                      "PYTHONPATH=" + packages,
+                      "QUORATE_TEST_ENDPOINTS=" + endpoints,
+                      "QUORATE_TEST_NEW_NODE=http://127.0.0.1:" + (newNodePort + 2),
+                      "QUORATE_CACERT=" + files.ca().toAbsolutePath(),
+                      "QUORATE_TOKEN_FILE="
+                          + Files.writeString(temp.resolve("token"), token.secret()),
+                      "QUORATE_TEST_CERT=" + files.certificate(ADMIN).toAbsolutePath(),
+                      "QUORATE_TEST_KEY=" + files.key(ADMIN).toAbsolutePath(),
+                      PYTHON.toString(),
+                      "-m",
+                      "pytest",
+                      "--quiet",
+                      "--tb=short",
+                      "--durations=5",
+                      CLIENT.resolve("tests").toString()));
+            });
+  }
+
+  /** Starts a node that belongs to no cluster, so that its role can still be configured. */
+  private static ServerProcess startNewNode(Path directory, int port) throws IOException {
+    var settings =
+        """
+        insecure: true
+        node: {name: new, data_dir: %s}
+        listen: {base_port: %d}
+        disk: {ballast_bytes: 1MiB}
+        election: {warm_up: false}
+        """
+            .formatted(directory.resolve("data"), port);
+    var config = Files.writeString(directory.resolve("node.yaml"), settings);
+    return new CliRunner(directory)
+        .runInShell("./quorate-server --config " + config, directory.resolve("log"));
+  }
+}

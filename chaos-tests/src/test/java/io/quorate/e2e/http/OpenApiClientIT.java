@@ -1,0 +1,68 @@
+package io.quorate.e2e.http;
+
+import io.quorate.chaos.InProcessCli;
+import io.quorate.chaos.Privileged;
+import io.quorate.chaos.TestLog;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.harness.os.Shell;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Generates a Python client from a node's OpenAPI description with OpenAPI Generator, and calls
+ * every operation except the event streams with it. The generated models validate each request and
+ * response. {@code lab/install-tools} installs the generator and Python.
+ */
+class OpenApiClientIT {
+  private static final Path TOOLS = Path.of("target", "openapi-client").toAbsolutePath();
+  private static final Path GENERATOR = TOOLS.resolve("openapi-generator-cli.jar");
+  private static final Path SCRIPT =
+      Path.of("src", "test", "python", "call_every_operation.py").toAbsolutePath();
+
+  @TempDir Path directory;
+
+  @Test
+  void aGeneratedClientCanCallEveryOperationExceptEventStreams() throws Exception {
+    Privileged.require(
+        "a generated OpenAPI client",
+        Files.exists(GENERATOR)
+            ? Optional.empty()
+            : Optional.of("OpenAPI Generator is not installed"));
+    Cluster.named("openapi-client").primary("async").mirror("m1", "n1").run(this::callOperations);
+  }
+
+  private void callOperations(Cluster cluster) throws IOException {
+    cluster.startMirrors("m1");
+    String http = "http://" + cluster.node(1).http();
+    Shell.run(
+        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        "-XX:TieredStopAtLevel=1",
+        "-jar",
+        GENERATOR.toString(),
+        "generate",
+        "--generator-name=python",
+        "--input-spec=" + http + "/openapi.json",
+        "--output=" + directory,
+        "--global-property=apis,models,supportingFiles,apiDocs=false,modelDocs=false,apiTests=false,modelTests=false");
+    cluster.awaitMirrorsServing();
+    String repository = directory.resolve("backups").toString();
+    String endpoint = "--endpoints=" + cluster.node(1).address();
+    String backup =
+        InProcessCli.run("backup", "create", repository, endpoint, "-o=json").expect(0).out();
+    TestLog.line(
+        "%s",
+        Shell.run(
+            TOOLS.resolve("bin/python").toString(),
+            SCRIPT.toString(),
+            directory.toString(),
+            http,
+            repository,
+            backup));
+    // The script ends by removing this node from the cluster.
+    cluster.node(3).kill();
+  }
+}

@@ -1,0 +1,445 @@
+package io.quorate.e2e.keys;
+
+import static io.quorate.e2e.ReplicatedNodes.soon;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.quorate.client.CancelledException;
+import io.quorate.client.ConcernNotMetException;
+import io.quorate.client.DiskFullException;
+import io.quorate.client.DistributedLock;
+import io.quorate.client.InvalidArgumentException;
+import io.quorate.client.KeyValue;
+import io.quorate.client.LockHolder;
+import io.quorate.client.LockLoss;
+import io.quorate.client.Locks;
+import io.quorate.client.Op;
+import io.quorate.client.PutOptions;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
+import io.quorate.client.RestorePoint;
+import io.quorate.client.ScanOptions;
+import io.quorate.client.TooLargeException;
+import io.quorate.client.Transaction;
+import io.quorate.client.WriteConcern;
+import io.quorate.e2e.ReplicatedNodes;
+import io.quorate.e2e.TestBackups;
+import io.quorate.embedded.EmbeddedNode;
+import io.quorate.embedded.Quorate;
+import io.quorate.proto.v1.AcquireLockReply;
+import io.quorate.proto.v1.AcquireLockRequest;
+import io.quorate.proto.v1.Concern;
+import io.quorate.proto.v1.KvGrpc;
+import io.quorate.proto.v1.LockGrpc;
+import io.quorate.proto.v1.ReleaseLockRequest;
+import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.rpc.NodeChannels;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests locks and elections through the Java client and the gRPC service. */
+@Timeout(60)
+class LocksTest {
+  private static final Duration LONG = Duration.ofMinutes(10);
+
+  private static EmbeddedNode node;
+  private static NodeChannels channels;
+  private static QuorateClient client;
+  private static Locks locks;
+
+  @BeforeAll
+  static void start() {
+    node = Quorate.embedded().start();
+    channels = new NodeChannels();
+    client = node.client();
+    locks = client.locks().withTtl(LONG);
+  }
+
+  @AfterAll
+  static void stop() {
+    channels.close();
+    node.close();
+  }
+
+  @Test
+  void waitersAcquireInOrderWithIncreasingTokens() {
+    var first = locks.acquire("order");
+    var waiters = new ArrayList<CompletableFuture<DistributedLock>>();
+    while (waiters.size() < 5) {
+      waiters.add(inBackground(() -> locks.acquire("order")));
+      awaitWaiters("order", waiters.size());
+    }
+    var holder = first;
+    while (!waiters.isEmpty()) {
+      assertTrue(waiters.stream().noneMatch(CompletableFuture::isDone));
+      holder.close();
+      var next = waiters.removeFirst().join();
+      assertTrue(next.fencingToken() > holder.fencingToken());
+      holder = next;
+    }
+    holder.close();
+    assertEquals(List.of(), keys("order/"));
+    assertEquals(Optional.empty(), client.leases().get(first.leaseId()));
+  }
+
+  @Test
+  void aCallThatGivesUpLeavesTheQueue() {
+    try (var _ = locks.tryAcquire("busy").orElseThrow()) {
+      assertEquals(Optional.empty(), locks.tryAcquire("busy"));
+      assertEquals(Optional.empty(), locks.tryAcquire("busy", Duration.ofMillis(30)));
+      assertEquals(List.of(), keys("busy/.waiters/"));
+
+      var thread = new CompletableFuture<Thread>();
+      var waiter =
+          inBackground(
+              () -> {
+                thread.complete(Thread.currentThread());
+                assertThrows(CancelledException.class, () -> locks.acquire("busy"));
+                return Thread.interrupted();
+              });
+      awaitWaiters("busy", 1);
+      thread.join().interrupt();
+      assertTrue(waiter.join(), "the interrupt status must stay set");
+      assertEquals(List.of(), keys("busy/.waiters/"));
+    }
+  }
+
+  @Test
+  void aFormerHolderIsNotifiedAndCanNeitherWriteNorRelease() {
+    var former = locks.acquire("stolen");
+    var write = Transaction.when(former.guard()).then(Op.put("stolen-data", "x"));
+    assertTrue(client.kv().transaction(write).succeeded());
+    var _ = client.kv().delete("stolen/.lock");
+    try (var current = locks.acquire("stolen")) {
+      assertEquals(LockLoss.Reason.REMOVED, loss(former).join().reason());
+      assertFalse(former.isHeld());
+      assertFalse(client.kv().transaction(write).succeeded());
+      former.close();
+      assertEquals(current.fencingToken(), locks.holder("stolen").orElseThrow().fencingToken());
+    }
+  }
+
+  @Test
+  void aWaiterWhoseLeaseEndsRejoinsAtTheEnd() {
+    var holder = locks.acquire("rejoin");
+    var first = inBackground(() -> locks.acquire("rejoin"));
+    long lease = awaitWaiters("rejoin", 1).getFirst().leaseId().orElseThrow();
+    var second = inBackground(() -> locks.acquire("rejoin"));
+    awaitWaiters("rejoin", 2);
+    var _ = client.leases().revoke(lease);
+    awaitWaiters("rejoin", 2);
+    holder.close();
+    second.join().close();
+    first.join().close();
+  }
+
+  @Test
+  void closingTheClientEndsItsLocksAndWaits() {
+    var other = QuorateClient.connect(node.address());
+    var theirs = other.locks().withTtl(Duration.ofSeconds(1));
+    var lost = loss(theirs.acquire("crash"));
+    var waiter = inBackground(() -> theirs.acquire("crash"));
+    awaitWaiters("crash", 1);
+    other.close();
+    assertEquals(LockLoss.Reason.CLIENT_CLOSED, lost.join().reason());
+    var failure = assertThrows(CompletionException.class, waiter::join);
+    assertInstanceOf(QuorateException.class, failure.getCause());
+    // Both leases expire.
+    locks.acquire("crash").close();
+  }
+
+  @Test
+  void observersSeeEachLeaderAndValue() throws InterruptedException {
+    var elections = client.elections();
+    var seen = new LinkedBlockingQueue<Optional<LockHolder>>();
+    try (var _ = elections.observe("chair", seen::add)) {
+      assertEquals(Optional.empty(), seen.take());
+      var leader = elections.campaign("chair", "a");
+      var next = inBackground(() -> elections.campaign("chair", "b"));
+      awaitWaiters("chair", 1);
+      assertEquals("a", seen.take().orElseThrow().value());
+      assertTrue(leader.proclaim("a2"));
+      var proclaimed = Optional.of(new LockHolder("a2", leader.fencingToken(), leader.leaseId()));
+      assertEquals(proclaimed, seen.take());
+      assertEquals(proclaimed, elections.leader("chair"));
+      assertTrue(leader.isHeld());
+      leader.resign();
+      assertEquals(Optional.empty(), seen.take());
+      assertEquals("b", seen.take().orElseThrow().value());
+      assertFalse(leader.proclaim("late"));
+      next.join().resign();
+    }
+  }
+
+  @Test
+  void repeatedRequestsKeepThePlaceAndTheToken() {
+    long holder = lease();
+    long waiter = lease();
+    var granted = acquire("repeat", holder, 0);
+    assertTrue(granted.getAcquired());
+    long place = acquire("repeat", waiter, 1).getQueuedRevision();
+    assertEquals(place, acquire("repeat", waiter, 1).getQueuedRevision());
+    var again = acquire("repeat", holder, 1);
+    assertTrue(again.getAcquired());
+    assertEquals(granted.getHolder(), again.getHolder());
+
+    assertTrue(release("repeat", holder));
+    assertFalse(acquire("repeat", lease(), 0).getAcquired(), "must not overtake an absent waiter");
+    soon().until(() -> acquire("repeat", waiter, 0).getAcquired());
+    assertFalse(release("repeat", holder));
+    assertEquals(waiter, locks.holder("repeat").orElseThrow().leaseId());
+  }
+
+  @Test
+  void aWaitingRequestEndsWhenItsPlaceIsGone() {
+    assertTrue(acquire("gone", lease(), 0).getAcquired());
+    long lease = lease();
+    var withdrawn = inBackground(() -> acquire("gone", lease, 60_000));
+    awaitWaiters("gone", 1);
+    assertFalse(release("gone", lease));
+    assertFalse(withdrawn.join().getAcquired());
+    assertEquals(List.of(), keys("gone/.waiters/"));
+
+    var revoked = inBackground(() -> failure(() -> acquire("gone", lease, 60_000)));
+    awaitWaiters("gone", 1);
+    var _ = client.leases().revoke(lease);
+    assertEquals(Status.Code.NOT_FOUND, revoked.join());
+  }
+
+  @Test
+  void invalidRequestsAreRejected() {
+    for (var name : List.of("", "x".repeat(1025), "a/.waiters", "a/.waiters/1")) {
+      assertThrows(InvalidArgumentException.class, () -> locks.acquire(name));
+    }
+    assertThrows(InvalidArgumentException.class, () -> locks.withTtl(Duration.ZERO).acquire("a"));
+    assertThrows(TooLargeException.class, () -> client.elections().campaign("a", "x".repeat(4097)));
+    assertEquals(Status.Code.INVALID_ARGUMENT, failure(() -> acquire("a", 0, 0)));
+    assertEquals(Status.Code.INVALID_ARGUMENT, failure(() -> acquire("a", lease(), -1)));
+    assertEquals(Status.Code.NOT_FOUND, failure(() -> acquire("a", 12345, 0)));
+  }
+
+  @Test
+  void aLockIsGrantedAndKeptOnlyWithAMajority(@TempDir Path directory) {
+    try (var nodes = new ReplicatedNodes(directory, "async", 2)) {
+      nodes.startAll();
+      // The holder must be notified even if the application has blocked its callback executor.
+      var blocked = new LinkedBlockingQueue<Runnable>();
+      try (var primary = nodes.client("n1").callbackExecutor(blocked::add).build()) {
+        var lost = loss(primary.locks().withTtl(Duration.ofSeconds(2)).acquire("held"));
+        long lease = primary.leases().grant(LONG).id();
+        nodes.stop("n2");
+        // The first request creates the holder key on the primary, and the second one finds it.
+        var service = LockGrpc.newBlockingStub(channels.to(nodes.address("n1")));
+        var request = AcquireLockRequest.newBuilder().setName("new").setLeaseId(lease).build();
+        var first = inBackground(() -> failure(() -> service.acquire(request)));
+        soon().until(() -> primary.locks().holder("new").isPresent());
+        assertEquals(failure(() -> service.acquire(request)), first.join());
+        assertEquals(LockLoss.Reason.EXPIRED, lost.join().reason());
+      }
+    }
+  }
+
+  @Test
+  void onlyALeaseThatHoldsOrAwaitsALockIsRenewedWithAMajority(@TempDir Path directory)
+      throws Exception {
+    try (var nodes = new ReplicatedNodes(directory, "async", 2)) {
+      nodes.set("replication.forward_writes", "true");
+      nodes.startAll();
+      try (var primary = nodes.client("n1").build()) {
+        long holder = primary.leases().grant(LONG).id();
+        long waiter = primary.leases().grant(LONG).id();
+        long former = primary.leases().grant(LONG).id();
+        String address = nodes.address("n1");
+        assertTrue(acquire(address, "other", former, 0).getAcquired());
+        assertTrue(acquire(address, "job", holder, 0).getAcquired());
+        assertFalse(acquire(address, "job", waiter, 1).getAcquired());
+        var _ = primary.kv().delete("other/.lock");
+        primary.kv().put("plain", "v", PutOptions.defaults().withLease(former));
+
+        var forwarded = WriteRequest.newBuilder();
+        forwarded.getConcernBuilder().setKind(Concern.Kind.LOCAL);
+        forwarded.getOperationBuilder().getLeaseKeepAliveBuilder().setLeaseId(holder);
+        var replica = KvGrpc.newBlockingStub(channels.to(nodes.address("n2")));
+        assertEquals(
+            Concern.Kind.MAJORITY, replica.write(forwarded.build()).getConcern().getKind());
+
+        nodes.stop("n2");
+        String http = nodes.httpAddress("n1");
+        for (long lease : List.of(holder, waiter)) {
+          // The last request is a deduplicated retry.
+          for (var concern : List.of("", "&concern=local", "&concern=1", "&concern=1")) {
+            var response = renew(http, lease, "timeout_ms=300" + concern);
+            assertTrue(response.contains("CONCERN_NOT_MET"), response);
+          }
+        }
+        var response = renew(http, former, "");
+        assertTrue(response.contains("remaining_ms"), response);
+
+        var local = primary.kv().withWriteConcern(WriteConcern.PRIMARY);
+        var claim = Transaction.when().then(Op.put("direct/.lock", "", former));
+        assertThrows(
+            ConcernNotMetException.class,
+            () -> local.withTimeout(Duration.ofSeconds(1)).transaction(claim));
+      }
+    }
+  }
+
+  @Test
+  void keysWithoutALeaseNeitherHoldNorBlockALock() {
+    long lease = lease();
+    long copied = client.kv().put("copied/.lock", "stale").revision();
+    IntStream.range(0, 40).forEach(i -> client.kv().put("copied/.waiters/0" + i, ""));
+    client.kv().put("copied/.waiters/" + lease, "");
+    assertEquals(Optional.empty(), locks.holder("copied"));
+
+    var first = locks.tryAcquire("copied").orElseThrow();
+    assertTrue(first.fencingToken() > copied);
+    assertTrue(acquire("copied", lease, 1).getQueuedRevision() > first.fencingToken());
+    // A put without a lease detaches the holder's key.
+    client.kv().put("copied/.lock", "stale");
+    assertEquals(LockLoss.Reason.REMOVED, loss(first).join().reason());
+    assertEquals(Optional.empty(), locks.tryAcquire("copied"), "must not overtake the waiter");
+    var second = acquire("copied", lease, 60_000);
+    assertTrue(second.getAcquired());
+    assertTrue(second.getHolder().getCreateRevision() > first.fencingToken());
+    first.close();
+  }
+
+  @Test
+  @Tag("integration")
+  void waitersKeepTheirPlacesOnAFullDisk(@TempDir Path directory) {
+    try (var nodes = new ReplicatedNodes(directory, "async", 1)) {
+      nodes.start("n1");
+      try (var other = nodes.client("n1").build()) {
+        var address = nodes.address("n1");
+        var holder = other.locks().withTtl(LONG).acquire("full");
+        long lease = other.leases().grant(LONG).id();
+        long place = acquire(address, "full", lease, 1).getQueuedRevision();
+        var last = inBackground(() -> other.locks().withTtl(LONG).acquire("full"));
+        var waiters = ScanOptions.prefix("full/.waiters/");
+        soon().until(() -> other.kv().scanPage(waiters).kvs().size() == 2);
+
+        nodes.stop("n1");
+        nodes.set("disk.min_free_bytes", "1024TiB");
+        nodes.start("n1");
+        soon()
+            .untilAsserted(
+                () -> assertThrows(DiskFullException.class, () -> other.kv().put("k", "v")));
+        // The second request finds this node's copy of the queue.
+        for (int i = 0; i < 2; i++) {
+          assertEquals(place, acquire(address, "full", lease, 1).getQueuedRevision());
+        }
+        assertThrows(DiskFullException.class, () -> other.locks().acquire("full"));
+
+        holder.close();
+        soon().ignoreExceptions().until(() -> acquire(address, "full", lease, 100).getAcquired());
+        assertFalse(last.isDone());
+        var _ = other.leases().revoke(lease);
+        last.join().close();
+      }
+    }
+  }
+
+  @Test
+  @Tag("integration")
+  void aRequestThatIsRepeatedAfterARestoreGetsANewToken(@TempDir Path directory) throws Exception {
+    try (var restored = Quorate.embedded().name("n1").dataDir(directory.resolve("n1")).start();
+        var admin = QuorateClient.builder().endpoints(restored.address()).timeout(LONG).build()) {
+      var address = restored.address();
+      long lease = admin.leases().grant(LONG).id();
+      assertTrue(acquire(address, "job", lease, 0).getAcquired());
+      var repository = directory.resolve("backups");
+      var backup = TestBackups.create(admin, repository);
+      var _ = admin.leases().revoke(lease);
+      var lost = acquire(address, "job", admin.leases().grant(LONG).id(), 0).getHolder();
+
+      var point =
+          new RestorePoint(repository.toString(), backup.id(), backup.term(), backup.index());
+      assertTrue(admin.admin().restore(point, _ -> {}).done());
+      var repeated =
+          soon()
+              .ignoreExceptions()
+              .until(() -> acquire(address, "job", lease, 0), AcquireLockReply::getAcquired);
+      assertTrue(repeated.getHolder().getCreateRevision() > lost.getCreateRevision());
+      assertEquals(repeated.getHolder(), acquire(address, "job", lease, 0).getHolder());
+    }
+  }
+
+  /** Renews a lease over HTTP, with an idempotency key that depends only on the arguments. */
+  private static String renew(String address, long lease, String query)
+      throws IOException, InterruptedException {
+    var url = URI.create("http://%s/v1/leases/%d/keep-alive?%s".formatted(address, lease, query));
+    var request = HttpRequest.newBuilder(url).header("Idempotency-Key", lease + query);
+    try (var http = HttpClient.newHttpClient()) {
+      return http.send(request.POST(BodyPublishers.noBody()).build(), BodyHandlers.ofString())
+          .body();
+    }
+  }
+
+  private long lease() {
+    return client.leases().grant(LONG).id();
+  }
+
+  private static AcquireLockReply acquire(String name, long lease, int waitMs) {
+    return acquire(node.address(), name, lease, waitMs);
+  }
+
+  private static AcquireLockReply acquire(String address, String name, long lease, int waitMs) {
+    var request = AcquireLockRequest.newBuilder().setName(name).setLeaseId(lease).setWaitMs(waitMs);
+    return LockGrpc.newBlockingStub(channels.to(address))
+        .withWaitForReady()
+        .acquire(request.build());
+  }
+
+  private static boolean release(String name, long lease) {
+    var request = ReleaseLockRequest.newBuilder().setName(name).setLeaseId(lease).build();
+    return LockGrpc.newBlockingStub(channels.to(node.address())).release(request).getReleased();
+  }
+
+  private static Status.Code failure(Supplier<?> call) {
+    return assertThrows(StatusRuntimeException.class, call::get).getStatus().getCode();
+  }
+
+  private List<KeyValue> keys(String prefix) {
+    return client.kv().scanPage(ScanOptions.prefix(prefix)).kvs();
+  }
+
+  private List<KeyValue> awaitWaiters(String name, int count) {
+    return soon().until(() -> keys(name + "/.waiters/"), found -> found.size() == count);
+  }
+
+  private static CompletableFuture<LockLoss> loss(DistributedLock lock) {
+    var lost = new CompletableFuture<LockLoss>();
+    lock.onLost(lost::complete);
+    return lost;
+  }
+
+  private static <T> CompletableFuture<T> inBackground(Supplier<T> task) {
+    return CompletableFuture.supplyAsync(task, Thread::startVirtualThread);
+  }
+}

@@ -1,0 +1,255 @@
+package io.quorate.e2e.monitoring;
+
+import static io.quorate.e2e.ReplicatedNodes.soon;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.opentelemetry.api.OpenTelemetry;
+import io.opentelemetry.api.trace.Span;
+import io.opentelemetry.api.trace.TracerProvider;
+import io.opentelemetry.context.propagation.ContextPropagators;
+import io.opentelemetry.exporter.otlp.http.trace.OtlpHttpSpanExporter;
+import io.opentelemetry.sdk.trace.SdkTracerProvider;
+import io.opentelemetry.sdk.trace.export.BatchSpanProcessor;
+import io.quorate.client.PreconditionFailedException;
+import io.quorate.client.PutOptions;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.WriteConcern;
+import io.quorate.e2e.ReplicatedNodes;
+import io.quorate.e2e.monitoring.FakeCollector.ReceivedSpan;
+import io.quorate.embedded.EmbeddedNode;
+import io.quorate.embedded.Quorate;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Follows requests from the Java client through a replica that forwards them to its primary. */
+@Timeout(120)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class TracingTest {
+  private static final String PROPOSAL =
+      "n1 proposal queue, n1 replicate, n1 apply, n1 write concern";
+  private static final String FORWARDED_PUT = "n2 put(n2 forward(n1 put(" + PROPOSAL + ")))";
+  private static final String GET = "n2 get(n2 read barrier, n2 execute)";
+
+  private final FakeCollector collector = new FakeCollector();
+  private final SdkTracerProvider application =
+      SdkTracerProvider.builder()
+          .addSpanProcessor(
+              BatchSpanProcessor.builder(
+                      OtlpHttpSpanExporter.builder()
+                          .setEndpoint(collector.url() + "/v1/traces")
+                          .build())
+                  .setScheduleDelay(Duration.ofMillis(50))
+                  .build())
+          .build();
+  private final Path directory;
+  private final ReplicatedNodes nodes;
+  private final QuorateClient client;
+
+  private record Telemetry(TracerProvider getTracerProvider, ContextPropagators getPropagators)
+      implements OpenTelemetry {}
+
+  TracingTest(@TempDir Path directory) throws IOException {
+    this.directory = directory;
+    nodes = new ReplicatedNodes(directory, "semi-sync", 2);
+    nodes.set("replication.forward_writes", "true");
+    nodes.set("tracing.endpoint", collector.url());
+    nodes.startAll();
+    var telemetry = new Telemetry(application, ContextPropagators.noop());
+    client = nodes.client("n2").discover(false).openTelemetry(telemetry).build();
+  }
+
+  @AfterAll
+  void stop() {
+    client.close();
+    nodes.close();
+    application.close();
+    collector.close();
+  }
+
+  /** Runs the calls in a span of the application, and returns the ID of the trace. */
+  private String inTrace(Runnable calls) {
+    Span root = application.get("test").spanBuilder("checkout").startSpan();
+    try (var _ = root.makeCurrent()) {
+      calls.run();
+    } finally {
+      root.end();
+    }
+    return root.getSpanContext().getTraceId();
+  }
+
+  /** Prints the children of a span in the order in which they started, each with its own. */
+  private static String tree(List<ReceivedSpan> trace, String parentId) {
+    return trace.stream()
+        .filter(span -> span.parentId().equals(parentId))
+        .sorted(Comparator.comparingLong(ReceivedSpan::startNanos))
+        .map(
+            span -> {
+              String children = tree(trace, span.id());
+              String self = span.source() + " " + span.name();
+              return children.isEmpty() ? self : self + "(" + children + ")";
+            })
+        .collect(Collectors.joining(", "));
+  }
+
+  private void awaitTree(String expected, String traceId, String parentId) {
+    soon().untilAsserted(() -> assertEquals(expected, tree(collector.trace(traceId), parentId)));
+  }
+
+  private ReceivedSpan span(String traceId, String source, String name) {
+    return collector.trace(traceId).stream()
+        .filter(span -> span.source().equals(source) && span.name().equals(name))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  @Test
+  void oneTraceFollowsAWriteToItsApplyAndAReadThroughItsBarrier() throws IOException {
+    String trace =
+        inTrace(
+            () -> {
+              client.kv().withWriteConcern(WriteConcern.ALL).put("private-key", "private-value");
+              var _ = client.kv().get("private-key");
+              assertThrows(
+                  PreconditionFailedException.class,
+                  () ->
+                      client
+                          .kv()
+                          .put("private-key", "private-value", PutOptions.defaults().ifAbsent()));
+            });
+    String put = "app put(" + FORWARDED_PUT + ")";
+    awaitTree("app checkout(" + put + ", app get(" + GET + "), " + put + ")", trace, "");
+
+    assertEquals("quorate", span(trace, "app", "put").attributes().get("db.system.name"));
+    assertEquals("applied", span(trace, "app", "put").attributes().get("quorate.outcome"));
+    assertEquals(
+        "all", span(trace, "n1", "write concern").attributes().get("quorate.write_concern"));
+    assertEquals(
+        "linearizable", span(trace, "n2", "read barrier").attributes().get("quorate.consistency"));
+    long previousEnd = span(trace, "n1", "put").startNanos();
+    for (String name : List.of("proposal queue", "replicate", "apply", "write concern")) {
+      ReceivedSpan phase = span(trace, "n1", name);
+      assertTrue(previousEnd <= phase.startNanos() && phase.startNanos() <= phase.endNanos(), name);
+      previousEnd = phase.endNanos();
+    }
+    assertTrue(previousEnd <= span(trace, "n1", "put").endNanos());
+
+    assertTrue(collector.hasReceived("PRECONDITION_FAILED"));
+    assertFalse(collector.hasReceived("private-"), "a span contains a key or a value");
+    assertTrue(logContains("private-value"));
+    assertFalse(logContains(trace), "the trace context was written to the log");
+  }
+
+  private boolean logContains(String text) throws IOException {
+    try (var files = Files.walk(directory.resolve("n1/groups"))) {
+      for (Path file : files.filter(f -> f.getFileName().toString().startsWith("log_")).toList()) {
+        if (Files.readString(file, ISO_8859_1).contains(text)) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  @Test
+  void concurrentRequestsKeepTheirOwnTraces() {
+    var kv = client.kv().async();
+    var calls = new CompletableFuture<?>[100];
+    List<String> traces =
+        IntStream.range(0, calls.length)
+            .mapToObj(i -> inTrace(() -> calls[i] = i < 50 ? kv.put("k" + i, "v") : kv.get("k")))
+            .toList();
+    CompletableFuture.allOf(calls).join();
+    for (int i = 0; i < calls.length; i++) {
+      String call = i < 50 ? "app put(" + FORWARDED_PUT + ")" : "app get(" + GET + ")";
+      awaitTree("app checkout(" + call + ")", traces.get(i), "");
+    }
+  }
+
+  @Test
+  void httpRequestsFollowTheSamplingDecisionInTheirTraceparent() throws Exception {
+    String unsampled = "1".repeat(32);
+    String sampled = "2".repeat(32);
+    String parent = "3".repeat(16);
+    try (var http = HttpClient.newHttpClient()) {
+      for (String header :
+          List.of(
+              "not a trace context",
+              "00-" + unsampled + "-" + parent + "-00",
+              "00-" + sampled + "-" + parent + "-01")) {
+        var put =
+            HttpRequest.newBuilder(URI.create("http://" + nodes.httpAddress("n2") + "/v1/keys/h"))
+                .header("Content-Type", "application/json")
+                .header("traceparent", header)
+                .PUT(HttpRequest.BodyPublishers.ofString("{\"value\": \"v\"}"));
+        var response = http.send(put.build(), HttpResponse.BodyHandlers.ofString());
+        assertEquals(2, response.statusCode() / 100, response.body());
+      }
+    }
+    awaitTree(FORWARDED_PUT, sampled, parent);
+    assertEquals(List.of(), collector.trace(unsampled));
+    assertTrue(
+        collector.all().stream()
+            .noneMatch(span -> span.source().matches("n[12]") && span.parentId().isEmpty()),
+        "a node started a trace although tracing.sample_ratio is 0");
+  }
+
+  private static EmbeddedNode samplingNode(String endpoint) {
+    return Quorate.embedded()
+        .name("single")
+        .set("tracing.endpoint", endpoint)
+        .set("tracing.sample_ratio", "1")
+        .start();
+  }
+
+  @Test
+  void aNodeStartsTracesAtItsSampleRatio() {
+    try (var node = samplingNode(collector.url() + "/")) {
+      node.client().kv().put("a", "1");
+      soon()
+          .until(
+              () ->
+                  collector.all().stream()
+                      .filter(span -> span.source().equals("single") && span.parentId().isEmpty())
+                      .anyMatch(span -> span.name().equals("put")));
+    }
+  }
+
+  @Test
+  void aCollectorThatDoesNotRespondDelaysNeitherRequestsNorTheShutdown() throws IOException {
+    try (var silent = new ServerSocket(0)) {
+      var node = samplingNode("http://127.0.0.1:" + silent.getLocalPort());
+      var kv = node.client().kv().async();
+      // These writes have enough spans for four exports, each of which times out after 5 seconds.
+      CompletableFuture.allOf(
+              IntStream.range(0, 400)
+                  .mapToObj(i -> kv.put("k" + i, "v"))
+                  .toArray(CompletableFuture<?>[]::new))
+          .join();
+      long start = System.nanoTime();
+      node.close();
+      Duration stopping = Duration.ofNanos(System.nanoTime() - start);
+      assertTrue(stopping.compareTo(Duration.ofSeconds(8)) < 0, stopping.toString());
+    }
+  }
+}
