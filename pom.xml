@@ -225,7 +225,7 @@
         <artifactId>lucene-analysis-common</artifactId>
         <version>10.6.0</version>
       </dependency>
-      <!-- Unicode segmentation and folding for text analyzer 2. Read design 043 before upgrading. -->
+      <!-- Unicode segmentation and folding for text analyzer 2. Read docs/design/documents.md before upgrading. -->
       <dependency>
         <groupId>org.apache.lucene</groupId>
         <artifactId>lucene-analysis-icu</artifactId>
@@ -304,7 +304,7 @@
         <scope>import</scope>
         <type>pom</type>
       </dependency>
-      <!-- The HTTP server. Only Jetty's core is used: Javalin would add 31 jars and half as much startup time again (design 028). -->
+      <!-- The HTTP server. Only Jetty's core is used: Javalin would add 31 jars and half as much startup time again (docs/design/apis.md). -->
       <dependency>
         <groupId>org.eclipse.jetty</groupId>
         <artifactId>jetty-server</artifactId>

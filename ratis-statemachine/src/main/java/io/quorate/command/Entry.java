@@ -59,7 +59,7 @@ public record Entry(
 
   /**
    * The first log entry format version that limits the reads and writes that applying one entry may
-   * perform (design record 035).
+   * perform (docs/design/write-path.md).
    */
   public static final int BOUNDED_WORK = 7;
 

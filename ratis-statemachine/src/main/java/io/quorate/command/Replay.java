@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rolled-back requests that a transaction restores (design record 042).
+ * The rolled-back requests that a transaction restores (docs/design/primary-replica.md).
  *
  * @param epoch the epoch in which the client found that none of the requests had been retried
  * @param nextChange the counter of the first change that the client has not checked

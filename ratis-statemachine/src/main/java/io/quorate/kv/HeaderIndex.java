@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * An on-disk index from keys to record headers. A put needs the header of the record that it
  * replaces. In a large store, reading it from this index is cheaper than reading the record,
- * because the index is a fraction of the size. See design record 050.
+ * because the index is a fraction of the size. See docs/design/write-path.md.
  *
  * <p>The index is local to a node and is not covered by the digest. It never affects the result of
  * a command. An instance is used only by the apply thread.

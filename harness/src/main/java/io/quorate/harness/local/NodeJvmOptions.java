@@ -24,7 +24,7 @@ public enum NodeJvmOptions {
 
   /**
    * The production options, adjusted for short-lived nodes that share a machine: those of {@code
-   * quorate up} and of the tests. See {@code docs/design/009}.
+   * quorate up} and of the tests. See {@code docs/design/runtime.md}.
    */
   LOCAL("quorate.aot");
 

@@ -6,14 +6,14 @@ import java.util.function.BooleanSupplier;
 /**
  * Limits the total memory held by requests and replies, across gRPC, HTTP and writes forwarded by
  * other nodes. A request reserves memory before allocating it, and is rejected with {@code
- * OVERLOADED} if none is available. See design record 035.
+ * OVERLOADED} if none is available. See docs/design/runtime.md.
  *
  * <p>Two rules prevent starvation. First, a request may exceed the limit while all other requests
  * hold at most a quarter of it, so every valid request succeeds on an idle node. Second, small
  * requests have a separate allowance, so large ones cannot lock them out.
  *
  * <p>While the process is under memory pressure, a large request is admitted only if other large
- * requests hold at most 1/32 of the limit. See design record 051.
+ * requests hold at most 1/32 of the limit. See docs/design/runtime.md.
  *
  * <p>Thread-safe.
  */

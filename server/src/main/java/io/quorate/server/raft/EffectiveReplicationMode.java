@@ -9,8 +9,8 @@ import java.util.Optional;
 /**
  * The replication mode that this node enforces while it is the leader. A mode stored in the
  * metadata of the current epoch (the tenure of a primary) overrides every node's configuration
- * (design 038). If none is stored, the leader uses its own configured mode, unless it was
- * configured as a replica, as a witness or without a mode.
+ * (docs/design/primary-replica.md). If none is stored, the leader uses its own configured mode,
+ * unless it was configured as a replica, as a witness or without a mode.
  *
  * @param name the name of the mode: consensus, async, semi-sync or sync
  * @param syncQuorum the number of replicas that a write waits for in sync mode

@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 /**
  * Decides whether a restarted primary may serve requests. A replica may have been promoted while
  * the primary was down, and getting no response from a replica does not rule that out. See
- * docs/design/037-epoch-confirmation-after-a-restart.md.
+ * docs/design/primary-replica.md.
  */
 public final class EpochConfirmation {
   private EpochConfirmation() {}

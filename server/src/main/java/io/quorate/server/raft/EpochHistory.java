@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  * @param restored whether the epoch started from a backup rather than from its first primary's log
  * @param modeRecorded whether the replication mode in {@code founding} overrides every node's
  *     configuration; false if the epoch started before all members were known to support log entry
- *     format 7 (design 038)
+ *     format 7 (docs/design/primary-replica.md)
  */
 public record EpochHistory(
     String id,

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lets a follower process AppendEntries requests directly on the connection's event loop. gRPC's
  * default pool would wake two more threads per request: one to process it and one to request the
- * next message (design 016).
+ * next message (docs/design/write-path.md).
  *
  * <p>Requests that might block are still handed to a thread pool.
  */

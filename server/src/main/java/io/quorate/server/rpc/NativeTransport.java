@@ -3,7 +3,10 @@ package io.quorate.server.rpc;
 import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
 import java.util.Optional;
 
-/** Checks Netty's epoll transport, without which a node cannot set TCP timeouts (design 022). */
+/**
+ * Checks Netty's epoll transport, without which a node cannot set TCP timeouts
+ * (docs/design/membership.md).
+ */
 public final class NativeTransport {
   private NativeTransport() {}
 

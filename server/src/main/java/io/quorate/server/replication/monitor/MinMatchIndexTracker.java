@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 /**
  * Tracks the highest log index that every member has stored. The leader computes the index and
  * sends it to the followers, because any of them may become the next leader and have to serve a
- * member that was down (design 005).
+ * member that was down (docs/design/storage.md).
  */
 public final class MinMatchIndexTracker implements PeriodicTask.Task {
   private static final long SEND_INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();

@@ -30,7 +30,8 @@ import org.apache.lucene.analysis.tokenattributes.TypeAttribute;
  * getUserById} yield their parts, the whole, or both.
  *
  * <p>The output of a version must never change, because every node must produce the same terms and
- * indexes are not rebuilt. A change needs a new {@link Version} (design 043). Thread-safe.
+ * indexes are not rebuilt. A change needs a new {@link Version} (docs/design/documents.md).
+ * Thread-safe.
  */
 final class TextAnalyzer extends Analyzer {
   /**

@@ -23,7 +23,7 @@ import org.apache.lucene.util.quantization.QuantizedByteVectorValues.ScalarEncod
  *
  * <p>A quantized segment has all files of a full-precision segment, plus the quantized vectors and
  * a segment attribute that marks it. Versions without quantization can therefore read it too. See
- * design record 054.
+ * docs/design/documents.md.
  */
 public final class WideVectors extends KnnVectorsFormat {
   /**

@@ -33,9 +33,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Manages Ratis' connections to the other nodes, and allows a peer's address to change. Ratis 3.3.0
- * uses the first address that it sees for the lifetime of the server (design 022). No upstream
- * issue is known. Tested by {@code MovedNodesIT}. This class is in Ratis' package because the
- * connections are not public. Thread-safe.
+ * uses the first address that it sees for the lifetime of the server (docs/design/membership.md).
+ * No upstream issue is known. Tested by {@code MovedNodesIT}. This class is in Ratis' package
+ * because the connections are not public. Thread-safe.
  */
 public final class PeerConnections {
   private final PeerProxyMap<GrpcServerProtocolClient> connections;

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Pins the terms that each text analyzer version produces. If a library upgrade changes them, a new
- * analyzer version is required (design 043).
+ * analyzer version is required (docs/design/documents.md).
  */
 class TextAnalyzerTest {
   private static final String TEXT =
