@@ -22,7 +22,7 @@ tests:
             exp_annotations:
               summary: The node at a:7402 is down
               description: Prometheus cannot scrape it. Check its process, its network and its certificate.
-              runbook_url: docs/guides/runbooks.md#node-down
+              runbook_url: docs/runbooks/nodes.md#node-down
       - {eval_time: 4m, alertname: QuorateAllNodesDown}
       - eval_time: 7m
         alertname: QuorateAllNodesDown
@@ -31,7 +31,7 @@ tests:
             exp_annotations:
               summary: All nodes of c are down
               description: Prometheus cannot scrape any member, so the other alerts cannot fire.
-              runbook_url: docs/guides/runbooks.md#all-nodes-down
+              runbook_url: docs/runbooks/outages.md#all-nodes-down
       - {eval_time: 9m, alertname: QuorateNodeDown}
       - {eval_time: 9m, alertname: QuorateAllNodesDown}
 
@@ -50,7 +50,7 @@ tests:
             exp_annotations:
               summary: All nodes of Quorate are down
               description: Prometheus cannot scrape any member, so the other alerts cannot fire.
-              runbook_url: docs/guides/runbooks.md#all-nodes-down
+              runbook_url: docs/runbooks/outages.md#all-nodes-down
       - {eval_time: 6m, alertname: QuorateAllNodesDown}
       - eval_time: 6m
         alertname: QuorateNodeDown
@@ -59,7 +59,7 @@ tests:
             exp_annotations:
               summary: The node at m:7402 is down
               description: Prometheus cannot scrape it. Check its process, its network and its certificate.
-              runbook_url: docs/guides/runbooks.md#node-down
+              runbook_url: docs/runbooks/nodes.md#node-down
 
   - name: n2 halts while n1 leads; the mirror m1 is stale, and cluster d has no leader
     interval: 1m
@@ -83,7 +83,7 @@ tests:
             exp_annotations:
               summary: n2 is running but not ready
               description: Run quorate status to see the reason.
-              runbook_url: docs/guides/runbooks.md#node-is-not-ready
+              runbook_url: docs/runbooks/nodes.md#node-is-not-ready
       - {eval_time: 11m, alertname: QuorateNodeNotReady}
 
   - name: n1 survives n2 and n3, and is not blamed; only a mirror of cluster d is scraped
@@ -116,7 +116,7 @@ tests:
             exp_annotations:
               summary: c has no leader
               description: Writes and linearizable reads fail. Run quorate status to see which nodes are missing.
-              runbook_url: docs/guides/runbooks.md#no-leader
+              runbook_url: docs/runbooks/outages.md#no-leader
       - eval_time: 4m
         alertname: QuorateNotWritable
         exp_alerts:
@@ -124,7 +124,7 @@ tests:
             exp_annotations:
               summary: c is not accepting writes
               description: Run quorate status to see the reason.
-              runbook_url: docs/guides/runbooks.md#writes-are-unavailable
+              runbook_url: docs/runbooks/outages.md#writes-are-unavailable
       - {eval_time: 4m, alertname: QuorateReplicaLagging}
       - {eval_time: 4m, alertname: QuorateReplicaFarBehind}
       - {eval_time: 4m, alertname: QuorateReplicaDisconnected}
@@ -153,7 +153,7 @@ tests:
             exp_annotations:
               summary: c cannot tolerate another failure
               description: Bring the missing voters back, and do not stop another node.
-              runbook_url: docs/guides/runbooks.md#no-failure-tolerance
+              runbook_url: docs/runbooks/warnings.md#no-failure-tolerance
       - {eval_time: 11m, alertname: QuorateNoFailureTolerance}
 
   - name: the leader changes once a minute for eight minutes
@@ -170,7 +170,7 @@ tests:
             exp_annotations:
               summary: The leader of c keeps changing
               description: Run quorate election list to see the cause of each change.
-              runbook_url: docs/guides/runbooks.md#frequent-leader-changes
+              runbook_url: docs/runbooks/warnings.md#frequent-leader-changes
       - {eval_time: 40m, alertname: QuorateFrequentLeaderChanges}
 
   - name: n2 falls behind the leader n1, and n3 is partitioned
@@ -195,7 +195,7 @@ tests:
             exp_annotations:
               summary: n2 is 2s behind
               description: Run quorate replication replicas to see the lag and the estimated time to catch up.
-              runbook_url: docs/guides/runbooks.md#replica-is-lagging
+              runbook_url: docs/runbooks/warnings.md#replica-is-lagging
       - {eval_time: 2m, alertname: QuorateReplicaFarBehind}
       - eval_time: 2m
         alertname: QuorateReplicaDisconnected
@@ -204,7 +204,7 @@ tests:
             exp_annotations:
               summary: n3 is disconnected
               description: Its connection to the leader is broken, or it has not responded for replication.replica_timeout.
-              runbook_url: docs/guides/runbooks.md#replica-is-disconnected
+              runbook_url: docs/runbooks/warnings.md#replica-is-disconnected
       - eval_time: 3m
         alertname: QuorateReplicaFarBehind
         exp_alerts:
@@ -212,7 +212,7 @@ tests:
             exp_annotations:
               summary: n2 is 12s behind
               description: Clients do not read from a replica whose lag exceeds replication.max_lag.
-              runbook_url: docs/guides/runbooks.md#replica-is-lagging
+              runbook_url: docs/runbooks/warnings.md#replica-is-lagging
       - {eval_time: 4m, alertname: QuorateReplicaLagging}
       - {eval_time: 4m, alertname: QuorateReplicaFarBehind}
       - {eval_time: 4m, alertname: QuorateReplicaDisconnected}
@@ -233,7 +233,7 @@ tests:
             exp_annotations:
               summary: Acknowledged writes may be stored on only one data node
               description: Bring a replica back online. Run quorate replication replicas to see their states.
-              runbook_url: docs/guides/runbooks.md#writes-are-not-replicated
+              runbook_url: docs/runbooks/warnings.md#writes-are-not-replicated
       - eval_time: 3m
         alertname: QuorateUnreplicatedWrites
         exp_alerts:
@@ -241,7 +241,7 @@ tests:
             exp_annotations:
               summary: Acknowledged writes may be stored on only one data node
               description: Bring a replica back online. Run quorate replication replicas to see their states.
-              runbook_url: docs/guides/runbooks.md#writes-are-not-replicated
+              runbook_url: docs/runbooks/warnings.md#writes-are-not-replicated
       - {eval_time: 4m, alertname: QuorateUnreplicatedWrites}
 
   - name: the data of n2 diverges and is replaced
@@ -259,7 +259,7 @@ tests:
             exp_annotations:
               summary: The data of n2 differs from that of other nodes
               description: Run quorate status to see when it diverged and how to repair it.
-              runbook_url: docs/guides/runbooks.md#inconsistent-data
+              runbook_url: docs/runbooks/nodes.md#inconsistent-data
       - {eval_time: 2m, alertname: QuorateDataDivergent}
 
   - name: m1 loses contact, m2 needs a full sync every 5 minutes, and f1 is a file-based replica
@@ -284,7 +284,7 @@ tests:
             exp_annotations:
               summary: Mirror m1 is stale
               description: Run quorate mirror list to see the reason and the lag at each hop.
-              runbook_url: docs/guides/runbooks.md#stale-mirror
+              runbook_url: docs/runbooks/warnings.md#stale-mirror
       - {eval_time: 11m, alertname: QuorateMirrorStale}
       - eval_time: 30m
         alertname: QuorateMirrorResyncing
@@ -293,7 +293,7 @@ tests:
             exp_annotations:
               summary: Mirror m2 keeps needing a full sync
               description: The mirror's log gives the reason for each full sync.
-              runbook_url: docs/guides/runbooks.md#stale-mirror
+              runbook_url: docs/runbooks/warnings.md#stale-mirror
       - {eval_time: 95m, alertname: QuorateMirrorResyncing}
 
   - name: a disk of 100 GiB fills up and is cleared
@@ -316,7 +316,7 @@ tests:
             exp_annotations:
               summary: n1 has 5GiB of disk space left
               description: Enlarge the disk or delete data before the disk is full.
-              runbook_url: docs/guides/runbooks.md#disk-space-is-low
+              runbook_url: docs/runbooks/warnings.md#disk-space-is-low
       - {eval_time: 8m, alertname: QuorateDiskFull}
       - eval_time: 9m
         alertname: QuorateDiskFull
@@ -325,7 +325,7 @@ tests:
             exp_annotations:
               summary: The disk of n1 is full
               description: Free space or enlarge the disk. Do not delete files in the data directory.
-              runbook_url: docs/guides/runbooks.md#disk-full
+              runbook_url: docs/runbooks/outages.md#disk-full
       - {eval_time: 11m, alertname: QuorateDiskSpaceLow}
       - {eval_time: 11m, alertname: QuorateDiskFull}
 
@@ -346,7 +346,7 @@ tests:
             exp_annotations:
               summary: n1 has 512MiB of disk space left
               description: Enlarge the disk or delete data before the disk is full.
-              runbook_url: docs/guides/runbooks.md#disk-space-is-low
+              runbook_url: docs/runbooks/warnings.md#disk-space-is-low
 
   - name: backups fail on n2 for a while; n1 is a witness and knows no backup
     interval: 1m
@@ -369,7 +369,7 @@ tests:
             exp_annotations:
               summary: A scheduled backup failed on n2
               description: See quorate status or the node's log for the error.
-              runbook_url: docs/guides/runbooks.md#backups-are-overdue-or-failing
+              runbook_url: docs/runbooks/backups.md#backups-are-overdue-or-failing
       - eval_time: 40m
         alertname: QuorateBackupOverdue
         exp_alerts:
@@ -377,7 +377,7 @@ tests:
             exp_annotations:
               summary: c has no recent backup
               description: quorate status shows the latest backup and any errors.
-              runbook_url: docs/guides/runbooks.md#backups-are-overdue-or-failing
+              runbook_url: docs/runbooks/backups.md#backups-are-overdue-or-failing
       - {eval_time: 50m, alertname: QuorateBackupOverdue}
       - {eval_time: 140m, alertname: QuorateBackupFailing}
 
@@ -394,7 +394,7 @@ tests:
             exp_annotations:
               summary: The backup repository of c belongs to another cluster
               description: Nothing is backed up or archived. The cluster may have been reinstalled without its data.
-              runbook_url: docs/guides/runbooks.md#repository-belongs-to-another-cluster
+              runbook_url: docs/runbooks/backups.md#repository-belongs-to-another-cluster
       - {eval_time: 8m, alertname: QuorateBackupRefused}
 
   - name: the repository of c fails and leaves a gap; cluster d finds a gap before its first scrape
@@ -420,7 +420,7 @@ tests:
             exp_annotations:
               summary: Recent writes of c cannot be restored from the archive
               description: quorate status shows the recovery point and why it is not advancing.
-              runbook_url: docs/guides/runbooks.md#archive-is-behind
+              runbook_url: docs/runbooks/backups.md#archive-is-behind
       - {eval_time: 35m, alertname: QuorateRecoveryPointStale}
       - eval_time: 35m
         alertname: QuorateArchiveGap
@@ -429,12 +429,12 @@ tests:
             exp_annotations:
               summary: The archive of c has a gap
               description: quorate backup list shows which times can be restored.
-              runbook_url: docs/guides/runbooks.md#archive-is-behind
+              runbook_url: docs/runbooks/backups.md#archive-is-behind
           - exp_labels: {severity: warning, cluster: d}
             exp_annotations:
               summary: The archive of d has a gap
               description: quorate backup list shows which times can be restored.
-              runbook_url: docs/guides/runbooks.md#archive-is-behind
+              runbook_url: docs/runbooks/backups.md#archive-is-behind
       - {eval_time: 180m, alertname: QuorateArchiveGap}
 
   - name: n1 has 20 days of a year left, then 2 days, and is renewed; n2 has 20 hours of a day left
@@ -456,7 +456,7 @@ tests:
             exp_annotations:
               summary: The server certificate of n1 expires soon
               description: Replace the certificate. The node reloads it without a restart.
-              runbook_url: docs/guides/runbooks.md#certificate-is-expiring
+              runbook_url: docs/runbooks/warnings.md#certificate-is-expiring
       - {eval_time: 10m, alertname: QuorateCertificateExpiryImminent}
       - eval_time: 12m
         alertname: QuorateCertificateExpiryImminent
@@ -465,7 +465,7 @@ tests:
             exp_annotations:
               summary: The server certificate of n1 is about to expire or has expired
               description: Replace the certificate now. Clients and other nodes reject an expired certificate.
-              runbook_url: docs/guides/runbooks.md#certificate-is-expiring
+              runbook_url: docs/runbooks/warnings.md#certificate-is-expiring
       - {eval_time: 18m, alertname: QuorateCertificateExpiring}
       - {eval_time: 18m, alertname: QuorateCertificateExpiryImminent}
 
@@ -483,5 +483,5 @@ tests:
             exp_annotations:
               summary: n1 has rejected its TLS files
               description: Run quorate status to see the reason. Do not restart the node until the files are fixed.
-              runbook_url: docs/guides/runbooks.md#tls-files-were-rejected
+              runbook_url: docs/runbooks/warnings.md#tls-files-were-rejected
       - {eval_time: 18m, alertname: QuorateTlsReloadFailing}

@@ -11,7 +11,7 @@ groups:
         annotations:
           summary: "The node at {{ $labels.instance }} is down"
           description: "Prometheus cannot scrape it. Check its process, its network and its certificate."
-          runbook_url: docs/guides/runbooks.md#node-down
+          runbook_url: docs/runbooks/nodes.md#node-down
       - alert: QuorateAllNodesDown
         # The second term fires if the job has no targets, for example because it has another name.
         expr: max by (job, cluster) (up{job="quorate"}) == 0 or absent(up{job="quorate"})
@@ -20,7 +20,7 @@ groups:
         annotations:
           summary: 'All nodes of {{ or $labels.cluster "Quorate" }} are down'
           description: "Prometheus cannot scrape any member, so the other alerts cannot fire."
-          runbook_url: docs/guides/runbooks.md#all-nodes-down
+          runbook_url: docs/runbooks/outages.md#all-nodes-down
       - alert: QuorateNodeNotReady
         # Without a leader, no node is ready. A stale mirror has its own alert.
         expr: |
@@ -31,7 +31,7 @@ groups:
         annotations:
           summary: "{{ $labels.node }} is running but not ready"
           description: "Run quorate status to see the reason."
-          runbook_url: docs/guides/runbooks.md#node-is-not-ready
+          runbook_url: docs/runbooks/nodes.md#node-is-not-ready
       - alert: QuorateNoLeader
         # Every node reports quorate_build_info, even if it cannot open its data. Mirrors are excluded.
         expr: |
@@ -42,7 +42,7 @@ groups:
         annotations:
           summary: "{{ $labels.cluster }} has no leader"
           description: "Writes and linearizable reads fail. Run quorate status to see which nodes are missing."
-          runbook_url: docs/guides/runbooks.md#no-leader
+          runbook_url: docs/runbooks/outages.md#no-leader
       - alert: QuorateNotWritable
         expr: max by (cluster) (quorate_writable) == 0
         for: 5s
@@ -50,7 +50,7 @@ groups:
         annotations:
           summary: "{{ $labels.cluster }} is not accepting writes"
           description: "Run quorate status to see the reason."
-          runbook_url: docs/guides/runbooks.md#writes-are-unavailable
+          runbook_url: docs/runbooks/outages.md#writes-are-unavailable
       - alert: QuorateNoFailureTolerance
         # A cluster with an appointed primary or fewer than three voters never tolerates a failure.
         expr: max by (cluster) (quorate_failure_tolerance) == 0 and max by (cluster) (quorate_raft_voters) >= 3
@@ -59,7 +59,7 @@ groups:
         annotations:
           summary: "{{ $labels.cluster }} cannot tolerate another failure"
           description: "Bring the missing voters back, and do not stop another node."
-          runbook_url: docs/guides/runbooks.md#no-failure-tolerance
+          runbook_url: docs/runbooks/warnings.md#no-failure-tolerance
       - alert: QuorateFrequentLeaderChanges
         # A rolling restart of five nodes can cause five leader changes.
         expr: max by (cluster) (increase(quorate_raft_leader_changes_total[15m])) >= 6
@@ -67,7 +67,7 @@ groups:
         annotations:
           summary: "The leader of {{ $labels.cluster }} keeps changing"
           description: "Run quorate election list to see the cause of each change."
-          runbook_url: docs/guides/runbooks.md#frequent-leader-changes
+          runbook_url: docs/runbooks/warnings.md#frequent-leader-changes
 
   - name: quorate-replication
     rules:
@@ -79,21 +79,21 @@ groups:
         annotations:
           summary: "{{ $labels.peer }} is {{ $value | humanizeDuration }} behind"
           description: "Run quorate replication replicas to see the lag and the estimated time to catch up."
-          runbook_url: docs/guides/runbooks.md#replica-is-lagging
+          runbook_url: docs/runbooks/warnings.md#replica-is-lagging
       - alert: QuorateReplicaFarBehind
         expr: max by (cluster, peer) (quorate_replication_lag_seconds and on (cluster, node) quorate_raft_leader_ready == 1) > 10
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.peer }} is {{ $value | humanizeDuration }} behind"
           description: "Clients do not read from a replica whose lag exceeds replication.max_lag."
-          runbook_url: docs/guides/runbooks.md#replica-is-lagging
+          runbook_url: docs/runbooks/warnings.md#replica-is-lagging
       - alert: QuorateReplicaDisconnected
         expr: min by (cluster, peer) (quorate_replication_connected and on (cluster, node) quorate_raft_leader_ready == 1) == 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.peer }} is disconnected"
           description: "Its connection to the leader is broken, or it has not responded for replication.replica_timeout."
-          runbook_url: docs/guides/runbooks.md#replica-is-disconnected
+          runbook_url: docs/runbooks/warnings.md#replica-is-disconnected
       - alert: QuorateUnreplicatedWrites
         # -1 means that the duration is unknown, for example after the leader has restarted.
         expr: max by (cluster) (quorate_unreplicated_seconds) > 10 or max by (cluster) (quorate_unreplicated_seconds == -1)
@@ -101,14 +101,14 @@ groups:
         annotations:
           summary: "Acknowledged writes may be stored on only one data node"
           description: "Bring a replica back online. Run quorate replication replicas to see their states."
-          runbook_url: docs/guides/runbooks.md#writes-are-not-replicated
+          runbook_url: docs/runbooks/warnings.md#writes-are-not-replicated
       - alert: QuorateDataDivergent
         expr: max by (cluster, node) (quorate_data_divergent) > 0
         labels: {severity: critical}
         annotations:
           summary: "The data of {{ $labels.node }} differs from that of other nodes"
           description: "Run quorate status to see when it diverged and how to repair it."
-          runbook_url: docs/guides/runbooks.md#inconsistent-data
+          runbook_url: docs/runbooks/nodes.md#inconsistent-data
       - alert: QuorateMirrorStale
         # The staleness is measured from the leader, and is +Inf until a leader has confirmed the data.
         expr: max by (cluster, node) (quorate_mirror_staleness_seconds) > 10
@@ -117,7 +117,7 @@ groups:
         annotations:
           summary: "Mirror {{ $labels.node }} is stale"
           description: "Run quorate mirror list to see the reason and the lag at each hop."
-          runbook_url: docs/guides/runbooks.md#stale-mirror
+          runbook_url: docs/runbooks/warnings.md#stale-mirror
       - alert: QuorateMirrorResyncing
         # A file-based replica has no staleness metric, and replaces its data at every reload.
         expr: max by (cluster, node) (increase(quorate_mirror_full_syncs_total[1h]) and quorate_mirror_staleness_seconds) > 3
@@ -125,7 +125,7 @@ groups:
         annotations:
           summary: "Mirror {{ $labels.node }} keeps needing a full sync"
           description: "The mirror's log gives the reason for each full sync."
-          runbook_url: docs/guides/runbooks.md#stale-mirror
+          runbook_url: docs/runbooks/warnings.md#stale-mirror
 
   - name: quorate-storage
     rules:
@@ -139,14 +139,14 @@ groups:
         annotations:
           summary: "{{ $labels.node }} has {{ $value | humanize1024 }}B of disk space left"
           description: "Enlarge the disk or delete data before the disk is full."
-          runbook_url: docs/guides/runbooks.md#disk-space-is-low
+          runbook_url: docs/runbooks/warnings.md#disk-space-is-low
       - alert: QuorateDiskFull
         expr: quorate_disk_full == 1
         labels: {severity: critical}
         annotations:
           summary: "The disk of {{ $labels.node }} is full"
           description: "Free space or enlarge the disk. Do not delete files in the data directory."
-          runbook_url: docs/guides/runbooks.md#disk-full
+          runbook_url: docs/runbooks/outages.md#disk-full
       - alert: QuorateBackupOverdue
         # Only nodes with backup.repository report these metrics. The age is +Inf until a backup is known.
         expr: min by (cluster) (quorate_backup_age_seconds) > 1.5 * max by (cluster) (quorate_backup_interval_seconds)
@@ -155,7 +155,7 @@ groups:
         annotations:
           summary: "{{ $labels.cluster }} has no recent backup"
           description: "quorate status shows the latest backup and any errors."
-          runbook_url: docs/guides/runbooks.md#backups-are-overdue-or-failing
+          runbook_url: docs/runbooks/backups.md#backups-are-overdue-or-failing
       - alert: QuorateBackupFailing
         # A node retries a failed backup at least once an hour.
         expr: sum by (cluster, node) (increase(quorate_backup_failures_total[2h])) > 0
@@ -163,14 +163,14 @@ groups:
         annotations:
           summary: "A scheduled backup failed on {{ $labels.node }}"
           description: "See quorate status or the node's log for the error."
-          runbook_url: docs/guides/runbooks.md#backups-are-overdue-or-failing
+          runbook_url: docs/runbooks/backups.md#backups-are-overdue-or-failing
       - alert: QuorateBackupRefused
         expr: max by (cluster) (quorate_backup_refused) == 1
         labels: {severity: critical}
         annotations:
           summary: "The backup repository of {{ $labels.cluster }} belongs to another cluster"
           description: "Nothing is backed up or archived. The cluster may have been reinstalled without its data."
-          runbook_url: docs/guides/runbooks.md#repository-belongs-to-another-cluster
+          runbook_url: docs/runbooks/backups.md#repository-belongs-to-another-cluster
       - alert: QuorateRecoveryPointStale
         # Only nodes with backup.archive report these metrics. The age is +Inf until a recovery point is known.
         expr: min by (cluster) (quorate_archive_recovery_point_age_seconds) > 60 + 2 * max by (cluster) (quorate_archive_interval_seconds)
@@ -179,7 +179,7 @@ groups:
         annotations:
           summary: "Recent writes of {{ $labels.cluster }} cannot be restored from the archive"
           description: "quorate status shows the recovery point and why it is not advancing."
-          runbook_url: docs/guides/runbooks.md#archive-is-behind
+          runbook_url: docs/runbooks/backups.md#archive-is-behind
       - alert: QuorateArchiveGap
         # The second term catches a gap that a node found before its first scrape.
         expr: |
@@ -189,7 +189,7 @@ groups:
         annotations:
           summary: "The archive of {{ $labels.cluster }} has a gap"
           description: "quorate backup list shows which times can be restored."
-          runbook_url: docs/guides/runbooks.md#archive-is-behind
+          runbook_url: docs/runbooks/backups.md#archive-is-behind
 
   - name: quorate-certificates
     rules:
@@ -201,7 +201,7 @@ groups:
         annotations:
           summary: "The {{ $labels.purpose }} certificate of {{ $labels.node }} expires soon"
           description: "Replace the certificate. The node reloads it without a restart."
-          runbook_url: docs/guides/runbooks.md#certificate-is-expiring
+          runbook_url: docs/runbooks/warnings.md#certificate-is-expiring
       - alert: QuorateCertificateExpiryImminent
         # Fires during the last 7 days, or during the last tenth of a shorter lifetime.
         expr: quorate_tls_certificate_expiry_timestamp_seconds - time() < clamp_max(quorate_tls_certificate_lifetime_seconds / 10, 7 * 86400)
@@ -209,7 +209,7 @@ groups:
         annotations:
           summary: "The {{ $labels.purpose }} certificate of {{ $labels.node }} is about to expire or has expired"
           description: "Replace the certificate now. Clients and other nodes reject an expired certificate."
-          runbook_url: docs/guides/runbooks.md#certificate-is-expiring
+          runbook_url: docs/runbooks/warnings.md#certificate-is-expiring
       - alert: QuorateTlsReloadFailing
         # A reload fails briefly while only one file of a pair has been replaced.
         expr: max by (cluster, node) (quorate_tls_reload_failing) > 0
@@ -218,4 +218,4 @@ groups:
         annotations:
           summary: "{{ $labels.node }} has rejected its TLS files"
           description: "Run quorate status to see the reason. Do not restart the node until the files are fixed."
-          runbook_url: docs/guides/runbooks.md#tls-files-were-rejected
+          runbook_url: docs/runbooks/warnings.md#tls-files-were-rejected

@@ -21,9 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests the disaster recovery procedure in docs/guides/runbooks.md. All machines are lost, and the
- * cluster is restored from backups that were created under load while their source nodes were being
- * killed.
+ * Tests the disaster recovery procedure in docs/runbooks/data-loss.md. All machines are lost, and
+ * the cluster is restored from backups that were created under load while their source nodes were
+ * being killed.
  */
 class BackupIT {
   private static final int ROUNDS = TestScale.of(1, 34);

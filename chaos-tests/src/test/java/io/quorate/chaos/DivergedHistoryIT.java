@@ -109,7 +109,7 @@ class DivergedHistoryIT {
 
   /**
    * Resolves the split brain by keeping the data of {@code kept} and discarding the data of the
-   * other side, as described in docs/guides/runbooks.md.
+   * other side, as described in docs/runbooks/data-loss.md.
    */
   private static void keepOneHistory(Cluster cluster, ClusterNode kept, List<ClusterNode> discarded)
       throws IOException {

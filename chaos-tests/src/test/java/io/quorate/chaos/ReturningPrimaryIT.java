@@ -371,7 +371,7 @@ class ReturningPrimaryIT {
                 client.kv().withTimeout(Cluster.TIMEOUT).put("key", "new");
                 others.forEach(ClusterNode::pause);
                 former.wipe();
-                // Disable bootstrapping, as docs/guides/runbooks.md recommends, so that the
+                // Disable bootstrapping, as docs/runbooks/README.md recommends, so that the
                 // wiped node cannot create a second cluster.
                 former.start("membership.allow_bootstrap=false");
                 Await.until(

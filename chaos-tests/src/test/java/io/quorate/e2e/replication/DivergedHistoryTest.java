@@ -24,8 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests that a starting node detects a split brain, in which two primaries have accepted different
- * writes. Also tests that the procedure in docs/guides/runbooks.md keeps the side that the operator
- * chooses.
+ * writes. Also tests that the procedure in docs/runbooks/data-loss.md keeps the side that the
+ * operator chooses.
  */
 @Timeout(180)
 @Tag("integration")

@@ -262,8 +262,8 @@ public final class UpCommand extends Subcommand {
       throw usage(
           key
               + " is derived from the nodes of the local cluster and cannot be set; to change the"
-              + " membership, see `quorate node --help`, or runbooks.md for nodes on other"
-              + " machines");
+              + " membership, see `quorate node --help`, or docs/runbooks/maintenance.md for nodes"
+              + " on other machines");
   }
 
   private ClusterFile newCluster() {

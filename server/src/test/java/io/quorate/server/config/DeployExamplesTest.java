@@ -79,7 +79,7 @@ class DeployExamplesTest {
   void theRunbooksNameTheConfigurationFileOfTheSystemdUnit() throws IOException {
     String unit = Files.readString(Path.of("../deploy/systemd/quorate.service"));
     Pattern.compile("--config /etc/quorate/\\w+\\.yaml")
-        .matcher(Files.readString(Path.of("../docs/guides/runbooks.md")))
+        .matcher(Files.readString(Path.of("../docs/runbooks/data-loss.md")))
         .results()
         .forEach(option -> assertTrue(unit.contains(option.group()), option.group()));
   }

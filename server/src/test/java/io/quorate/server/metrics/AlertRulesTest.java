@@ -12,7 +12,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
@@ -25,19 +24,12 @@ class AlertRulesTest {
 
   @Test
   void everyAlertLinksToARunbookAndIsListedInTheGuide() throws IOException {
-    String runbooks = "docs/guides/runbooks.md";
-    List<String> sections =
-        read(runbooks)
-            .lines()
-            .filter(line -> line.startsWith("## "))
-            .map(line -> line.substring(3).toLowerCase(Locale.ROOT).replace(' ', '-'))
-            .map(anchor -> runbooks + "#" + anchor)
-            .toList();
     String guide = read("docs/guides/monitoring.md");
     for (JsonNode rule : rules()) {
       String url = rule.at("/annotations/runbook_url").asText();
-      assertTrue(sections.contains(url), () -> name(rule) + " links to no runbook: " + url);
-      String link = "[`%s`](%s)".formatted(name(rule), url.replace("docs/guides/", ""));
+      assertTrue(url.startsWith("docs/runbooks/"), () -> name(rule) + " links to no runbook");
+      // DocumentationLinksTest checks the target of the guide's link.
+      String link = "[`%s`](%s)".formatted(name(rule), url.replace("docs/", "../"));
       assertTrue(guide.contains(link), () -> "the monitoring guide lacks " + link);
     }
   }

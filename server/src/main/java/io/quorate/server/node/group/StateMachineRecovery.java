@@ -192,7 +192,7 @@ public final class StateMachineRecovery
               + e.getMessage()
               + ". Nothing was removed. If the other members have a leader, move node.data_dir"
               + " aside and start this node again. Otherwise this may be the last copy of the data;"
-              + " see \"Damaged Raft metadata\" in docs/guides/runbooks.md (lowest term: "
+              + " see \"Damaged Raft metadata\" in docs/runbooks/nodes.md (lowest term: "
               + group.termBefore()
               + ")",
           e);
