@@ -149,8 +149,15 @@ public final class ReleaseBuilder {
   private void copyDocumentation() throws IOException, InterruptedException {
     copy(project.resolve("LICENSE"), tree.resolve("LICENSE"));
     copy(project.resolve("deploy/release/README.txt"), tree.resolve("README.txt"));
-    for (var name : List.of("README.md", "CHANGELOG.md", "docs", "deploy")) {
+    for (var name : List.of("README.md", "CHANGELOG.md", "docs")) {
       copy(project.resolve(name), documentation.resolve(name));
+    }
+    try (var entries = Files.newDirectoryStream(project.resolve("deploy"))) {
+      for (var entry : entries) {
+        if (!entry.endsWith("build") && !entry.endsWith("release")) {
+          copy(entry, documentation.resolve(project.relativize(entry)));
+        }
+      }
     }
     try (var pages = Files.newDirectoryStream(target.resolve("man"), "*.1")) {
       for (var page : pages) {
