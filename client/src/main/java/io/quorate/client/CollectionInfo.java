@@ -10,7 +10,7 @@ import java.util.List;
  * @param options the current options
  * @param analyzer the version of the text analyzer; it is fixed at creation, and is 0 without text
  *     fields
- * @param createIndex the index of the log entry that created the collection
+ * @param createRevision the revision of the write that created the collection
  * @param documents the number of documents
  * @param indexing the progress of the collection's search indexes on the responding node
  * @param buildingIndexes the indexed fields whose indexes are still being built
@@ -19,7 +19,7 @@ public record CollectionInfo(
     String name,
     CollectionOptions options,
     int analyzer,
-    long createIndex,
+    long createRevision,
     long documents,
     List<IndexProgress> indexing,
     List<String> buildingIndexes) {
@@ -29,7 +29,7 @@ public record CollectionInfo(
    * @param name the name of the collection
    * @param options the current options
    * @param analyzer the version of the text analyzer
-   * @param createIndex the index of the log entry that created the collection
+   * @param createRevision the revision of the write that created the collection
    * @param documents the number of documents
    * @param indexing the progress of the collection's search indexes on the responding node
    * @param buildingIndexes the indexed fields whose indexes are still being built

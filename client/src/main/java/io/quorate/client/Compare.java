@@ -65,20 +65,6 @@ public record Compare(String collection, Bytes key, Relation relation, Operand o
     record Version(long version) implements Operand {}
 
     /**
-     * Compares the index of the log entry that created the key or document.
-     *
-     * @param index the log index to compare with
-     */
-    record CreateIndex(long index) implements Operand {}
-
-    /**
-     * Compares the index of the log entry that last modified the key or document.
-     *
-     * @param index the log index to compare with
-     */
-    record ModifyIndex(long index) implements Operand {}
-
-    /**
      * Compares the ID of the lease that the key is attached to.
      *
      * @param id the lease ID to compare with; 0 means no lease
@@ -191,57 +177,6 @@ public record Compare(String collection, Bytes key, Relation relation, Operand o
    */
   public static OfNumber version(String collection, String id) {
     return new OfNumber(collection, Bytes.utf8(id), Operand.Version::new);
-  }
-
-  /**
-   * Starts a condition on the index of the log entry that created a string key.
-   *
-   * @param key the key
-   * @return a builder that completes the condition
-   */
-  public static OfNumber createIndex(String key) {
-    return createIndex(Bytes.utf8(key));
-  }
-
-  /**
-   * Starts a condition on the index of the log entry that created a key.
-   *
-   * @param key the key
-   * @return a builder that completes the condition
-   */
-  public static OfNumber createIndex(Bytes key) {
-    return new OfNumber(key, Operand.CreateIndex::new);
-  }
-
-  /**
-   * Starts a condition on the index of the log entry that last modified a string key.
-   *
-   * @param key the key
-   * @return a builder that completes the condition
-   */
-  public static OfNumber modifyIndex(String key) {
-    return modifyIndex(Bytes.utf8(key));
-  }
-
-  /**
-   * Starts a condition on the index of the log entry that last modified a key.
-   *
-   * @param key the key
-   * @return a builder that completes the condition
-   */
-  public static OfNumber modifyIndex(Bytes key) {
-    return new OfNumber(key, Operand.ModifyIndex::new);
-  }
-
-  /**
-   * Starts a condition on the index of the log entry that last modified a document.
-   *
-   * @param collection the name of the collection
-   * @param id the document ID
-   * @return a builder that completes the condition
-   */
-  public static OfNumber modifyIndex(String collection, String id) {
-    return new OfNumber(collection, Bytes.utf8(id), Operand.ModifyIndex::new);
   }
 
   /**

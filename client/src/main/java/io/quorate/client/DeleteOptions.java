@@ -51,21 +51,21 @@ public record DeleteOptions(Precondition precondition, boolean returnPrevious) {
       throw new IllegalArgumentException("version must be at least 1; found " + version);
     }
     return new DeleteOptions(
-        new Precondition(false, version, precondition.createIndex(), precondition.revision()),
+        new Precondition(false, version, precondition.createRevision(), precondition.revision()),
         returnPrevious);
   }
 
   /**
-   * Returns a copy that deletes the key only if it was created at the given log index. This detects
+   * Returns a copy that deletes the key only if it was created at the given revision. This detects
    * a key that was deleted and created again.
    *
-   * @param index the expected {@link KeyValue#createIndex}; 0 means any
+   * @param revision the expected {@link KeyValue#createRevision}; 0 means any
    * @return the new options
-   * @throws IllegalArgumentException if the index is negative
+   * @throws IllegalArgumentException if the revision is negative
    */
-  public DeleteOptions ifCreateIndex(long index) {
+  public DeleteOptions ifCreateRevision(long revision) {
     return new DeleteOptions(
-        new Precondition(false, precondition.version(), index, precondition.revision()),
+        new Precondition(false, precondition.version(), revision, precondition.revision()),
         returnPrevious);
   }
 

@@ -35,8 +35,6 @@ public final class Document {
   private final Map<String, @Nullable Object> metadata;
   private final float[] vector;
   private final long version;
-  private final long createIndex;
-  private final long modifyIndex;
   private final long revision;
   private final long createRevision;
   private final boolean vectorOmitted;
@@ -47,8 +45,6 @@ public final class Document {
       Map<String, @Nullable Object> metadata,
       float[] vector,
       long version,
-      long createIndex,
-      long modifyIndex,
       long revision,
       long createRevision,
       boolean vectorOmitted,
@@ -57,8 +53,6 @@ public final class Document {
     this.metadata = metadata;
     this.vector = vector;
     this.version = version;
-    this.createIndex = createIndex;
-    this.modifyIndex = modifyIndex;
     this.revision = revision;
     this.createRevision = createRevision;
     this.vectorOmitted = vectorOmitted;
@@ -90,7 +84,7 @@ public final class Document {
   }
 
   /**
-   * Creates a document with the version and log indexes that a read would return. Intended for the
+   * Creates a document with the version and revisions that a read would return. Intended for the
    * client library and for test doubles.
    *
    * @param id the document ID, 1 to 512 bytes in UTF-8
@@ -98,8 +92,8 @@ public final class Document {
    *     copied
    * @param metadata the metadata fields, with names of 1 to 256 bytes
    * @param version the version of the stored document
-   * @param createIndex the index of the log entry that created the document
-   * @param modifyIndex the index of the log entry that last modified the document
+   * @param revision the revision of the last write
+   * @param createRevision the revision of the write that created the document
    * @return the document
    * @throws IllegalArgumentException if a metadata value cannot be converted
    */
@@ -108,33 +102,11 @@ public final class Document {
       float[] vector,
       Map<String, ?> metadata,
       long version,
-      long createIndex,
-      long modifyIndex) {
+      long revision,
+      long createRevision) {
     var fields = MetadataValues.metadata(metadata);
     return new Document(
-        id, fields, vector.clone(), version, createIndex, modifyIndex, 0, 0, false, false);
-  }
-
-  /**
-   * Returns a copy with the revisions that a read would return. Intended for the client library and
-   * for test doubles.
-   *
-   * @param last the revision of the last write
-   * @param created the revision of the write that created the document
-   * @return the new document
-   */
-  public Document withRevisions(long last, long created) {
-    return new Document(
-        id,
-        metadata,
-        vector,
-        version,
-        createIndex,
-        modifyIndex,
-        last,
-        created,
-        vectorOmitted,
-        metadataOmitted);
+        id, fields, vector.clone(), version, revision, createRevision, false, false);
   }
 
   /**
@@ -144,16 +116,7 @@ public final class Document {
    */
   public Document withVectorOmitted() {
     return new Document(
-        id,
-        metadata,
-        vector,
-        version,
-        createIndex,
-        modifyIndex,
-        revision,
-        createRevision,
-        true,
-        metadataOmitted);
+        id, metadata, vector, version, revision, createRevision, true, metadataOmitted);
   }
 
   /**
@@ -163,16 +126,7 @@ public final class Document {
    */
   public Document withMetadataOmitted() {
     return new Document(
-        id,
-        metadata,
-        vector,
-        version,
-        createIndex,
-        modifyIndex,
-        revision,
-        createRevision,
-        vectorOmitted,
-        true);
+        id, metadata, vector, version, revision, createRevision, vectorOmitted, true);
   }
 
   /**
@@ -187,16 +141,7 @@ public final class Document {
     var fields = new TreeMap<String, @Nullable Object>(metadata);
     fields.putAll(MetadataValues.metadata(Collections.singletonMap(field, value)));
     return new Document(
-        id,
-        Collections.unmodifiableMap(fields),
-        vector,
-        0,
-        0,
-        0,
-        0,
-        0,
-        vectorOmitted,
-        metadataOmitted);
+        id, Collections.unmodifiableMap(fields), vector, 0, 0, 0, vectorOmitted, metadataOmitted);
   }
 
   /**
@@ -206,7 +151,7 @@ public final class Document {
    * @return the new document
    */
   public Document withVector(float... components) {
-    return new Document(id, metadata, components.clone(), 0, 0, 0, 0, 0, false, metadataOmitted);
+    return new Document(id, metadata, components.clone(), 0, 0, 0, false, metadataOmitted);
   }
 
   /** {@return whether the stored document has a vector that the read did not request} */
@@ -266,22 +211,6 @@ public final class Document {
   }
 
   /**
-   * {@return the index of the log entry that created the document} The index is 0 if this document
-   * was not read from the cluster.
-   */
-  public long createIndex() {
-    return createIndex;
-  }
-
-  /**
-   * {@return the index of the log entry that last modified the document} The index is 0 if this
-   * document was not read from the cluster.
-   */
-  public long modifyIndex() {
-    return modifyIndex;
-  }
-
-  /**
    * {@return the revision of the last write} The revision is 0 if this document was not read from
    * the cluster.
    */
@@ -297,7 +226,7 @@ public final class Document {
     return createRevision;
   }
 
-  /** Compares all properties, including the version, the revisions and the log indexes. */
+  /** Compares all properties, including the version and the revisions. */
   @Override
   public boolean equals(@Nullable Object other) {
     return other instanceof Document document
@@ -308,14 +237,12 @@ public final class Document {
         && metadataOmitted == document.metadataOmitted
         && revision == document.revision
         && createRevision == document.createRevision
-        && version == document.version
-        && createIndex == document.createIndex
-        && modifyIndex == document.modifyIndex;
+        && version == document.version;
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(id, version, createIndex, modifyIndex);
+    return Objects.hash(id, version, revision);
   }
 
   /** Returns a description that includes at most the first four components of the vector. */

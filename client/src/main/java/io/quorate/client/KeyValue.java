@@ -10,8 +10,6 @@ import java.util.OptionalLong;
  * @param key the key
  * @param value the value
  * @param version the version, which starts at 1 and increases with every put
- * @param createIndex the index of the log entry that created the key
- * @param modifyIndex the index of the log entry that last modified the key
  * @param leaseId the ID of the lease that the key is attached to, if any
  * @param revision the revision of the last write. Revisions increase across the whole cluster and
  *     are not reused, even after a restore. It is 0 if the server is older than 1.0.0.
@@ -23,8 +21,6 @@ public record KeyValue(
     Bytes key,
     Bytes value,
     long version,
-    long createIndex,
-    long modifyIndex,
     OptionalLong leaseId,
     long revision,
     long createRevision,

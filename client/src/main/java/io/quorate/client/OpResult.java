@@ -12,10 +12,10 @@ public sealed interface OpResult {
    * Reports the result of a put.
    *
    * @param version the key's new version
-   * @param createIndex the index of the log entry that created the key
+   * @param createRevision the revision of the write that created the key
    * @param previous the replaced record, if it was requested and the key existed
    */
-  record Put(long version, long createIndex, Optional<KeyValue> previous) implements OpResult {}
+  record Put(long version, long createRevision, Optional<KeyValue> previous) implements OpResult {}
 
   /**
    * Reports the result of a delete.

@@ -5,11 +5,11 @@ package io.quorate.client;
  *
  * @param absent whether the key must not exist
  * @param version the version that the key must have; 0 means any
- * @param createIndex the create index that the key must have; 0 means any. This detects a key that
- *     was deleted and created again.
+ * @param createRevision the create revision that the key must have; 0 means any. This detects a key
+ *     that was deleted and created again.
  * @param revision the revision that the key must have; 0 means any
  */
-public record Precondition(boolean absent, long version, long createIndex, long revision) {
+public record Precondition(boolean absent, long version, long createRevision, long revision) {
   /** The precondition that always holds. */
   public static final Precondition NONE = new Precondition(false, 0, 0);
 
@@ -18,19 +18,20 @@ public record Precondition(boolean absent, long version, long createIndex, long 
    *
    * @param absent whether the key must not exist
    * @param version the version that the key must have
-   * @param createIndex the create index that the key must have
+   * @param createRevision the create revision that the key must have
    * @param revision the revision that the key must have
    * @throws IllegalArgumentException if a number is negative, or if absence is combined with
    *     another condition
    */
   public Precondition {
-    if (absent && (version != 0 || createIndex != 0 || revision != 0)) {
+    if (absent && (version != 0 || createRevision != 0 || revision != 0)) {
       throw new IllegalArgumentException(
           "a precondition that requires an absent key cannot also require a revision, version or"
-              + " create index");
+              + " create revision");
     }
-    if (version < 0 || createIndex < 0 || revision < 0) {
-      throw new IllegalArgumentException("revision, version and create index must not be negative");
+    if (version < 0 || createRevision < 0 || revision < 0) {
+      throw new IllegalArgumentException(
+          "revision, version and create revision must not be negative");
     }
   }
 
@@ -39,10 +40,10 @@ public record Precondition(boolean absent, long version, long createIndex, long 
    *
    * @param absent whether the key must not exist
    * @param version the version that the key must have
-   * @param createIndex the create index that the key must have
+   * @param createRevision the create revision that the key must have
    */
-  public Precondition(boolean absent, long version, long createIndex) {
-    this(absent, version, createIndex, 0);
+  public Precondition(boolean absent, long version, long createRevision) {
+    this(absent, version, createRevision, 0);
   }
 
   /**
@@ -57,14 +58,15 @@ public record Precondition(boolean absent, long version, long createIndex, long 
     if (required < 1) {
       throw new IllegalArgumentException("revision must be at least 1; found " + required);
     }
-    return new Precondition(absent, version, createIndex, required);
+    return new Precondition(absent, version, createRevision, required);
   }
 
-  /** Also requires the version and create index, which are all that an older server reports. */
+  /** Also requires the version and create revision, so that a recorded history can be checked. */
   Precondition unchanged(KeyValue current) {
     if (current.version() < 1) {
       throw new IllegalArgumentException("version must be at least 1; found " + current.version());
     }
-    return new Precondition(absent, current.version(), current.createIndex(), current.revision());
+    return new Precondition(
+        absent, current.version(), current.createRevision(), current.revision());
   }
 }

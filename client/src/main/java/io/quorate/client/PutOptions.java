@@ -68,7 +68,7 @@ public record PutOptions(
   public PutOptions ifAbsent() {
     return with(
         new Precondition(
-            true, precondition.version(), precondition.createIndex(), precondition.revision()));
+            true, precondition.version(), precondition.createRevision(), precondition.revision()));
   }
 
   /**
@@ -113,23 +113,23 @@ public record PutOptions(
             new Precondition(
                 precondition.absent(),
                 version,
-                precondition.createIndex(),
+                precondition.createRevision(),
                 precondition.revision()));
   }
 
   /**
-   * Returns a copy that writes only if the key was created at the given log index. This detects a
+   * Returns a copy that writes only if the key was created at the given revision. This detects a
    * key that was deleted and created again.
    *
-   * @param index the expected {@link KeyValue#createIndex}; 0 means any
+   * @param revision the expected {@link KeyValue#createRevision}; 0 means any
    * @return the new options
-   * @throws IllegalArgumentException if the index is negative, or these options require an absent
-   *     key
+   * @throws IllegalArgumentException if the revision is negative, or these options require an
+   *     absent key
    */
-  public PutOptions ifCreateIndex(long index) {
+  public PutOptions ifCreateRevision(long revision) {
     return with(
         new Precondition(
-            precondition.absent(), precondition.version(), index, precondition.revision()));
+            precondition.absent(), precondition.version(), revision, precondition.revision()));
   }
 
   /**

@@ -6,8 +6,6 @@ import java.util.Optional;
  * Reports the result of an acknowledged put. Immutable.
  *
  * @param version the key's new version; unavailable if the put is tentative
- * @param createIndex the index of the log entry that created the key; unavailable if the put is
- *     tentative
  * @param createRevision the revision of the write that created the key; unavailable if the put is
  *     tentative
  * @param previous the replaced record, if it was requested and the key existed
@@ -18,7 +16,6 @@ import java.util.Optional;
  */
 public record PutResult(
     long version,
-    long createIndex,
     long createRevision,
     Optional<KeyValue> previous,
     WriteInfo write,
@@ -54,17 +51,6 @@ public record PutResult(
   @Override
   public long version() {
     return requireCommitted(version, "version");
-  }
-
-  /**
-   * {@return the index of the log entry that created the key}
-   *
-   * @throws IllegalStateException if the value is not known yet because the put was acknowledged
-   *     before it was committed
-   */
-  @Override
-  public long createIndex() {
-    return requireCommitted(createIndex, "create index");
   }
 
   /**

@@ -5,7 +5,7 @@ package io.quorate.history;
  * as {@code [generation, number]}, or as just the number if the generation is 0.
  *
  * @param generation a number that increases when a deleted key is created again; in Quorate, the
- *     create index
+ *     create revision
  * @param number a number that increases with every write within a generation
  */
 public record Version(long generation, long number) implements Comparable<Version> {

@@ -428,17 +428,17 @@ final class FakeCluster implements AutoCloseable {
               .setCurrentVersion(version));
       return;
     }
-    var created = before == null ? index : before.getCreateIndex();
+    var created = before == null ? index : before.getCreateRevision();
     keys.put(
         put.getKey(),
         KeyValue.newBuilder()
             .setKey(put.getKey())
             .setValue(put.getValue())
             .setVersion(version + 1)
-            .setCreateIndex(created)
-            .setModifyIndex(index)
+            .setCreateRevision(created)
+            .setRevision(index)
             .build());
-    var done = PutResult.newBuilder().setVersion(version + 1).setCreateIndex(created);
+    var done = PutResult.newBuilder().setVersion(version + 1).setCreateRevision(created);
     if (put.getReturnPrevious() && before != null) {
       done.setPrevious(before);
     }

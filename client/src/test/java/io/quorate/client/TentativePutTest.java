@@ -39,7 +39,7 @@ class TentativePutTest {
     var put = kv.put("a", "1");
     assertTrue(put.tentative());
     assertThrows(IllegalStateException.class, put::version);
-    assertThrows(IllegalStateException.class, put::createIndex);
+    assertThrows(IllegalStateException.class, put::createRevision);
     assertTrue(put.toString().contains("tentative=true"));
   }
 

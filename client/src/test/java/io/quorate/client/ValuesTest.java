@@ -79,19 +79,11 @@ class ValuesTest {
   }
 
   @Test
-  void ifUnchangedRequiresTheRevisionVersionAndCreateIndex() {
+  void ifUnchangedRequiresTheRevisionVersionAndCreateRevision() {
     var current =
         new KeyValue(
-            Bytes.utf8("k"),
-            Bytes.EMPTY,
-            3,
-            41,
-            50,
-            OptionalLong.empty(),
-            70,
-            60,
-            Optional.empty());
-    var expected = new Precondition(false, 3, 41, 70);
+            Bytes.utf8("k"), Bytes.EMPTY, 3, OptionalLong.empty(), 70, 60, Optional.empty());
+    var expected = new Precondition(false, 3, 60, 70);
     assertEquals(expected, PutOptions.defaults().ifUnchanged(current).precondition());
     assertEquals(expected, DeleteOptions.defaults().ifUnchanged(current).precondition());
   }
@@ -105,17 +97,17 @@ class ValuesTest {
     assertThrows(IllegalArgumentException.class, () -> put.withTtl(Duration.ofDays(4000)));
     assertThrows(
         IllegalArgumentException.class, () -> put.withTtl(Duration.ofSeconds(1)).withLease(7));
-    assertEquals(5, put.ifRevision(5).ifVersion(2).ifCreateIndex(3).precondition().revision());
+    assertEquals(5, put.ifRevision(5).ifVersion(2).ifCreateRevision(3).precondition().revision());
   }
 
   @Test
   void rejectsContradictoryPutConditions() {
     var put = PutOptions.defaults();
-    assertThrows(IllegalArgumentException.class, () -> put.ifAbsent().ifCreateIndex(4));
-    assertThrows(IllegalArgumentException.class, () -> put.ifCreateIndex(4).ifAbsent());
+    assertThrows(IllegalArgumentException.class, () -> put.ifAbsent().ifCreateRevision(4));
+    assertThrows(IllegalArgumentException.class, () -> put.ifCreateRevision(4).ifAbsent());
     assertThrows(IllegalArgumentException.class, () -> put.ifAbsent().ifVersion(2));
     assertThrows(IllegalArgumentException.class, () -> put.ifVersion(2).ifAbsent());
-    assertEquals(put.ifAbsent(), put.ifAbsent().ifCreateIndex(0));
+    assertEquals(put.ifAbsent(), put.ifAbsent().ifCreateRevision(0));
   }
 
   @Test

@@ -4,8 +4,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A condition of a transaction. For an absent key, the version, create index, modify index,
- * revisions and lease ID are 0, and any comparison of the value fails.
+ * A condition of a transaction. For an absent key, the version, revisions and lease ID are 0, and
+ * any comparison of the value fails.
  *
  * @param collection the name of a collection if {@code key} is a document ID, or empty if {@code
  *     key} is a plain key. Lease and value comparisons are not allowed for documents.
@@ -21,8 +21,6 @@ public record Compare(
     @Nullable Bytes value) {
   public enum Target {
     VERSION,
-    CREATE_INDEX,
-    MODIFY_INDEX,
     REVISION,
     CREATE_REVISION,
     LEASE,
@@ -62,7 +60,7 @@ public record Compare(
     }
     if (number < 0) {
       throw new InvalidCommandException(
-          "cannot compare with " + number + "; versions, indexes and revisions are never negative");
+          "cannot compare with " + number + "; versions and revisions are never negative");
     }
   }
 

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface DocumentOperation extends Command.Operation {
   /**
-   * Creates a collection. The create index and document count in the request are ignored, because
-   * the server assigns them.
+   * Creates a collection. The create revision and document count in the request are ignored,
+   * because the server assigns them.
    */
   record CreateCollection(Collection collection) implements DocumentOperation {
     public CreateCollection {

@@ -218,8 +218,6 @@ public final class DocumentValidator {
         document.toBuilder()
             .setUnknownFields(Document.getDefaultInstance().getUnknownFields())
             .clearVersion()
-            .clearCreateIndex()
-            .clearModifyIndex()
             .clearRevision()
             .clearCreateRevision()
             .setMetadata(normalize(document.getMetadata(), false))

@@ -15,8 +15,6 @@ public final class KeyValueCodec {
     return wire.setKey(wire(record.key()))
         .setValue(wire(record.value()))
         .setVersion(record.version())
-        .setCreateIndex(record.createIndex())
-        .setModifyIndex(record.modifyIndex())
         .setLeaseId(record.leaseId())
         .setRevision(record.revision())
         .setCreateRevision(record.createRevision())
@@ -28,8 +26,6 @@ public final class KeyValueCodec {
         bytes(wire.getKey()),
         bytes(wire.getValue()),
         wire.getVersion(),
-        wire.getCreateIndex(),
-        wire.getModifyIndex(),
         wire.getLeaseId(),
         wire.getRevision(),
         wire.getCreateRevision(),

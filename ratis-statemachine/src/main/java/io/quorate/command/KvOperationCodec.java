@@ -80,7 +80,7 @@ final class KvOperationCodec {
     return io.quorate.proto.v1.Precondition.newBuilder()
         .setAbsent(precondition.absent())
         .setVersion(precondition.version())
-        .setCreateIndex(precondition.createIndex())
+        .setCreateRevision(precondition.createRevision())
         .setRevision(precondition.revision())
         .build();
   }
@@ -88,7 +88,7 @@ final class KvOperationCodec {
   static Precondition precondition(boolean present, io.quorate.proto.v1.Precondition wire) {
     return present
         ? new Precondition(
-            wire.getAbsent(), wire.getVersion(), wire.getCreateIndex(), wire.getRevision())
+            wire.getAbsent(), wire.getVersion(), wire.getCreateRevision(), wire.getRevision())
         : Precondition.NONE;
   }
 
@@ -167,8 +167,6 @@ final class KvOperationCodec {
             .setRelation(relation(compare));
     switch (compare.target()) {
       case VERSION -> wire.setVersion(compare.number());
-      case CREATE_INDEX -> wire.setCreateIndex(compare.number());
-      case MODIFY_INDEX -> wire.setModifyIndex(compare.number());
       case REVISION -> wire.setRevision(compare.number());
       case CREATE_REVISION -> wire.setCreateRevision(compare.number());
       case LEASE -> wire.setLeaseId(compare.number());
@@ -194,10 +192,6 @@ final class KvOperationCodec {
   private static Compare compare(String collection, io.quorate.proto.v1.Compare wire) {
     return switch (wire.getTargetCase()) {
       case VERSION -> compare(collection, wire, Compare.Target.VERSION, wire.getVersion(), null);
-      case CREATE_INDEX ->
-          compare(collection, wire, Compare.Target.CREATE_INDEX, wire.getCreateIndex(), null);
-      case MODIFY_INDEX ->
-          compare(collection, wire, Compare.Target.MODIFY_INDEX, wire.getModifyIndex(), null);
       case LEASE_ID -> compare(collection, wire, Compare.Target.LEASE, wire.getLeaseId(), null);
       case EXISTS ->
           compare(collection, wire, Compare.Target.EXISTS, wire.getExists() ? 1 : 0, null);

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface Result {
 
   /** The result of a put. The create revision is 0 if the log has no revisions yet. */
-  record PutDone(long version, long createIndex, long createRevision, @Nullable KeyValue previous)
+  record PutDone(long version, long createRevision, @Nullable KeyValue previous)
       implements Result {}
 
   record Deleted(boolean deleted, @Nullable KeyValue previous) implements Result {}
@@ -64,11 +64,10 @@ public sealed interface Result {
    */
   record CollectionDone(Collection collection) implements Result {}
 
-  /** The version and create index of each written document, in request order. */
-  record DocumentsPut(List<Long> versions, List<Long> createIndexes) implements Result {
+  /** The version of each written document, in request order. */
+  record DocumentsPut(List<Long> versions) implements Result {
     public DocumentsPut {
       versions = List.copyOf(versions);
-      createIndexes = List.copyOf(createIndexes);
     }
   }
 

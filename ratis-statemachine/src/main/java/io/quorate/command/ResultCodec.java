@@ -29,16 +29,8 @@ public final class ResultCodec {
   private static OperationResult.Builder encode(Result result, long revision) {
     var wire = OperationResult.newBuilder().setRevision(revision);
     switch (result) {
-      case Result.PutDone(
-              long version,
-              long createIndex,
-              long createRevision,
-              KeyValue previous) -> {
-        var put =
-            PutResult.newBuilder()
-                .setVersion(version)
-                .setCreateIndex(createIndex)
-                .setCreateRevision(createRevision);
+      case Result.PutDone(long version, long createRevision, KeyValue previous) -> {
+        var put = PutResult.newBuilder().setVersion(version).setCreateRevision(createRevision);
         if (previous != null) {
           put.setPrevious(KeyValueCodec.encode(previous));
         }
@@ -95,8 +87,8 @@ public final class ResultCodec {
               .setCurrentRevision(currentRevision);
       case Result.CollectionDone(Collection collection) ->
           wire.getCollectionBuilder().setCollection(collection);
-      case Result.DocumentsPut(List<Long> versions, List<Long> createIndexes) ->
-          wire.getPutDocumentsBuilder().addAllVersions(versions).addAllCreateIndexes(createIndexes);
+      case Result.DocumentsPut(List<Long> versions) ->
+          wire.getPutDocumentsBuilder().addAllVersions(versions);
       case Result.DocumentsDeleted(int deleted, int remaining) ->
           wire.getDeleteDocumentsBuilder().setDeleted(deleted).setRemaining(remaining);
       case Result.DocumentsUpdated(List<Long> versions) ->
@@ -112,7 +104,6 @@ public final class ResultCodec {
         var put = wire.getPut();
         yield new Result.PutDone(
             put.getVersion(),
-            put.getCreateIndex(),
             put.getCreateRevision(),
             put.hasPrevious() ? KeyValueCodec.decode(put.getPrevious()) : null);
       }
@@ -167,10 +158,7 @@ public final class ResultCodec {
             rejected.getCurrentRevision());
       }
       case COLLECTION -> new Result.CollectionDone(wire.getCollection().getCollection());
-      case PUT_DOCUMENTS ->
-          new Result.DocumentsPut(
-              wire.getPutDocuments().getVersionsList(),
-              wire.getPutDocuments().getCreateIndexesList());
+      case PUT_DOCUMENTS -> new Result.DocumentsPut(wire.getPutDocuments().getVersionsList());
       case DELETE_DOCUMENTS ->
           new Result.DocumentsDeleted(
               wire.getDeleteDocuments().getDeleted(), wire.getDeleteDocuments().getRemaining());

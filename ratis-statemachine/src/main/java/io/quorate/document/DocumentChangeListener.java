@@ -10,8 +10,8 @@ import io.quorate.store.Hash128;
  */
 public interface DocumentChangeListener {
   /**
-   * Reports that a document was written. The document includes its version, create index and modify
-   * index, but not its vector.
+   * Reports that a document was written. The document includes its version and revisions, but not
+   * its vector.
    *
    * @param partial whether the write is an update, which keeps a part of the previous version
    * @param oldVector the hash of the previous vector, or {@link Hash128#ZERO} if there was none

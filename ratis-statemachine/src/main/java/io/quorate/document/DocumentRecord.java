@@ -27,25 +27,18 @@ import org.jspecify.annotations.Nullable;
  *     has no vector
  * @param vector the hash that identifies the vector in {@link DistinctVectors}, or {@link
  *     Hash128#ZERO} if the document has no vector
- * @param revision the revision of the last write, or the modify index if the document was written
- *     before the log had revisions
- * @param createRevision the revision of the write that created the document, or its create index
+ * @param revision the revision of the last write
+ * @param createRevision the revision of the write that created the document
  * @param metadata the serialized metadata
  */
 record DocumentRecord(
     long version,
-    long createIndex,
-    long modifyIndex,
     long revision,
     long createRevision,
     Hash128 vectorHash,
     Hash128 vector,
     Bytes metadata) {
   private static final int HEADER_BYTES = 3 * 8 + 2 * Hash128.BYTES;
-  private static final int REVISION_BYTES = 2 * 8;
-
-  /** A flag in the stored version that marks a header with revisions, since disk format 5. */
-  private static final long HAS_REVISIONS = 1L << 63;
 
   /**
    * The size of serialized metadata up to which heap usage is not estimated before decoding,
@@ -60,32 +53,22 @@ record DocumentRecord(
 
   static DocumentRecord decode(Bytes stored) {
     byte[] header = stored.array();
-    long version = BigEndianLongs.get(header, 0);
-    boolean hasRevisions = (version & HAS_REVISIONS) != 0;
     return new DocumentRecord(
-        version & ~HAS_REVISIONS,
+        BigEndianLongs.get(header, 0),
         BigEndianLongs.get(header, 8),
         BigEndianLongs.get(header, 16),
-        BigEndianLongs.get(header, hasRevisions ? HEADER_BYTES : 16),
-        BigEndianLongs.get(header, hasRevisions ? HEADER_BYTES + 8 : 8),
         Hash128.read(header, 24),
         Hash128.read(header, 24 + Hash128.BYTES),
-        stored.from(HEADER_BYTES + (hasRevisions ? REVISION_BYTES : 0)));
+        stored.from(HEADER_BYTES));
   }
 
-  /** Encodes the record, in the format without revisions if its revision is 0. */
   Bytes encode() {
-    boolean hasRevisions = revision != 0;
-    byte[] header = new byte[HEADER_BYTES + (hasRevisions ? REVISION_BYTES : 0)];
-    BigEndianLongs.put(header, 0, hasRevisions ? version | HAS_REVISIONS : version);
-    BigEndianLongs.put(header, 8, createIndex);
-    BigEndianLongs.put(header, 16, modifyIndex);
+    byte[] header = new byte[HEADER_BYTES];
+    BigEndianLongs.put(header, 0, version);
+    BigEndianLongs.put(header, 8, revision);
+    BigEndianLongs.put(header, 16, createRevision);
     vectorHash.write(header, 24);
     vector.write(header, 24 + Hash128.BYTES);
-    if (hasRevisions) {
-      BigEndianLongs.put(header, HEADER_BYTES, revision);
-      BigEndianLongs.put(header, HEADER_BYTES + 8, createRevision);
-    }
     return Bytes.wrap(header).concat(metadata);
   }
 
@@ -166,8 +149,6 @@ record DocumentRecord(
     return Document.newBuilder()
         .setId(id)
         .setVersion(version)
-        .setCreateIndex(createIndex)
-        .setModifyIndex(modifyIndex)
         .setRevision(revision)
         .setCreateRevision(createRevision);
   }

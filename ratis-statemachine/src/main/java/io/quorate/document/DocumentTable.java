@@ -14,32 +14,24 @@ import io.quorate.proto.v1.Fields;
 import io.quorate.store.Batch;
 import io.quorate.store.BigEndianLongs;
 import io.quorate.store.ColumnFamily;
-import io.quorate.store.DeletedRecordVersions;
 import io.quorate.store.Hash128;
 import io.quorate.store.Keyspace;
 import io.quorate.store.WorkBudget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the collection and document writes of one log entry. Only used by the apply thread.
  *
- * <p>A document is created at version 1, and every put increments the version. A document that is
- * deleted and recreated within one entry continues from its old version; see {@link
- * DeletedRecordVersions}.
+ * <p>A document is created at version 1, and every put increments the version.
  */
 public final class DocumentTable {
   private final Batch batch;
   private final WorkBudget budget;
   private final DocumentChangeListener effects;
-  private final DeletedRecordVersions deletedVersions;
-
-  /** The names of the collections that the current log entry has dropped. */
-  private final TreeSet<String> droppedNames = new TreeSet<>();
 
   /**
    * Creates an instance that applies the document writes of one log entry by adding them to the
@@ -49,7 +41,6 @@ public final class DocumentTable {
     this.batch = batch;
     this.budget = batch.budget();
     this.effects = effects;
-    this.deletedVersions = new DeletedRecordVersions(batch);
   }
 
   /**
@@ -65,15 +56,8 @@ public final class DocumentTable {
       return new Result.Rejected(
           Result.Reason.ALREADY_EXISTS, "collection " + name + " exists already", 0);
     }
-    if (droppedNames.contains(name)) {
-      // Reject recreating a collection in the log entry that dropped it, because its old and new
-      // documents could then have the same version and create index.
-      return new Result.Rejected(
-          Result.Reason.ALREADY_EXISTS,
-          "collection " + name + " is being dropped at this moment: create it again",
-          0);
-    }
-    Collection options = create.collection().toBuilder().setCreateIndex(batch.index()).build();
+    Collection options =
+        create.collection().toBuilder().setCreateRevision(batch.revision()).build();
     if (options.getTextFieldsCount() > 0 && entryVersion >= Entry.TEXT_ANALYZER_2) {
       options = options.toBuilder().setAnalyzer(2).build();
     }
@@ -122,7 +106,6 @@ public final class DocumentTable {
       return collectionNotFound(drop.name());
     }
     batch.delete(ColumnFamily.DOCUMENT, Keyspace.collection(drop.name()));
-    droppedNames.add(drop.name());
     batch.put(ColumnFamily.DOCUMENT, Keyspace.dropped(collection.number()), Bytes.EMPTY);
     Collection dropped = collection.describe(batch);
     effects.dropped(dropped);
@@ -154,7 +137,6 @@ public final class DocumentTable {
       return rejection;
     }
     var versions = new ArrayList<Long>();
-    var createIndexes = new ArrayList<Long>();
     int created = 0;
     for (Document document : put.documents()) {
       if (!versions.isEmpty() && budget.isExhausted()) {
@@ -165,11 +147,10 @@ public final class DocumentTable {
       DocumentRecord written =
           write(collection, document, false, old, writeVector(collection, document, old), vector);
       versions.add(written.version());
-      createIndexes.add(written.createIndex());
       created += old == null ? 1 : 0;
     }
     adjustDocumentCount(collection, created);
-    return new Result.DocumentsPut(versions, createIndexes);
+    return new Result.DocumentsPut(versions);
   }
 
   /**
@@ -187,13 +168,13 @@ public final class DocumentTable {
       }
       DocumentRecord old = DocumentRecord.find(batch, collection.keyOf(id));
       long version = old == null ? 0 : old.version();
-      long createIndex = old == null ? 0 : old.createIndex();
+      long createRevision = old == null ? 0 : old.createRevision();
       long revision = old == null || batch.revision() == 0 ? 0 : old.revision();
-      if (!precondition.isSatisfiedBy(version, createIndex, revision)) {
+      if (!precondition.isSatisfiedBy(version, createRevision, revision)) {
         return precondition.rejection(
             "document \"%s\" of %s".formatted(id, collection.options().getName()),
             version,
-            createIndex,
+            createRevision,
             revision);
       }
     }
@@ -212,9 +193,7 @@ public final class DocumentTable {
     Hash128 vectorBefore = old == null ? Hash128.ZERO : old.vector();
     var record =
         new DocumentRecord(
-            1 + (old == null ? deletedVersions.of(key) : old.version()),
-            old == null ? batch.index() : old.createIndex(),
-            batch.index(),
+            old == null ? 1 : old.version() + 1,
             batch.revision(),
             old == null || batch.revision() == 0 ? batch.revision() : old.createRevision(),
             vectorHash,
@@ -228,8 +207,6 @@ public final class DocumentTable {
         document.toBuilder()
             .clearVector()
             .setVersion(record.version())
-            .setCreateIndex(record.createIndex())
-            .setModifyIndex(record.modifyIndex())
             .setRevision(record.revision())
             .setCreateRevision(record.createRevision())
             .build(),
@@ -373,7 +350,6 @@ public final class DocumentTable {
     }
     new FieldIndex(collection).update(batch, id, old, Fields.getDefaultInstance());
     updateVectorMapping(collection, id, old.vector(), Hash128.ZERO);
-    deletedVersions.add(key, old.version());
     Document.Builder deleted = old.describe(id);
     if (batch.revision() == 0) {
       // The size of the change counts as work, so it must be the same as in older releases.

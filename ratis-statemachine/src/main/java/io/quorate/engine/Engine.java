@@ -195,6 +195,7 @@ public final class Engine implements AutoCloseable {
         loaded.digestRoot(),
         loaded.revisions().last(),
         loaded.revisions().epoch(),
+        loaded.revisions().epochBase(),
         loaded.changes().first(),
         loaded.changes().next(),
         loaded.changes().bytes(),
@@ -236,6 +237,12 @@ public final class Engine implements AutoCloseable {
    */
   public long revision() {
     return head.revision();
+  }
+
+  /** Returns the epoch in which a revision was assigned, or 0 unless that is the latest epoch. */
+  public long epochOfRevision(long revision) {
+    StateSummary current = head;
+    return revision > current.epochBaseRevision() ? current.revisionEpoch() : 0;
   }
 
   /** Returns whether the revision has yet to jump for the epoch that the given Raft term is in. */
@@ -418,6 +425,7 @@ public final class Engine implements AutoCloseable {
             loaded.digestRoot(),
             loaded.revisions().last(),
             loaded.revisions().epoch(),
+            loaded.revisions().epochBase(),
             loaded.changes().first(),
             loaded.changes().next(),
             loaded.changes().bytes(),

@@ -39,6 +39,10 @@ final class RevisionCounter {
   private long last;
 
   private long epoch;
+
+  /** The revision after the jump for {@link #epoch}. Higher revisions belong to that epoch. */
+  private long epochBase;
+
   private boolean dirty;
 
   /** The revisions before and after the current entry's jump, which are equal if it has none. */
@@ -53,6 +57,7 @@ final class RevisionCounter {
     } else {
       last = BigEndianLongs.get(stored.array(), 0);
       epoch = BigEndianLongs.get(stored.array(), 8);
+      epochBase = BigEndianLongs.get(stored.array(), 16);
     }
   }
 
@@ -92,6 +97,10 @@ final class RevisionCounter {
     return epoch;
   }
 
+  long epochBase() {
+    return epochBase;
+  }
+
   void beginEntry(Entry entry, Batch batch) {
     if (last == 0 && entry.version() < Entry.REVISIONS) {
       return;
@@ -104,6 +113,7 @@ final class RevisionCounter {
     if (current != epoch && (entry.version() >= Entry.REVISIONS || entry.wallMs() != 0)) {
       raise(Math.clamp(entry.wallMs(), 0, MAX_WALL_MS) * REVISIONS_PER_MS);
       epoch = current;
+      epochBase = last;
       dirty = true;
     }
     jumpTo = last;
@@ -137,7 +147,8 @@ final class RevisionCounter {
       batch.put(
           ColumnFamily.META,
           Keyspace.REVISION_KEY,
-          Bytes.wrap(ByteBuffer.allocate(16).putLong(last).putLong(epoch).array()));
+          Bytes.wrap(
+              ByteBuffer.allocate(24).putLong(last).putLong(epoch).putLong(epochBase).array()));
       dirty = false;
     }
   }

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param replicas the primary and the in-sync set, or null if the group commits by majority
  * @param lastRevision the value of the revision counter, or 0 if the log has no revisions yet
  * @param revisionEpoch the last epoch for which the revision counter needs no jump
+ * @param epochBaseRevision the revision after that epoch's jump
  * @param firstChange the counter of the oldest retained change
  * @param nextChange the counter that the next change will get
  * @param nextLeaseExpiryMs the cluster time of the next lease expiration, or {@code Long.MAX_VALUE}
@@ -34,6 +35,7 @@ record StateSummary(
     Hash128 digestRoot,
     long lastRevision,
     long revisionEpoch,
+    long epochBaseRevision,
     long firstChange,
     long nextChange,
     long changeBytes,
@@ -60,6 +62,7 @@ record StateSummary(
         digestRoot,
         lastRevision,
         revisionEpoch,
+        epochBaseRevision,
         firstChange,
         nextChange,
         changeBytes,

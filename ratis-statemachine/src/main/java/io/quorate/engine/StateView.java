@@ -346,10 +346,7 @@ public final class StateView implements AutoCloseable {
             || from > firstChange()
             || (from == request.getFirstChange()
                 && onHistory(TermHistory.epochOf(after.term()), after.term(), after.index()));
-    var list =
-        ChangeList.newBuilder()
-            .setTruncated(!isComplete || next - page.size() != from)
-            .setCommonIndex(head.history().lastIndexUpTo(after.term(), after.index()));
+    var list = ChangeList.newBuilder().setTruncated(!isComplete || next - page.size() != from);
     long bytes = 0;
     for (ChangeRecord record : page) {
       if (bytes >= MAX_HEADER_BYTES) {

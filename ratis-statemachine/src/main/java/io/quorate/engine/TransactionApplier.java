@@ -161,12 +161,10 @@ final class TransactionApplier {
     if (!compare.collection().isEmpty()) {
       Document document = documents.find(compare.collection(), compare.key().utf8());
       return document == null
-          ? isSatisfied(compare, 0, 0, 0, 0, 0, 0)
+          ? isSatisfied(compare, 0, 0, 0, 0)
           : isSatisfied(
               compare,
               document.getVersion(),
-              document.getCreateIndex(),
-              document.getModifyIndex(),
               document.getRevision(),
               document.getCreateRevision(),
               0);
@@ -177,12 +175,10 @@ final class TransactionApplier {
       return record != null && isSatisfied(compare.relation(), record.value().compareTo(expected));
     }
     return record == null
-        ? isSatisfied(compare, 0, 0, 0, 0, 0, 0)
+        ? isSatisfied(compare, 0, 0, 0, 0)
         : isSatisfied(
             compare,
             record.version(),
-            record.createIndex(),
-            record.modifyIndex(),
             record.revision(),
             record.createRevision(),
             record.leaseId());
@@ -193,18 +189,10 @@ final class TransactionApplier {
    * exist.
    */
   private static boolean isSatisfied(
-      Compare compare,
-      long version,
-      long createIndex,
-      long modifyIndex,
-      long revision,
-      long createRevision,
-      long leaseId) {
+      Compare compare, long version, long revision, long createRevision, long leaseId) {
     long found =
         switch (compare.target()) {
           case VERSION -> version;
-          case CREATE_INDEX -> createIndex;
-          case MODIFY_INDEX -> modifyIndex;
           case REVISION -> revision;
           case CREATE_REVISION -> createRevision;
           case LEASE -> leaseId;

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HeaderIndex {
   /** The size of the largest record that is not indexed, because reading it costs little more. */
-  private static final int MAX_UNINDEXED_BYTES = 2 * KvRecord.HEADER;
+  private static final int MAX_UNINDEXED_BYTES = KvRecord.HEADER + 64;
 
   /** The number of index entries that {@link #verify} keeps in memory. */
   private static final int VERIFY_PAGE_ENTRIES = 4096;

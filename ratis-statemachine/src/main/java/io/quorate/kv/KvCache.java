@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Two invariants make that safe:
  *
  * 1. A record is invalidated before the entry that changes it becomes visible. A cached record
- * that was written at or before a view's index is therefore the record that the view would read.
+ * that was read at or before a view's index is therefore the record that the view would read.
  *
  * 2. A record read from a view is admitted only if no later entry has written its key, or another
  * key that maps to the same slot of the stripe's last-write table. Otherwise a reader that races
@@ -49,10 +49,10 @@ public final class KvCache {
   private static final int AVERAGE_RECORD_BYTES = 128;
 
   /**
-   * The size of the header that precedes each record in the ring: {@code keyLength:4
-   * recordLength:4}.
+   * The size of the header that precedes each record in the ring: {@code keyLength:4 recordLength:4
+   * readIndex:8}.
    */
-  private static final int HEADER_BYTES = 8;
+  private static final int HEADER_BYTES = 16;
 
   private final int ringBytes;
   private final IntFunction<ByteBuffer> allocator;
@@ -102,8 +102,7 @@ public final class KvCache {
    */
   @Nullable Bytes find(Bytes key, long index) {
     long hash = RecordHasher.hash64(key);
-    Bytes record = stripe(hash).find(key, hash);
-    return record != null && KvRecord.modifyIndex(record) <= index ? record : null;
+    return stripe(hash).find(key, hash, index);
   }
 
   /**
@@ -137,8 +136,8 @@ public final class KvCache {
       }
     }
 
-    synchronized @Nullable Bytes find(Bytes key, long hash) {
-      return ring == null ? null : ring.find(key, (int) hash);
+    synchronized @Nullable Bytes find(Bytes key, long hash, long index) {
+      return ring == null ? null : ring.find(key, (int) hash, index);
     }
 
     void admit(Bytes key, long hash, Bytes record, long index) {
@@ -149,7 +148,7 @@ public final class KvCache {
 
     private synchronized void add(Bytes key, long hash, Bytes record, long index) {
       if (ring != null && lastWriteIndexes[(int) (hash >>> 52) & (LAST_WRITE_SLOTS - 1)] <= index) {
-        ring.add(key, (int) hash, record);
+        ring.add(key, (int) hash, record, index);
       }
     }
 
@@ -209,12 +208,15 @@ public final class KvCache {
       this.end = size;
     }
 
-    @Nullable Bytes find(Bytes key, int hash) {
+    @Nullable Bytes find(Bytes key, int hash, long index) {
       int slot = slotOf(key, hash);
       if (slot < 0) {
         return null;
       }
       int start = offset(positions[slot]);
+      if (bytes.getLong(start + 8) > index) {
+        return null;
+      }
       byte[] record = new byte[bytes.getInt(start + 4)];
       bytes.get(start + HEADER_BYTES + key.size(), record);
       return Bytes.wrap(record);
@@ -227,7 +229,7 @@ public final class KvCache {
       }
     }
 
-    void add(Bytes key, int hash, Bytes record) {
+    void add(Bytes key, int hash, Bytes record, long index) {
       if (slotOf(key, hash) >= 0) {
         // Another reader has already cached this record.
         return;
@@ -239,7 +241,7 @@ public final class KvCache {
         end += remaining;
       }
       int start = offset(end);
-      bytes.putInt(start, key.size()).putInt(start + 4, record.size());
+      bytes.putInt(start, key.size()).putInt(start + 4, record.size()).putLong(start + 8, index);
       bytes
           .put(start + HEADER_BYTES, key.array())
           .put(start + HEADER_BYTES + key.size(), record.array());

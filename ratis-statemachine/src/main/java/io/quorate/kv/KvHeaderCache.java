@@ -30,10 +30,10 @@ public final class KvHeaderCache {
   private static final int MIN_SETS = 1 << 8;
 
   /**
-   * The length of the longest key that fits in a slot. The slot layout is {@code keyLength:1 key:59
-   * recordSize:4 header:64}.
+   * The length of the longest key that fits in a slot. The slot layout is {@code keyLength:1 key:75
+   * recordSize:4 header:48}.
    */
-  private static final int MAX_KEY_BYTES = 59;
+  private static final int MAX_KEY_BYTES = 75;
 
   private static final int KEY_OFFSET = 1;
   private static final int SIZE_OFFSET = KEY_OFFSET + MAX_KEY_BYTES;
@@ -102,12 +102,7 @@ public final class KvHeaderCache {
     int hash = RecordHasher.hash32(key);
     int slot = slotOf(key, hash);
     if (record != null && key.size() <= MAX_KEY_BYTES) {
-      // A record without revisions can be shorter than the space for the header.
-      byte[] header =
-          record.size() < KvRecord.HEADER
-              ? Arrays.copyOf(record.array(), KvRecord.HEADER)
-              : record.array();
-      store(slot < 0 ? allocateSlot(hash) : slot, key, hash, record.size(), header, 0);
+      store(slot < 0 ? allocateSlot(hash) : slot, key, hash, record.size(), record.array(), 0);
     } else if (slot >= 0) {
       tags[slot] = 0;
       used--;

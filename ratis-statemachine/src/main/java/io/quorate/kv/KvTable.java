@@ -8,7 +8,6 @@ import io.quorate.command.Precondition;
 import io.quorate.command.Result;
 import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
-import io.quorate.store.DeletedRecordVersions;
 import io.quorate.store.Hash128;
 import io.quorate.store.StateReader;
 import java.util.LinkedHashMap;
@@ -19,8 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Applies the key-value writes of one log entry. Used only by the apply thread.
  *
- * <p>A key's version is 1 when it is created and increases by one with every put. The exception is
- * a key that is deleted and recreated within one entry; see {@link DeletedRecordVersions}.
+ * <p>A key's version is 1 when it is created and increases by one with every put.
  *
  * <p>Puts, deletes and gets do not check whether a key's time to live has passed. The caller
  * removes such keys first with {@link #expireIfDue}, because an expiry has a revision of its own.
@@ -31,8 +29,6 @@ public final class KvTable {
   private final HeaderIndex headerIndex;
   private final KeyExpiryIndex expiries;
   private final KvChangeListener effects;
-
-  private final DeletedRecordVersions deletedVersions;
 
   /**
    * Creates a table for applying one log entry.
@@ -51,7 +47,6 @@ public final class KvTable {
     this.headerIndex = headerIndex;
     this.expiries = expiries;
     this.effects = effects;
-    this.deletedVersions = new DeletedRecordVersions(batch);
   }
 
   public Result put(KvOperation.Put put) {
@@ -67,9 +62,7 @@ public final class KvTable {
         new KeyValue(
             put.key(),
             put.value(),
-            1 + (old == null ? deletedVersions.of(put.key()) : old.version()),
-            old == null ? batch.index() : old.createIndex(),
-            batch.index(),
+            version(old) + 1,
             put.leaseId(),
             batch.revision(),
             old == null ? batch.revision() : old.createRevision(),
@@ -81,10 +74,7 @@ public final class KvTable {
     expiries.add(record, batch);
     effects.put(record, old == null ? 0 : old.leaseId());
     return new Result.PutDone(
-        record.version(),
-        record.createIndex(),
-        record.createRevision(),
-        put.returnPrevious() ? old : null);
+        record.version(), record.createRevision(), put.returnPrevious() ? old : null);
   }
 
   public Result delete(KvOperation.Delete delete) {
@@ -118,7 +108,7 @@ public final class KvTable {
   public void expireIfDue(Bytes key) {
     KeyValue old = withoutValue(key);
     if (old != null && old.ttlMs() <= 0) {
-      discard(old, true);
+      remove(old, true);
     }
   }
 
@@ -128,7 +118,7 @@ public final class KvTable {
     if (record == null || record.ttlMs() > 0) {
       return record;
     }
-    discard(record, true);
+    remove(record, true);
     return null;
   }
 
@@ -141,7 +131,7 @@ public final class KvTable {
         expiries.postpone(old, batch);
         break;
       }
-      discard(old, true);
+      remove(old, true);
     }
     return new Result.Done();
   }
@@ -159,7 +149,7 @@ public final class KvTable {
     chunk.headers.forEach(
         (key, header) -> {
           batch.setBase(ColumnFamily.KV, key, Hash128.read(header.array(), 0));
-          remove(forEntry(KvRecord.withoutValue(key, header, batch.timeMs())), false);
+          remove(KvRecord.withoutValue(key, header, batch.timeMs()), false);
         });
     return new Result.RangeDeleted(chunk.headers.size(), !chunk.resume.isEmpty(), chunk.resume);
   }
@@ -212,19 +202,19 @@ public final class KvTable {
   }
 
   public @Nullable KeyValue get(Bytes key) {
-    return KvQuery.get(batch, batch.timeMs(), key).map(this::forEntry).orElse(null);
+    return KvQuery.get(batch, batch.timeMs(), key).orElse(null);
   }
 
   /** Returns the record of a key with its value left empty, or null if the key does not exist. */
   private @Nullable KeyValue withoutValue(Bytes key) {
     RecordHeader found = batch.hasWritten(ColumnFamily.KV, key) ? null : findHeader(key);
     if (found == null) {
-      return KvQuery.header(batch, batch.timeMs(), key).map(this::forEntry).orElse(null);
+      return KvQuery.header(batch, batch.timeMs(), key).orElse(null);
     }
     // Charge for reading the record, because every node must count the same amount of work.
     batch.budget().read(key.size() + found.recordSize());
     batch.setBase(ColumnFamily.KV, key, Hash128.read(found.header().array(), 0));
-    return forEntry(KvRecord.withoutValue(key, found.header(), batch.timeMs()));
+    return KvRecord.withoutValue(key, found.header(), batch.timeMs());
   }
 
   private @Nullable RecordHeader findHeader(Bytes key) {
@@ -232,24 +222,7 @@ public final class KvTable {
     return cached != null ? cached : headerIndex.find(key);
   }
 
-  /**
-   * Omits the derived revisions from a record until the log has revisions. Results are stored in
-   * sessions, so they must have the same bytes as on a node that runs an older release.
-   */
-  private KeyValue forEntry(KeyValue record) {
-    return batch.revision() == 0 ? record.withoutRevisions() : record;
-  }
-
   private void remove(KeyValue old, boolean expired) {
-    deletedVersions.add(old.key(), old.version());
-    discard(old, expired);
-  }
-
-  /**
-   * Deletes a key without remembering its version. This is enough for a key whose time to live has
-   * passed, because the current entry cannot have created it.
-   */
-  private void discard(KeyValue old, boolean expired) {
     batch.delete(ColumnFamily.KV, old.key());
     expiries.remove(old, batch);
     effects.deleted(old.withoutValue(), expired);
@@ -258,14 +231,14 @@ public final class KvTable {
   private static boolean satisfies(Precondition precondition, @Nullable KeyValue old) {
     return old == null
         ? precondition.isSatisfiedBy(0, 0, 0)
-        : precondition.isSatisfiedBy(old.version(), old.createIndex(), old.revision());
+        : precondition.isSatisfiedBy(old.version(), old.createRevision(), old.revision());
   }
 
   private static Result preconditionFailed(
       Bytes key, Precondition precondition, @Nullable KeyValue old) {
     return old == null
         ? precondition.rejection("key " + key, 0, 0, 0)
-        : precondition.rejection("key " + key, old.version(), old.createIndex(), old.revision());
+        : precondition.rejection("key " + key, old.version(), old.createRevision(), old.revision());
   }
 
   private static long version(@Nullable KeyValue record) {

@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
  * a size in bytes.
  *
  * <pre>
- * kv       user key                       → hash:16 version:8 createIndex:8 modifyIndex:8 leaseId:8 [revision:8 createRevision:8] value; see KvRecord
+ * kv       user key                       → hash:16 version:8 revision:8 createRevision:8 leaseId:8 value; see KvRecord
  * default  user key                       → the header and size of some kv records; see HeaderIndex and RecordHeader
  * lease    'h' leaseId:8                  → ttl:8 expires:8 ending:1 keys:8 lockKeys:8 owner
  *          'k' leaseId:8 user key         → (empty)          keys attached to the lease
@@ -36,7 +36,7 @@ import java.nio.charset.StandardCharsets;
  * meta     'f'                            → disk format version:4
  *          'a'                            → applied term:8 index:8 time:8
  *          'v'                            → highest applied log entry version:4
- *          'r'                            → last revision:8, epoch of the last revision jump:8
+ *          'r'                            → last revision:8, epoch of the last revision jump:8, revision after that jump:8
  *          'j' revision:8                 → the revision:8 from which the counter jumped to this one
  *          't'                            → lower bound on the expiration times of keys:8, keys with a time to live:8
  *          'c'                            → change log: first:8 next:8 bytes:8, open segment: first:8 bytes:8 firstTime:8 lastTime:8; see ChangeLog
@@ -48,7 +48,7 @@ import java.nio.charset.StandardCharsets;
  *          'g' collection:8               → deletion cursor of a dropped collection that still has records
  *          'b' collection:8 field:1        → progress of an index that is being built or deleted; see IndexTask
  *          'n' collection:8               → document count:8
- *          'd' collection:8 id            → version:8 createIndex:8 modifyIndex:8 hashOfVectorRecord:16 hashOfVector:16 [revision:8 createRevision:8] metadata
+ *          'd' collection:8 id            → version:8 revision:8 createRevision:8 hashOfVectorRecord:16 hashOfVector:16 metadata
  *          'v' collection:8 hashOfVector:16 id → (empty)     documents by vector hash
  *          'i' collection:8 field:1 kind:1 value id → id     documents by indexed field
  * vector   collection:8 id                → 4-byte floats, little-endian

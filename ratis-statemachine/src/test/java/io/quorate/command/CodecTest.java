@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 class CodecTest {
   private static final Bytes KEY = Bytes.utf8("key");
   private static final Bytes VALUE = Bytes.wrap(new byte[] {0, -1, 1});
-  private static final KeyValue RECORD = new KeyValue(KEY, VALUE, 3, 4, 5, 6, 7, 8, 9);
+  private static final KeyValue RECORD = new KeyValue(KEY, VALUE, 3, 6, 7, 8, 9);
 
   private static final Collection COLLECTION =
       Collection.newBuilder().setName("docs").setDimension(2).addIndexes("year").build();
@@ -56,8 +56,8 @@ class CodecTest {
               List.of(
                   new Compare(KEY, Compare.Target.VERSION, Compare.Relation.EQUAL, 0, null),
                   new Compare(
-                      KEY, Compare.Target.CREATE_INDEX, Compare.Relation.NOT_EQUAL, 1, null),
-                  new Compare(KEY, Compare.Target.MODIFY_INDEX, Compare.Relation.LESS, 2, null),
+                      KEY, Compare.Target.CREATE_REVISION, Compare.Relation.NOT_EQUAL, 1, null),
+                  new Compare(KEY, Compare.Target.REVISION, Compare.Relation.LESS, 2, null),
                   new Compare(KEY, Compare.Target.LEASE, Compare.Relation.GREATER, 3, null),
                   new Compare(KEY, Compare.Target.EXISTS, Compare.Relation.EQUAL, 1, null),
                   new Compare(KEY, Compare.Target.EXISTS, Compare.Relation.EQUAL, 0, null),
@@ -111,8 +111,8 @@ class CodecTest {
 
   private static final List<Result> RESULTS =
       List.of(
-          new Result.PutDone(1, 2, 3, null),
-          new Result.PutDone(1, 2, 3, RECORD),
+          new Result.PutDone(1, 3, null),
+          new Result.PutDone(1, 3, RECORD),
           new Result.Deleted(false, null),
           new Result.Deleted(true, RECORD),
           new Result.RangeDeleted(3, true, KEY),
@@ -124,7 +124,7 @@ class CodecTest {
           new Result.Resolved(false, null, 0, 0),
           new Result.Resolved(true, new Result.Deleted(true, null), 8, 9),
           new Result.CollectionDone(COLLECTION.toBuilder().setDocuments(3).build()),
-          new Result.DocumentsPut(List.of(1L, 2L), List.of(8L, 9L)),
+          new Result.DocumentsPut(List.of(1L, 2L)),
           new Result.DocumentsUpdated(List.of(2L, 3L)),
           new Result.DocumentsDeleted(2),
           new Result.Done());

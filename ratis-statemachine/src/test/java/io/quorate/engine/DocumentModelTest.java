@@ -38,7 +38,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,14 +52,6 @@ class DocumentModelTest {
   private record Documents(Collection options, TreeMap<String, Document> byId) {}
 
   private final TreeMap<String, Documents> model = new TreeMap<>();
-
-  /**
-   * The last versions of the documents deleted by the current entry, keyed by collection and ID.
-   */
-  private final TreeMap<String, Long> deletedVersions = new TreeMap<>();
-
-  /** The names of the collections dropped by the current entry. */
-  private final TreeSet<String> dropped = new TreeSet<>();
 
   private Random random = new Random();
   private long index;
@@ -83,8 +74,6 @@ class DocumentModelTest {
               Entry entry = EntryCodec.decode(EntryCodec.encode(entry()));
               log.add(entry);
               List<AppliedCommand> found = engine.apply(1, index, entry);
-              deletedVersions.clear();
-              dropped.clear();
               for (int i = 0; i < found.size(); i++) {
                 Command command = entry.commands().get(i).command();
                 // RevisionTest and ModelTest check how revisions are assigned.
@@ -288,10 +277,10 @@ class DocumentModelTest {
   private Result execute(Command command) {
     return switch (command) {
       case DocumentOperation.CreateCollection(Collection options) -> {
-        if (model.containsKey(options.getName()) || dropped.contains(options.getName())) {
+        if (model.containsKey(options.getName())) {
           yield rejected(Result.Reason.ALREADY_EXISTS);
         }
-        Collection created = options.toBuilder().setCreateIndex(index).build();
+        Collection created = options.toBuilder().setCreateRevision(revision).build();
         model.put(options.getName(), new Documents(created, new TreeMap<>()));
         yield new Result.CollectionDone(created);
       }
@@ -300,7 +289,6 @@ class DocumentModelTest {
         if (removed == null) {
           yield rejected(Result.Reason.NOT_FOUND);
         }
-        dropped.add(name);
         yield new Result.CollectionDone(described(removed));
       }
       case DocumentOperation.Put put -> put(put);
@@ -332,24 +320,18 @@ class DocumentModelTest {
       return rejected(Result.Reason.PRECONDITION_FAILED);
     }
     var versions = new ArrayList<Long>();
-    var createIndexes = new ArrayList<Long>();
     for (Document document : put.documents()) {
       Document old = collection.byId.get(document.getId());
-      String name = put.collection() + "/" + document.getId();
       Document written =
           document.toBuilder()
-              .setVersion(
-                  1 + (old == null ? deletedVersions.getOrDefault(name, 0L) : old.getVersion()))
-              .setCreateIndex(old == null ? index : old.getCreateIndex())
-              .setModifyIndex(index)
+              .setVersion(old == null ? 1 : old.getVersion() + 1)
               .setRevision(revision)
               .setCreateRevision(old == null ? revision : old.getCreateRevision())
               .build();
       collection.byId.put(document.getId(), written);
       versions.add(written.getVersion());
-      createIndexes.add(written.getCreateIndex());
     }
-    return new Result.DocumentsPut(versions, createIndexes);
+    return new Result.DocumentsPut(versions);
   }
 
   private Result delete(DocumentOperation.Delete delete) {
@@ -366,7 +348,6 @@ class DocumentModelTest {
       Document old = collection.byId.get(id);
       if (old != null && Filter.of(delete.filter()).matches(old.getMetadata())) {
         collection.byId.remove(id);
-        deletedVersions.put(delete.collection() + "/" + id, old.getVersion());
         deleted++;
       }
     }
@@ -393,7 +374,6 @@ class DocumentModelTest {
     model.forEach(
         (name, documents) ->
             before.put(name, new Documents(documents.options, new TreeMap<>(documents.byId))));
-    var versionsBefore = new TreeMap<>(deletedVersions);
     var results = new ArrayList<Result>();
     for (KvOperation.Step step : succeeded ? transaction.then() : transaction.otherwise()) {
       Result result =
@@ -405,8 +385,6 @@ class DocumentModelTest {
       if (result instanceof Result.Rejected) {
         model.clear();
         model.putAll(before);
-        deletedVersions.clear();
-        deletedVersions.putAll(versionsBefore);
         return result;
       }
       results.add(result);

@@ -43,7 +43,7 @@ class IdempotencyTest {
   private static final Command PUT = new KvOperation.Put(KEY, Bytes.utf8("v"));
   private static final Command EXPIRE = new Command.ExpireIdempotencyKeys(1000);
 
-  private static final Result ORIGINAL = new Result.PutDone(7, 7, 7, null);
+  private static final Result ORIGINAL = new Result.PutDone(7, 7, null);
   private static final Result NOT_REPLAYED = new Result.TransactionDone(false, List.of());
 
   @TempDir Path directory;

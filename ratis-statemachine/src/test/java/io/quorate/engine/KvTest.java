@@ -24,19 +24,19 @@ class KvTest extends EngineFixture {
   private static final Command DELETE = new KvOperation.Delete(KEY);
 
   @Test
-  void recreatedKeyRestartsAtVersionOneExceptWithinOneEntry() {
+  void recreatedKeyRestartsAtVersionOne() {
     driver.run(PUT);
     driver.run(PUT);
     driver.run(DELETE);
-    assertEquals(new Result.PutDone(1, 4, 5, null), driver.run(PUT));
+    assertEquals(new Result.PutDone(1, 5, null), driver.run(PUT));
     var results =
         driver.entry(
             ProposedCommand.of(DELETE),
             ProposedCommand.of(PUT),
             ProposedCommand.of(DELETE),
             ProposedCommand.of(PUT));
-    assertEquals(new Result.PutDone(2, 5, 7, null), results.get(1).result());
-    assertEquals(new Result.PutDone(3, 5, 9, null), results.get(3).result());
+    assertEquals(new Result.PutDone(1, 7, null), results.get(1).result());
+    assertEquals(new Result.PutDone(1, 9, null), results.get(3).result());
   }
 
   @Test
@@ -46,11 +46,10 @@ class KvTest extends EngineFixture {
     var rejected = (Result.Rejected) driver.run(put);
     assertEquals(1, rejected.currentVersion());
     assertEquals(
-        "expected key key version 7; it has version 1, created at index 1", rejected.message());
-    var again = new KvOperation.Put(KEY, Bytes.EMPTY, new Precondition(false, 1, 1), 0, true);
+        "expected key key version 7; it has version 1, created at revision 2", rejected.message());
+    var again = new KvOperation.Put(KEY, Bytes.EMPTY, new Precondition(false, 1, 2), 0, true);
     assertEquals(
-        new Result.PutDone(
-            2, 1, 2, new KeyValue(KEY, Bytes.utf8("v"), 1, 1, 1, 0, 2, 2, KeyValue.NO_TTL)),
+        new Result.PutDone(2, 2, new KeyValue(KEY, Bytes.utf8("v"), 1, 0, 2, 2, KeyValue.NO_TTL)),
         driver.run(again));
   }
 

@@ -28,7 +28,6 @@ final class Model {
   final int sessionMaxResults;
 
   TreeMap<Bytes, KeyValue> keys = new TreeMap<>();
-  TreeMap<Bytes, Long> deletedInEntry = new TreeMap<>();
   final TreeMap<Long, Lease> leases = new TreeMap<>();
   final TreeMap<Long, Session> sessions = new TreeMap<>();
 
@@ -98,7 +97,6 @@ final class Model {
     groupsResults = version >= Entry.RESULTS_PER_ENTRY;
     long elapsedMs = entry.timeMs() - timeMs;
     timeMs = entry.timeMs();
-    deletedInEntry.clear();
     if (revision == 0 && version >= Entry.REVISIONS) {
       revision = index;
     }
@@ -155,16 +153,13 @@ final class Model {
   }
 
   static KeyValue withRevisions(KeyValue record, long elapsedMs) {
-    boolean derived = record.revision() == 0;
     return new KeyValue(
         record.key(),
         record.value(),
         record.version(),
-        record.createIndex(),
-        record.modifyIndex(),
         record.leaseId(),
-        derived ? record.modifyIndex() : record.revision(),
-        derived ? record.createIndex() : record.createRevision(),
+        record.revision(),
+        record.createRevision(),
         record.hasTtl() ? record.ttlMs() - elapsedMs : KeyValue.NO_TTL);
   }
 
@@ -298,25 +293,15 @@ final class Model {
     if (put.leaseId() != 0 && !alive(leases.get(put.leaseId()))) {
       return new Result.Rejected(Result.Reason.NOT_FOUND, "", old == null ? 0 : old.version());
     }
-    long version = 1 + (old == null ? deletedInEntry.getOrDefault(put.key(), 0L) : old.version());
-    long created = old == null ? index : old.createIndex();
+    long version = old == null ? 1 : old.version() + 1;
     long next = revision == 0 ? 0 : revision + 1;
     long createRevision = old == null ? next : old.createRevision();
     long ttlMs = put.ttlMs() == 0 ? KeyValue.NO_TTL : put.ttlMs();
     keys.put(
         put.key(),
-        new KeyValue(
-            put.key(),
-            put.value(),
-            version,
-            created,
-            index,
-            put.leaseId(),
-            next,
-            createRevision,
-            ttlMs));
+        new KeyValue(put.key(), put.value(), version, put.leaseId(), next, createRevision, ttlMs));
     changed = true;
-    return new Result.PutDone(version, created, createRevision, put.returnPrevious() ? old : null);
+    return new Result.PutDone(version, createRevision, put.returnPrevious() ? old : null);
   }
 
   private Result delete(KvOperation.Delete delete) {
@@ -329,9 +314,7 @@ final class Model {
   }
 
   private void remove(Bytes key) {
-    KeyValue old = keys.remove(key);
-    if (old != null) {
-      deletedInEntry.put(key, old.version());
+    if (keys.remove(key) != null) {
       changed = true;
     }
   }
@@ -351,7 +334,6 @@ final class Model {
   private Result transaction(KvOperation.Transaction transaction) {
     boolean succeeded = transaction.compares().stream().allMatch(this::isSatisfied);
     var keysBefore = new TreeMap<>(keys);
-    var deletedBefore = new TreeMap<>(deletedInEntry);
     var results = new ArrayList<Result>();
     for (KvOperation.Step step : succeeded ? transaction.then() : transaction.otherwise()) {
       Result result =
@@ -366,7 +348,6 @@ final class Model {
           };
       if (result instanceof Result.Rejected) {
         keys = keysBefore;
-        deletedInEntry = deletedBefore;
         return result;
       }
       results.add(result);
@@ -385,8 +366,6 @@ final class Model {
             ? 0
             : switch (compare.target()) {
               case VERSION -> record.version();
-              case CREATE_INDEX -> record.createIndex();
-              case MODIFY_INDEX -> record.modifyIndex();
               case REVISION -> record.revision();
               case CREATE_REVISION -> record.createRevision();
               case LEASE -> record.leaseId();
@@ -412,7 +391,7 @@ final class Model {
       return precondition.absent() && old == null;
     }
     return List.of(0L, old.version()).contains(precondition.version())
-        && List.of(0L, old.createIndex()).contains(precondition.createIndex())
+        && List.of(0L, old.createRevision()).contains(precondition.createRevision())
         && List.of(0L, old.revision()).contains(precondition.revision());
   }
 

@@ -239,8 +239,7 @@ class RevisionTest extends EngineFixture {
     assertEquals(
         List.of(4L),
         revisions(new KvOperation.Put(KEY, Bytes.EMPTY, Precondition.ABSENT, 0, false)));
-    assertEquals(
-        new KeyValue(KEY, Bytes.EMPTY, 1, 2, 2, 0, 4, 4, KeyValue.NO_TTL), get().orElseThrow());
+    assertEquals(new KeyValue(KEY, Bytes.EMPTY, 1, 0, 4, 4, KeyValue.NO_TTL), get().orElseThrow());
     Change expiry = changes().get(1);
     assertTrue(expiry.getExpired() && expiry.getLast());
     assertEquals(3, expiry.getRevision());

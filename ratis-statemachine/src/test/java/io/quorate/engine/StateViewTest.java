@@ -222,7 +222,7 @@ class StateViewTest {
             "a scan always makes progress");
         KeyValue keyOnly = view.scan(Bytes.EMPTY, Bytes.EMPTY, 1, 1000, true).records().getFirst();
         assertEquals(
-            new KeyValue(Bytes.utf8("a"), Bytes.EMPTY, 1, 1, 1, 0, 2, 2, KeyValue.NO_TTL), keyOnly);
+            new KeyValue(Bytes.utf8("a"), Bytes.EMPTY, 1, 0, 2, 2, KeyValue.NO_TTL), keyOnly);
       }
     }
   }

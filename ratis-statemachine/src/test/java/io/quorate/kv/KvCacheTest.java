@@ -18,9 +18,11 @@ import org.junit.jupiter.api.Test;
 class KvCacheTest {
   private final RecordHasher hasher = new RecordHasher();
 
-  private Bytes record(Bytes key, int valueBytes, long index) {
+  private Bytes record(Bytes key, int valueBytes, long revision) {
     return KvRecord.encode(
-        new KeyValue(key, Bytes.wrap(new byte[valueBytes]), 1, 1, index, 0), 0, hasher);
+        new KeyValue(key, Bytes.wrap(new byte[valueBytes]), 1, 0, revision, 1, KeyValue.NO_TTL),
+        0,
+        hasher);
   }
 
   @Test
@@ -65,7 +67,7 @@ class KvCacheTest {
   void hidesARecordFromOlderViews() {
     var cache = new KvCache(1 << 20);
     Bytes key = Bytes.utf8("k");
-    cache.admit(key, record(key, 1, 7), 9);
+    cache.admit(key, record(key, 1, 7), 7);
     assertNull(cache.find(key, 6));
     assertEquals(record(key, 1, 7), cache.find(key, 7));
   }

@@ -59,7 +59,7 @@ class KvHeaderCacheTest {
       for (int from = 0; from < keys; from += 1_000) {
         var batch = new Batch(store, 1, 1 + from, 0, 0, hasher);
         for (int i = from; i < from + 1_000; i++) {
-          var record = new KeyValue(Bytes.utf8("k" + i), Bytes.EMPTY, 1, 1, 1, 0);
+          var record = new KeyValue(Bytes.utf8("k" + i), Bytes.EMPTY, 1, 0, 1, 1, KeyValue.NO_TTL);
           batch.putNew(ColumnFamily.KV, record.key(), KvRecord.encode(record, 0, hasher));
         }
         headers.update(batch);
@@ -80,7 +80,9 @@ class KvHeaderCacheTest {
           written.remove(key);
         } else {
           var value = Bytes.utf8("v" + entry);
-          Bytes record = KvRecord.encode(new KeyValue(key, value, i, entry, entry, 0), 0, hasher);
+          Bytes record =
+              KvRecord.encode(
+                  new KeyValue(key, value, i, 0, entry, entry, KeyValue.NO_TTL), 0, hasher);
           batch.put(ColumnFamily.KV, key, record);
           written.put(
               key,

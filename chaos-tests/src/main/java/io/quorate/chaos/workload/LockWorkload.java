@@ -20,7 +20,7 @@ import java.util.SplittableRandom;
 
 /**
  * A distributed lock workload. The lock is a key attached to a lease, and the client that creates
- * the key holds the lock until the lease expires or is revoked. The log index at which the key was
+ * the key holds the lock until the lease expires or is revoked. The revision at which the key was
  * created serves as the fencing token for the holder's writes. Half of the holders let the lease
  * expire instead of revoking it.
  */
@@ -124,7 +124,8 @@ public final class LockWorkload implements Workload {
       var acquire = lockRecorder.invoke(OperationKind.ACQUIRE, lock, null);
       try {
         var options = PutOptions.defaults().ifAbsent().withLease(lease);
-        var fencingToken = client.kv().put(lock, Integer.toString(number), options).createIndex();
+        var fencingToken =
+            client.kv().put(lock, Integer.toString(number), options).createRevision();
         acquire.ok(fencingToken, OperationCompletion.granted(fencingToken, validUntil));
         return fencingToken;
       } catch (PreconditionFailedException taken) {
@@ -145,14 +146,14 @@ public final class LockWorkload implements Workload {
       var write = writeRecorder.invoke(OperationKind.WRITE, data, value);
       try {
         var transaction =
-            Transaction.when(Compare.createIndex(lock).equalTo(fencingToken))
+            Transaction.when(Compare.createRevision(lock).equalTo(fencingToken))
                 .then(Op.put(data, value));
         var result = client.kv().transaction(transaction);
         if (result.succeeded()) {
           var put = (OpResult.Put) result.results().get(0);
           write.ok(
               OperationCompletion.fenced(
-                  fencingToken, new Version(put.createIndex(), put.version())));
+                  fencingToken, new Version(put.createRevision(), put.version())));
         } else {
           write.fail();
         }

@@ -35,13 +35,13 @@ final class OutcomeRecorder {
   }
 
   static Version version(PutResult put) {
-    return new Version(put.createIndex(), put.version());
+    return new Version(put.createRevision(), put.version());
   }
 
   static OperationCompletion read(
       Optional<KeyValue> found, ResponseHeader header, String consistency) {
     return new OperationCompletion(
-        found.map(kv -> new Version(kv.createIndex(), kv.version())).orElse(null),
+        found.map(kv -> new Version(kv.createRevision(), kv.version())).orElse(null),
         header.node(),
         null,
         consistency,

@@ -86,7 +86,7 @@ record WriteOutcome(Outcome outcome, Optional<OpResult> result, Optional<Long> a
       case OpResult.Put put ->
           write.ok(
               new OperationCompletion(
-                  new Version(put.createIndex(), put.version()), null, null, null, null));
+                  new Version(put.createRevision(), put.version()), null, null, null, null));
       default -> write.ok(OperationCompletion.NONE);
     }
   }

@@ -236,7 +236,7 @@ public final class WriteOutcomeWorkload implements Workload {
       var put =
           kv.put(key, value, expected == UNCONDITIONAL ? options : options.ifVersion(expected));
       return new Completed(
-          new OpResult.Put(put.version(), put.createIndex(), put.previous()),
+          new OpResult.Put(put.version(), put.createRevision(), put.previous()),
           put.write().operationId());
     }
 

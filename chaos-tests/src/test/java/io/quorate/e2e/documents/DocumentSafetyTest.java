@@ -204,7 +204,7 @@ class DocumentSafetyTest {
     var other = client.collection("createdConcurrently");
     var options = CollectionOptions.vectors(2, DistanceMetric.DOT).withIndexes("x", "y");
     var calls = Stream.generate(() -> other.async().createIfAbsent(options)).limit(8).toList();
-    assertEquals(1, calls.stream().map(call -> call.join().createIndex()).distinct().count());
+    assertEquals(1, calls.stream().map(call -> call.join().createRevision()).distinct().count());
     other.createIfAbsent(options.withIndexes("y", "x"));
     // An index that an operator has added must not stop the application from starting.
     other.createIfAbsent(options.withIndexes("x"));

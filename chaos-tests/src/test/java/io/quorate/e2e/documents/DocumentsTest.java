@@ -122,7 +122,7 @@ class DocumentsTest {
     assertEquals(9.5, found.get("price"));
     assertEquals(List.of("a", "b"), found.get("tags"));
     assertEquals(1, found.version());
-    assertEquals(written.write().token().index(), found.createIndex());
+    assertEquals(written.write().revision(), found.createRevision());
     assertEquals(Optional.empty(), documents.get("doc2"));
     assertEquals(1, documents.describe().orElseThrow().documents());
   }

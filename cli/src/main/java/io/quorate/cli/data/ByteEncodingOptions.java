@@ -118,8 +118,6 @@ final class ByteEncodingOptions {
   static Json.Fields addMetadata(Json.Fields fields, KeyValue kv) {
     fields
         .add("version", kv.version())
-        .add("create_index", kv.createIndex())
-        .add("modify_index", kv.modifyIndex())
         .add("lease", kv.leaseId().orElse(0))
         .add("revision", Long.toString(kv.revision()))
         .add("create_revision", Long.toString(kv.createRevision()));

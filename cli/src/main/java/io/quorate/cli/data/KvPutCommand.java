@@ -112,7 +112,6 @@ final class KvPutCommand extends ClientCommand {
       var fields = encoding.addKey(Json.fields(), encoding.key(key));
       fields.add("version", result.tentative() ? null : result.version());
       WriteOptions.add(fields, result.write())
-          .add("create_index", result.tentative() ? null : result.createIndex())
           .add(
               "create_revision",
               result.tentative() ? null : Long.toString(result.createRevision()));

@@ -23,7 +23,7 @@ final class OpResultJson {
                   previous(
                       Json.fields()
                           .add("version", put.version())
-                          .add("create_index", put.createIndex()),
+                          .add("create_revision", Long.toString(put.createRevision())),
                       put.previous()));
       case OpResult.Delete delete ->
           Json.fields()

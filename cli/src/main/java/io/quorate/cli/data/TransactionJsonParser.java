@@ -76,12 +76,6 @@ final class TransactionJsonParser {
                     "create_revision",
                     () -> set(operand, () -> new Operand.CreateRevision(input.revision()))),
                 new Field("version", () -> set(operand, () -> new Operand.Version(input.number()))),
-                new Field(
-                    "create_index",
-                    () -> set(operand, () -> new Operand.CreateIndex(input.number()))),
-                new Field(
-                    "modify_index",
-                    () -> set(operand, () -> new Operand.ModifyIndex(input.number()))),
                 new Field("lease", () -> set(operand, () -> new Operand.LeaseId(input.number()))),
                 new Field("exists", () -> set(operand, () -> new Operand.Exists(input.bool()))),
                 new Field(
@@ -96,8 +90,7 @@ final class TransactionJsonParser {
         require(
             position,
             operand,
-            "a comparison needs one of revision, create_revision, version, create_index,"
-                + " modify_index, lease, exists, value"));
+            "a comparison needs one of revision, create_revision, version, lease, exists, value"));
   }
 
   private Relation relation() throws IOException {

@@ -22,9 +22,9 @@ import picocli.CommandLine.Parameters;
           + " ran.",
       "",
       "A comparison has a \"key\"; one of \"revision\", \"create_revision\","
-          + " \"version\", \"create_index\", \"modify_index\","
+          + " \"version\","
           + " \"lease\", \"value\" or \"exists\"; and an operator \"is\": = (default), !=, < or >."
-          + " For a key that does not exist, the revisions, version, indexes and lease are 0.",
+          + " For a key that does not exist, the revisions, version and lease are 0.",
       "An operation is one of:",
       "  {\"put\":{\"key\",\"value\",\"lease\",\"ttl_ms\",\"previous\"}}  {\"get\":{\"key\"}}",
       "  {\"delete\":{\"key\",\"previous\"}}                 "

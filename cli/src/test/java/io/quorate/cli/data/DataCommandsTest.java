@@ -208,7 +208,7 @@ class DataCommandsTest {
     assertEquals(false, second.get("succeeded"));
     assertEquals(
         "[{\"get\":{\"key\":\"stock\",\"value\":\"2\",\"encoding\":\"utf-8\",\"version\":2",
-        Json.text(second.get("results")).split(",\"create_index\"", -1)[0]);
+        Json.text(second.get("results")).split(",\"create_revision\"", -1)[0]);
   }
 
   @Test

@@ -26,8 +26,8 @@ class TransactionJsonParserTest {
             """
             {"compare": [
                {"key": "a", "version": 3},
-               {"key": "b", "create_index": 7, "is": "!="},
-               {"key": "c", "modify_index": 9, "is": "<"},
+               {"key": "b", "create_revision": "7", "is": "!="},
+               {"key": "c", "revision": "9", "is": "<"},
                {"key": "d", "lease": 0, "is": ">"},
                {"key": "e", "value": "x"},
                {"key_base64": "/w==", "value_base64": "AA=="},
@@ -43,8 +43,8 @@ class TransactionJsonParserTest {
     assertEquals(
         List.of(
             new Compare(Bytes.utf8("a"), Relation.EQUAL, new Operand.Version(3)),
-            new Compare(Bytes.utf8("b"), Relation.NOT_EQUAL, new Operand.CreateIndex(7)),
-            new Compare(Bytes.utf8("c"), Relation.LESS, new Operand.ModifyIndex(9)),
+            new Compare(Bytes.utf8("b"), Relation.NOT_EQUAL, new Operand.CreateRevision(7)),
+            new Compare(Bytes.utf8("c"), Relation.LESS, new Operand.Revision(9)),
             new Compare(Bytes.utf8("d"), Relation.GREATER, new Operand.LeaseId(0)),
             new Compare(Bytes.utf8("e"), Relation.EQUAL, new Operand.Value(Bytes.utf8("x"))),
             new Compare(

@@ -90,7 +90,7 @@ final class DocumentCodec {
                     new EmbedderConfig(embedder.getUrl(), embedder.getModel(), embedder.getField()))
                 : Optional.empty()),
         collection.getTextFieldsCount() == 0 ? 0 : Math.max(1, collection.getAnalyzer()),
-        collection.getCreateIndex(),
+        collection.getCreateRevision(),
         collection.getDocuments(),
         collection.getIndexingList().stream()
             .map(
@@ -205,13 +205,12 @@ final class DocumentCodec {
     var metadata = object(document.getMetadata());
     var stored =
         Document.stored(
-                document.getId(),
-                vector,
-                metadata,
-                document.getVersion(),
-                document.getCreateIndex(),
-                document.getModifyIndex())
-            .withRevisions(document.getRevision(), document.getCreateRevision());
+            document.getId(),
+            vector,
+            metadata,
+            document.getVersion(),
+            document.getRevision(),
+            document.getCreateRevision());
     if (document.getVectorOmitted()) {
       stored = stored.withVectorOmitted();
     }

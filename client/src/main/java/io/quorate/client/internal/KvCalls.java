@@ -66,7 +66,6 @@ class KvCalls {
               var result = written.reply().getResult().getPut();
               return new PutResult(
                   result.getVersion(),
-                  result.getCreateIndex(),
                   result.getCreateRevision(),
                   result.hasPrevious()
                       ? Optional.of(ProtoDecoder.keyValue(result.getPrevious()))

@@ -34,6 +34,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -96,7 +97,7 @@ final class OperationRecorder implements AutoCloseable {
       } else if (result.tentative()) {
         put.info(written(null, result.write()).withAttempts(scope.attempts()));
       } else {
-        var version = version(result.createIndex(), result.version());
+        var version = version(result.createRevision(), result.version());
         put.ok(written(version, result.write()).withAttempts(scope.attempts()));
       }
       recordFailOrInfo(leased, failure);
@@ -161,8 +162,28 @@ final class OperationRecorder implements AutoCloseable {
       }
       var taken = result.succeeded() ? then : otherwise;
       (result.succeeded() ? otherwise : then).forEach(Step::notTaken);
+      var operations = result.succeeded() ? transaction.then() : transaction.otherwise();
+      // A key that the transaction creates twice repeats its create revision and versions, so only
+      // the steps after its last creation record them.
+      var lastCreation = new HashMap<Bytes, Integer>();
       for (var i = 0; i < taken.size(); i++) {
-        done(taken.get(i), result.results().get(i), result.write());
+        if (operations.get(i) instanceof Op.Put put
+            && result.results().get(i) instanceof OpResult.Put done
+            && done.version() == 1) {
+          lastCreation.put(put.key(), i);
+        }
+      }
+      for (var i = 0; i < taken.size(); i++) {
+        var operation = operations.get(i);
+        var key =
+            operation instanceof Op.Put put
+                ? put.key()
+                : operation instanceof Op.Get get ? get.key() : Bytes.EMPTY;
+        done(
+            taken.get(i),
+            result.results().get(i),
+            result.write(),
+            i >= lastCreation.getOrDefault(key, 0));
       }
     };
   }
@@ -220,16 +241,17 @@ final class OperationRecorder implements AutoCloseable {
     return new Step(null, null);
   }
 
-  private void done(Step step, OpResult result, WriteInfo write) {
+  private void done(Step step, OpResult result, WriteInfo write, boolean withVersion) {
     var recorded = step.recorded();
     if (recorded == null) {
       return;
     }
     if (result instanceof OpResult.Get got) {
       var version = got.kv().map(OperationRecorder::version).orElse(null);
-      recorded.ok(value(got.kv()), written(version, write));
+      recorded.ok(value(got.kv()), written(withVersion ? version : null, write));
     } else if (result instanceof OpResult.Put put) {
-      recorded.ok(written(version(put.createIndex(), put.version()), write));
+      recorded.ok(
+          written(withVersion ? version(put.createRevision(), put.version()) : null, write));
     } else if (result instanceof OpResult.DeleteRange range && range.more()) {
       // The range was only partly deleted, so record an unknown outcome for its keys.
       recorded.info();
@@ -295,7 +317,7 @@ final class OperationRecorder implements AutoCloseable {
     if (cause instanceof ConcernNotMetException unmet && unmet.write().isPresent()) {
       var version =
           unmet.result().orElse(null) instanceof OpResult.Put put
-              ? version(put.createIndex(), put.version())
+              ? version(put.createRevision(), put.version())
               : null;
       return written(version, unmet.write().get());
     }
@@ -335,18 +357,18 @@ final class OperationRecorder implements AutoCloseable {
 
   /** Returns the version that the precondition requires, or null if it requires none. */
   private static @Nullable Version expected(Precondition precondition) {
-    return precondition.version() == 0 && precondition.createIndex() == 0
+    return precondition.version() == 0 && precondition.createRevision() == 0
         ? null
-        : new Version(precondition.createIndex(), precondition.version());
+        : new Version(precondition.createRevision(), precondition.version());
   }
 
   private static Version version(KeyValue kv) {
-    return new Version(kv.createIndex(), kv.version());
+    return new Version(kv.createRevision(), kv.version());
   }
 
   /** Returns the version from a response, or null if the response has none. */
-  private static @Nullable Version version(long createIndex, long version) {
-    return version == 0 ? null : new Version(createIndex, version);
+  private static @Nullable Version version(long createRevision, long version) {
+    return version == 0 ? null : new Version(createRevision, version);
   }
 
   private static OperationCompletion written(@Nullable Version version, WriteInfo write) {

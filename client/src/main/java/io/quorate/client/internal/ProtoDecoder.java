@@ -45,8 +45,6 @@ final class ProtoDecoder {
         bytes(kv.getKey()),
         bytes(kv.getValue()),
         kv.getVersion(),
-        kv.getCreateIndex(),
-        kv.getModifyIndex(),
         nonZero(kv.getLeaseId()),
         kv.getRevision(),
         kv.getCreateRevision(),
@@ -111,7 +109,7 @@ final class ProtoDecoder {
         var put = result.getPut();
         yield new OpResult.Put(
             put.getVersion(),
-            put.getCreateIndex(),
+            put.getCreateRevision(),
             put.hasPrevious() ? Optional.of(keyValue(put.getPrevious())) : Optional.empty());
       }
       case DELETE -> {

@@ -77,7 +77,7 @@ final class ProtoEncoder {
     return io.quorate.proto.v1.Precondition.newBuilder()
         .setAbsent(precondition.absent())
         .setVersion(precondition.version())
-        .setCreateIndex(precondition.createIndex())
+        .setCreateRevision(precondition.createRevision())
         .setRevision(precondition.revision())
         .build();
   }
@@ -133,10 +133,6 @@ final class ProtoEncoder {
       message.setCreateRevision(first.revision());
     } else if (operand instanceof io.quorate.client.Compare.Operand.Version version) {
       message.setVersion(version.version());
-    } else if (operand instanceof io.quorate.client.Compare.Operand.CreateIndex created) {
-      message.setCreateIndex(created.index());
-    } else if (operand instanceof io.quorate.client.Compare.Operand.ModifyIndex modified) {
-      message.setModifyIndex(modified.index());
     } else if (operand instanceof io.quorate.client.Compare.Operand.LeaseId lease) {
       message.setLeaseId(lease.id());
     } else if (operand instanceof io.quorate.client.Compare.Operand.Value value) {

@@ -65,9 +65,9 @@ final class RollbackReplay {
   /**
    * A rolled-back record together with the result of comparing it to the current data.
    *
-   * @param modifyIndex the modify index of the current value, or 0 if there is none
+   * @param revision the revision of the current value, or 0 if there is none
    */
-  private record Compared(RolledBackRecord lost, long modifyIndex) {}
+  private record Compared(RolledBackRecord lost, long revision) {}
 
   private final KvImpl kv;
   private final RemoteRollbackFiles files;
@@ -95,10 +95,10 @@ final class RollbackReplay {
   private boolean hasGap;
 
   /**
-   * The last log index at which the rolled-back history and the cluster's history agree. A value
-   * with a higher modify index was written after the rollback.
+   * The last revision at which the rolled-back history and the cluster's history agree. A value
+   * with a higher revision was written after the rollback.
    */
-  private long commonIndex;
+  private final long commonRevision;
 
   /**
    * Loads a saved set of rolled-back writes. Also loads the other saved sets, because they may
@@ -116,7 +116,7 @@ final class RollbackReplay {
     this.files = files;
     var own = files.rollback();
     conflicts = new ReplayConflictDetector(files);
-    commonIndex = own.getIndex();
+    commonRevision = own.getRevision();
     cursor.setAfterTerm(own.getTerm()).setAfterIndex(own.getIndex());
     cursor.setFirstChange(own.getFirstChange());
     all.forEach(entry -> tolerateFailure(() -> entry.replayWrites(conflicts::addReplayWrite)));
@@ -199,7 +199,7 @@ final class RollbackReplay {
         return lost;
       }
       try {
-        var unchanged = modifyIndex(lost).equalTo(compared.modifyIndex);
+        var unchanged = revision(lost).equalTo(compared.revision);
         var written = write(record, Transaction.when(unchanged).then(operation(lost)));
         if (written.isPresent()) {
           writes.add(record.getOrigin().toBuilder().setRequest(written.get()).build());
@@ -364,7 +364,7 @@ final class RollbackReplay {
             Optional.of(record.getTtlMs()).filter(ms -> ms != 0).map(Duration::ofMillis),
             status,
             ""),
-        current.map(KeyValue::modifyIndex).orElse(0L),
+        current.map(KeyValue::revision).orElse(0L),
         record.getTtlMs() != 0
             || current.filter(it -> it.ttl().isPresent() || it.leaseId().isPresent()).isPresent());
   }
@@ -385,7 +385,7 @@ final class RollbackReplay {
     return check(
         record,
         new RolledBackDocument(name, id, lostDocument(record), current, exists, status, ""),
-        current.map(Document::modifyIndex).orElse(0L),
+        current.map(Document::revision).orElse(0L),
         /* expires= */ false);
   }
 
@@ -398,25 +398,25 @@ final class RollbackReplay {
   private Compared check(
       io.quorate.proto.v1.RolledBackRecord record,
       RolledBackRecord lost,
-      long modifyIndex,
+      long revision,
       boolean expires) {
     var isEqual = lost.matchesCurrent();
-    var status = isEqual && !expires ? ReplayStatus.NOT_NEEDED : status(record, lost, modifyIndex);
+    var status = isEqual && !expires ? ReplayStatus.NOT_NEEDED : status(record, lost, revision);
     if (isEqual && (status != ReplayStatus.READY || conflicts.wasReplayed(record))) {
       status = ReplayStatus.NOT_NEEDED;
     }
-    return new Compared(with(lost, status, ""), modifyIndex);
+    return new Compared(with(lost, status, ""), revision);
   }
 
   private ReplayStatus status(
-      io.quorate.proto.v1.RolledBackRecord record, RolledBackRecord lost, long modifyIndex) {
+      io.quorate.proto.v1.RolledBackRecord record, RolledBackRecord lost, long revision) {
     // Read the change log only after the current value has been read, so that it includes the
     // write that produced that value.
     readNewChanges();
     if (conflicts.isSettled(record)) {
       return ReplayStatus.SETTLED;
     }
-    if (conflicts.isSuperseded(record) || (hasGap && modifyIndex > commonIndex)) {
+    if (conflicts.isSuperseded(record) || (hasGap && revision > commonRevision)) {
       return ReplayStatus.WRITTEN_SINCE;
     }
     if (record.getOrigin().getUncommitted()) {
@@ -446,7 +446,6 @@ final class RollbackReplay {
       var page = reply.getChanges();
       page.getChangesList().forEach(conflicts::observe);
       hasGap |= page.getTruncated();
-      commonIndex = Math.min(commonIndex, page.getCommonIndex());
       cursor.setFrom(page.getNext());
       cursorEpoch = epoch;
       more = page.getMore();
@@ -469,10 +468,10 @@ final class RollbackReplay {
         error);
   }
 
-  private static Compare.OfNumber modifyIndex(RolledBackRecord lost) {
+  private static Compare.OfNumber revision(RolledBackRecord lost) {
     return lost instanceof RolledBackDocument document
-        ? Compare.modifyIndex(document.collection(), document.id())
-        : Compare.modifyIndex(((RolledBackKey) lost).key());
+        ? Compare.revision(document.collection(), document.id())
+        : Compare.revision(((RolledBackKey) lost).key());
   }
 
   private static Op operation(RolledBackRecord lost) {

@@ -132,8 +132,8 @@ record EntryInspector(ArchiveLog.Query query, Consumer<LoggedEntry> consumer)
     if (change.getCollection().getDropped()) {
       return "drop";
     }
-    long created = change.getCollection().getCollection().getCreateIndex();
-    return created == change.getIndex() ? "create" : "alter";
+    long created = change.getCollection().getCollection().getCreateRevision();
+    return created == change.getRevision() ? "create" : "alter";
   }
 
   private static String note(AppliedCommand applied, boolean trimmed) {

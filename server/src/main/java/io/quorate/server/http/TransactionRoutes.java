@@ -55,8 +55,6 @@ final class TransactionRoutes {
       @Nullable String revision,
       @Nullable String createRevision,
       @Nullable Long version,
-      @Nullable Long createIndex,
-      @Nullable Long modifyIndex,
       @JsonDeserialize(using = StringOrInteger.class) @Nullable String lease,
       @Nullable Boolean exists,
       @Nullable String value,
@@ -159,13 +157,11 @@ final class TransactionRoutes {
   private static Compare.Builder compare(Comparison json) {
     ByteString value = JsonFields.optionalBytes("value", json.value, json.valueBase64);
     requireOne(
-        "a comparison needs exactly one of revision, create_revision, version, create_index,"
-            + " modify_index, lease, exists and value",
+        "a comparison needs exactly one of revision, create_revision, version, lease, exists and"
+            + " value",
         json.revision,
         json.createRevision,
         json.version,
-        json.createIndex,
-        json.modifyIndex,
         json.lease,
         json.exists,
         value);
@@ -179,10 +175,6 @@ final class TransactionRoutes {
       compare.setCreateRevision(JsonFields.parseUnsigned("create_revision", json.createRevision));
     } else if (json.version != null) {
       compare.setVersion(notNegative("version", json.version));
-    } else if (json.createIndex != null) {
-      compare.setCreateIndex(notNegative("create_index", json.createIndex));
-    } else if (json.modifyIndex != null) {
-      compare.setModifyIndex(notNegative("modify_index", json.modifyIndex));
     } else if (json.lease != null) {
       compare.setLeaseId(JsonFields.parseUnsigned("lease", json.lease));
     } else if (json.exists != null) {

@@ -121,7 +121,7 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
             new KvApi(overHttp, overHttp, overHttp),
             api.watches(),
             context.config().limits().lockWaits(),
-            group::termAt);
+            group::epochOfRevision);
     lockService = locks;
     http.serveLocks(locks);
     grpc.add(new GrpcLockService(locks, errors));

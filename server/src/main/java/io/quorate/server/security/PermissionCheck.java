@@ -122,14 +122,7 @@ record PermissionCheck(Identity caller) {
 
   private boolean compare(Compare compare) {
     return switch (compare.getTargetCase()) {
-      case VERSION,
-          CREATE_INDEX,
-          MODIFY_INDEX,
-          VALUE,
-          EXISTS,
-          LEASE_ID,
-          REVISION,
-          CREATE_REVISION ->
+      case VERSION, VALUE, EXISTS, LEASE_ID, REVISION, CREATE_REVISION ->
           key(READ, compare.getKey());
       case DOCUMENT -> {
         if (compare.getDocument().getCompare().hasDocument()) {

@@ -149,8 +149,6 @@ final class AccessCases {
     for (String target :
         List.of(
             "version: 1",
-            "create_index: 1",
-            "modify_index: 1",
             "revision: 1",
             "create_revision: 1",
             "value: 'v'",

@@ -250,9 +250,9 @@ public final class Group implements AutoCloseable {
         core.metrics.metered(api.writes()), core.metrics.metered(api.reads()), api.watches());
   }
 
-  /** Returns the term of the applied entry at an index, or 0 if it is unknown. */
-  public long termAt(long index) {
-    return core.state.query(engine -> engine.termAt(index)).orElse(0L);
+  /** Returns the epoch in which a revision was assigned, or 0 unless that is the latest epoch. */
+  public long epochOfRevision(long revision) {
+    return core.state.query(engine -> engine.epochOfRevision(revision)).orElse(0L);
   }
 
   public TopologySource topology() {

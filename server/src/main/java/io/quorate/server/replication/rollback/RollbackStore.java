@@ -115,6 +115,7 @@ public final class RollbackStore {
             .setIndex(Math.max(0, end.index()))
             .setTerm(Math.max(0, end.term()))
             .setFirstChange(isFirst ? firstChange : 0)
+            .setRevision(revisionBefore(state, firstChange))
             .setWrittenMs(System.currentTimeMillis())
             .setOperations(operations)
             .setKeys(changed.keys())
@@ -165,6 +166,7 @@ public final class RollbackStore {
             .setIndex(commonIndex)
             .setTerm(state.termAt(commonIndex))
             .setFirstChange(isFirst ? firstChange : 0)
+            .setRevision(revisionBefore(state, firstChange))
             .setWrittenMs(System.currentTimeMillis())
             .setKeys(changed.keys())
             .setDocuments(changed.documents())
@@ -173,6 +175,19 @@ public final class RollbackStore {
             .build();
     writeDescription(rollback);
     return Optional.of(rollback);
+  }
+
+  /**
+   * Returns the revision of the state before a change. If the change log no longer has the previous
+   * change, returns the revision before the oldest one that it has.
+   */
+  private static long revisionBefore(StateView state, long change) {
+    List<ChangeRecord> found = state.changes(Math.max(change - 1, state.firstChange()), 1);
+    if (found.isEmpty()) {
+      return state.revision();
+    }
+    long revision = found.getFirst().change().getRevision();
+    return found.getFirst().counter() < change ? revision : Math.max(0, revision - 1);
   }
 
   /**

@@ -1,7 +1,6 @@
 package io.quorate.server.request.lock;
 
 import com.google.protobuf.ByteString;
-import io.quorate.cluster.TermHistory;
 import io.quorate.proto.v1.AcquireLockReply;
 import io.quorate.proto.v1.AcquireLockRequest;
 import io.quorate.proto.v1.Consistency;
@@ -59,7 +58,7 @@ final class Acquisition {
   private final Deadline waitDeadline;
   private final LockStore store;
   private final LockQueues queues;
-  private final LongUnaryOperator termAt;
+  private final LongUnaryOperator epochOfRevision;
 
   /** Whether a write of this request has been applied. */
   private boolean changed;
@@ -67,7 +66,10 @@ final class Acquisition {
   private long queuedRevision;
 
   Acquisition(
-      AcquireLockRequest request, LockStore store, LockQueues queues, LongUnaryOperator termAt) {
+      AcquireLockRequest request,
+      LockStore store,
+      LockQueues queues,
+      LongUnaryOperator epochOfRevision) {
     this.keys = LockKeys.of(request.getName());
     this.lease = request.getLeaseId();
     this.value = request.getValue();
@@ -75,7 +77,7 @@ final class Acquisition {
     this.waitDeadline = Deadline.after(Duration.ofMillis(request.getWaitMs()));
     this.store = store;
     this.queues = queues;
-    this.termAt = termAt;
+    this.epochOfRevision = epochOfRevision;
   }
 
   AcquireLockReply run() {
@@ -190,9 +192,9 @@ final class Acquisition {
    * have discarded its release, and later holders with higher tokens.
    */
   private State confirm() {
-    // The read also makes this node apply the grant, so that it knows the grant's term.
+    // The read also makes this node apply the grant, so that it knows the grant's epoch.
     KeyValue seen = read().holder;
-    long term = seen == null ? 0 : termAt.applyAsLong(seen.getCreateIndex());
+    long epoch = seen == null ? 0 : epochOfRevision.applyAsLong(seen.getCreateRevision());
     State state = write(keys.confirm(lease));
     KeyValue held = state.holder;
     if (held == null || !holds(state)) {
@@ -202,7 +204,7 @@ final class Acquisition {
       // Another request has just issued this token, and its caller may be using it. Check again.
       return new State(held, state.place, state.token, false);
     }
-    boolean current = term != 0 && TermHistory.epochOf(term) == state.token.getEpoch();
+    boolean current = epoch != 0 && epoch == state.token.getEpoch();
     return current ? state : write(keys.reissue(held));
   }
 

@@ -37,7 +37,7 @@ public final class LockService implements LockApi, AutoCloseable {
   private static final int REQUEST_BYTES = 8 << 10;
 
   private final KvApi kv;
-  private final LongUnaryOperator termAt;
+  private final LongUnaryOperator epochOfRevision;
   private final VirtualThreadExecutor threads = new VirtualThreadExecutor("quorate-lock-");
   private final LockQueues queues;
   private final ClientLimiter waits;
@@ -47,14 +47,16 @@ public final class LockService implements LockApi, AutoCloseable {
    *
    * @param kv performs the reads and writes of callers, and must check their permissions
    * @param watches follows the queues for this node itself; callers never receive its events
-   * @param termAt returns the term of the applied entry at an index, or 0 if it is unknown
+   * @param epochOfRevision returns the epoch that assigned a revision, or 0 unless that is the
+   *     latest epoch
    */
-  public LockService(KvApi kv, WatchApi watches, ClientLimits waits, LongUnaryOperator termAt) {
+  public LockService(
+      KvApi kv, WatchApi watches, ClientLimits waits, LongUnaryOperator epochOfRevision) {
     this.waits =
         new ClientLimiter(
             "waiting lock requests", waits, "lock.max_waits_per_client", "lock.max_waits_per_node");
     this.kv = kv;
-    this.termAt = termAt;
+    this.epochOfRevision = epochOfRevision;
     this.queues = new LockQueues(watches, threads);
   }
 
@@ -64,7 +66,8 @@ public final class LockService implements LockApi, AutoCloseable {
     return AsyncCalls.call(
         () -> {
           validate(request);
-          var acquisition = new Acquisition(request, new LockStore(kv, context), queues, termAt);
+          var acquisition =
+              new Acquisition(request, new LockStore(kv, context), queues, epochOfRevision);
           var reply = new CompletableFuture<AcquireLockReply>();
           Registration slot;
           try {

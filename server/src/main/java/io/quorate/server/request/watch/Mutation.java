@@ -82,21 +82,11 @@ record Mutation(WatchCursor cursor, Change change, int transaction) {
 
   private KeyValue keyValue(boolean keysOnly) {
     KeyValue record = record();
-    if (record.getRevision() == 0) {
-      record =
-          record.toBuilder()
-              .setRevision(record.getModifyIndex())
-              .setCreateRevision(record.getCreateIndex())
-              .build();
-    }
     return keysOnly ? record.toBuilder().clearValue().build() : record;
   }
 
   private Document document(boolean keysOnly) {
     Document.Builder document = change.getDocument().getDocument().toBuilder();
-    if (document.getRevision() == 0) {
-      document.setRevision(document.getModifyIndex()).setCreateRevision(document.getCreateIndex());
-    }
     if (keysOnly) {
       document.setMetadataOmitted(document.getMetadata().getFieldsCount() > 0).clearMetadata();
     }

@@ -80,7 +80,7 @@ public final class Proposer implements AutoCloseable {
    * The placeholder result of a put that is acknowledged before it is applied. It cannot be
    * mistaken for a real result, because versions start at 1.
    */
-  private static final Result TENTATIVE = new Result.PutDone(0, 0, 0, null);
+  private static final Result TENTATIVE = new Result.PutDone(0, 0, null);
 
   /**
    * The outcome of a proposed command: the term and index of its log entry, and the result that the

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.cluster.TermHistory;
 import io.quorate.proto.v1.AcquireLockRequest;
 import io.quorate.proto.v1.GetResult;
 import io.quorate.proto.v1.KeyValue;
@@ -36,10 +35,10 @@ class AcquisitionTest {
     var cluster = new HeldInSecondEpoch();
     KeyValue reissued = grantAt(20);
     // Another request replaces the token between this request's read and its next write.
-    LongUnaryOperator termAt =
-        index -> {
+    LongUnaryOperator epochOfRevision =
+        revision -> {
           cluster.holder = reissued;
-          return index < reissued.getCreateIndex() ? 1 : TermHistory.TERMS_PER_EPOCH + 1;
+          return revision < reissued.getCreateRevision() ? 0 : 2;
         };
     WatchApi watches = (_, _) -> new CompletableFuture<>();
     var store =
@@ -47,19 +46,16 @@ class AcquisitionTest {
     var request = AcquireLockRequest.newBuilder().setName("job").setLeaseId(LEASE).build();
 
     var reply =
-        new Acquisition(request, store, new LockQueues(watches, Runnable::run), termAt).run();
+        new Acquisition(request, store, new LockQueues(watches, Runnable::run), epochOfRevision)
+            .run();
 
     assertTrue(reply.getAcquired());
     assertEquals(reissued, reply.getHolder());
     assertFalse(cluster.rewritten, "the holder may already be using the token");
   }
 
-  private static KeyValue grantAt(long index) {
-    return KeyValue.newBuilder()
-        .setLeaseId(LEASE)
-        .setCreateIndex(index)
-        .setCreateRevision(index)
-        .build();
+  private static KeyValue grantAt(long revision) {
+    return KeyValue.newBuilder().setLeaseId(LEASE).setCreateRevision(revision).build();
   }
 
   /** A cluster in epoch 2, where the lease holds the lock and every transaction succeeds. */

@@ -151,7 +151,7 @@ class WriteConcernWaiterTest {
   void noWriteWaitsForAMemberThatIsJoining() throws Exception {
     group.membership = new Membership(Set.of("a"), Set.of(), Set.of("d"), List.of());
     joining.add("d");
-    var done = new Result.PutDone(4, 2, 2, null);
+    var done = new Result.PutDone(4, 2, null);
     assertEquals(
         7, write(done, ALL, Duration.ofMinutes(5)).get(1, TimeUnit.MINUTES).getToken().getIndex());
     joining.clear();
@@ -162,8 +162,8 @@ class WriteConcernWaiterTest {
   void aWriteConcernErrorIncludesTheWriteResult() {
     for (Result done :
         List.of(
-            new Result.PutDone(4, 2, 2, null),
-            new Result.TransactionDone(false, List.of(new Result.PutDone(1, 7, 7, null))))) {
+            new Result.PutDone(4, 2, null),
+            new Result.TransactionDone(false, List.of(new Result.PutDone(1, 7, null))))) {
       var failed =
           assertThrows(
               ExecutionException.class, () -> write(done, ALL, Duration.ofSeconds(1)).get());

@@ -37,7 +37,7 @@ class WriteReplyBuilderTest {
       List<String> holders,
       long version,
       boolean duplicate) {
-    var result = new Result.PutDone(version, 1, 1, null);
+    var result = new Result.PutDone(version, 1, null);
     WriteReply expected =
         WriteReply.newBuilder()
             .setResult(ResultCodec.encode(result))
