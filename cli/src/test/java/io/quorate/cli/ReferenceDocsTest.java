@@ -39,8 +39,7 @@ class ReferenceDocsTest {
         new ReferencePage("configuration.md")
             .section(
                 "settings",
-                table(SettingTables.settings(), "Key", "Default", "Values", "Description"))
-            .section("renamed", table(SettingTables.renamed(), "Former key", "Current key"));
+                table(SettingTables.settings(), "Key", "Default", "Values", "Description"));
     page.verify();
     assertDocumented(page, SettingTables.aliases());
   }

@@ -6,7 +6,6 @@ import io.quorate.harness.local.NodeJvmOptions;
 import io.quorate.harness.os.Directories;
 import io.quorate.harness.os.LogFile;
 import io.quorate.harness.os.PortAllocator;
-import io.quorate.server.config.RenamedSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -120,13 +119,8 @@ public final class ClusterNode {
     command.addAll(List.of("--config", files.config().toString()));
     command.addAll(List.of("--set", "listen.base_port=" + location.basePort()));
     for (var setting : launch.settings().entrySet()) {
-      // An older server jar may not know the current name of a renamed setting, so pass it the
-      // former name, which all versions accept.
-      var key =
-          program.jar().isPresent()
-              ? RenamedSettings.formerName(setting.getKey())
-              : setting.getKey();
-      command.addAll(List.of("--set", key + "=" + setting.getValue()));
+
+      command.addAll(List.of("--set", setting.getKey() + "=" + setting.getValue()));
     }
     for (var setting : settings) {
       command.addAll(List.of("--set", setting));

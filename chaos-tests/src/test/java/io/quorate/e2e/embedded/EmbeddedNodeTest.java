@@ -70,13 +70,6 @@ class EmbeddedNodeTest {
   }
 
   @Test
-  void aFormerSettingNameOverridesAnEmbeddedDefault() {
-    try (var node = Quorate.embedded().set("election.handover_timeout", "2s").start()) {
-      assertTrue(node.isLeader());
-    }
-  }
-
-  @Test
   void dataInAnExplicitDirectorySurvivesARestart(@TempDir Path dataDir) {
     try (var node = Quorate.embedded().name("n1").dataDir(dataDir).start()) {
       node.client().kv().put(KEY, VALUE);

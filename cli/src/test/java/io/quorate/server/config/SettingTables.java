@@ -15,13 +15,6 @@ public final class SettingTables {
     return SettingCatalog.ALL.stream().map(SettingTables::row).toList();
   }
 
-  /** Returns the former and the current key of every renamed setting. */
-  public static List<List<String>> renamed() {
-    return RenamedSettings.CURRENT_NAMES.entrySet().stream()
-        .map(keys -> List.of("`" + keys.getKey() + "`", "`" + keys.getValue() + "`"))
-        .toList();
-  }
-
   /**
    * Returns the alternative setting names that are accepted so that configuration examples written
    * for other products also work.

@@ -4,7 +4,6 @@ import io.quorate.client.TlsOptions;
 import io.quorate.harness.HarnessException;
 import io.quorate.json.Json;
 import io.quorate.server.config.IntendedRole;
-import io.quorate.server.config.RenamedSettings;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -219,10 +218,7 @@ public record ClusterFile(
   public ClusterFile withSettings(Map<String, String> added, Collection<String> removed) {
     var all = new LinkedHashMap<>(settings);
     all.keySet().removeAll(removed);
-    var replaced = added.keySet().stream().map(RenamedSettings::currentName).toList();
-    all.keySet()
-        .removeIf(
-            key -> !added.containsKey(key) && replaced.contains(RenamedSettings.currentName(key)));
+
     all.putAll(added);
     return new ClusterFile(directory, basePort, all, nodes, mirrors, tls);
   }

@@ -104,13 +104,6 @@ class ClusterFileTest {
   }
 
   @Test
-  void aSettingReplacesTheValueSavedUnderItsFormerName() {
-    var file = ClusterFile.of(directory, 1, 0, 7400, Map.of("backup.keep", "3"));
-    var added = Map.of("backup.retention", "5");
-    assertEquals(added, file.withSettings(added, List.of()).settings());
-  }
-
-  @Test
   void changesTheBasePortOfAllNodes() {
     var settings = Map.of("preset", "wan");
     assertEquals(

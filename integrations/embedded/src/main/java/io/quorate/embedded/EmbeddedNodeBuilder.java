@@ -5,7 +5,6 @@ import io.quorate.server.ServerNodes;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.config.RenamedSettings;
 import io.quorate.server.node.ServerNode;
 import io.quorate.server.security.TransportSecurity;
 import io.quorate.status.NodeState;
@@ -290,14 +289,14 @@ public final class EmbeddedNodeBuilder {
    */
   private NodeConfig config(Path directory) throws IOException {
     Map<String, String> effective = new TreeMap<>(settings);
-    DEFAULTS.forEach((key, value) -> putDefault(effective, key, value));
+    DEFAULTS.forEach(effective::putIfAbsent);
     effective.put("node.data_dir", directory.toString());
     effective.putIfAbsent(NAME, directory.toAbsolutePath().getFileName().toString());
     if (!effective.containsKey("listen.base_port")) {
       effective.putAll(FreePortFinder.of(effective.getOrDefault(HOST, "127.0.0.1")));
       // A new node normally delays bootstrapping, in case an existing cluster contacts it. No
       // cluster can know these newly chosen ports, so skip the delay.
-      putDefault(effective, "membership.bootstrap_delay", "0s");
+      effective.putIfAbsent("membership.bootstrap_delay", "0s");
     }
     if (joinAddress != null) {
       // Asking the member for its name needs the TLS settings, so load them with a placeholder.
@@ -313,16 +312,6 @@ public final class EmbeddedNodeBuilder {
     }
     effective.put(MEMBERS, config.node().name() + "=" + config.grpcAddress());
     return NodeConfig.load(null, Map.of(), effective);
-  }
-
-  /**
-   * Sets a configuration key to a default value, unless the user has already set that key. A
-   * renamed key also counts as set if the user gave its former name.
-   */
-  private static void putDefault(Map<String, String> settings, String key, String value) {
-    if (!settings.containsKey(RenamedSettings.formerName(key))) {
-      settings.putIfAbsent(key, value);
-    }
   }
 
   private static String fetchNodeName(String address, NodeConfig config) {

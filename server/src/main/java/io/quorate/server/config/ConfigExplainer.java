@@ -46,7 +46,7 @@ public final class ConfigExplainer {
 
   /**
    * Returns the report as a JSON document of the form {@code
-   * {"settings":[{"key","value","source","environment","meaning"}],"obsolete":[…],"meaning":{…}}}.
+   * {"settings":[{"key","value","source","environment","meaning"}],"warnings":[…],"meaning":{…}}}.
    */
   public static ObjectNode explainJson(
       @Nullable Path file,
@@ -66,7 +66,7 @@ public final class ConfigExplainer {
           .put("environment", key.environmentName())
           .put("meaning", key.description());
     }
-    settings.warnings().forEach(document.putArray("obsolete")::add);
+    settings.warnings().forEach(document.putArray("warnings")::add);
     document.set("meaning", new ConfigAnalysis(NodeConfig.of(settings, sources), rate).json());
     return document;
   }

@@ -1,14 +1,12 @@
 package io.quorate.server.config;
 
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** Extracts settings from environment variables. */
 final class EnvironmentSettings {
@@ -43,13 +41,7 @@ final class EnvironmentSettings {
    */
   static List<RawSettingValue> read(Map<String, String> environment, List<String> problems) {
     Map<String, String> names = new HashMap<>();
-    Stream.of(
-            CompatibilityAliases.names(),
-            ObsoleteSettings.REASONS.keySet(),
-            List.of(ObsoleteSettings.HTTP_TOKEN),
-            RenamedSettings.CURRENT_NAMES.keySet())
-        .flatMap(Collection::stream)
-        .forEach(name -> names.put(Setting.environmentName(name), name));
+    CompatibilityAliases.names().forEach(name -> names.put(Setting.environmentName(name), name));
     CompatibilityAliases.FIELDS.forEach(
         (field, name) -> names.put("REPLICATION_" + field.toUpperCase(Locale.ROOT), name));
     List<String> keys = SettingCatalog.ALL.stream().map(Setting::environmentName).toList();

@@ -23,7 +23,7 @@ final class ResolvedSettings {
   /**
    * Creates an empty set of values.
    *
-   * @param warnings warnings about settings that have no effect or were given by a former name
+   * @param warnings warnings about settings that have no effect
    */
   ResolvedSettings(List<String> warnings) {
     this.warnings = warnings;

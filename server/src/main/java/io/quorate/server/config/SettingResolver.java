@@ -4,7 +4,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -62,15 +61,9 @@ final class SettingResolver {
     return byKey(EnvironmentSettings.read(variables, problems));
   }
 
-  /**
-   * Returns the values of one configuration source by key, after translating aliases and old
-   * setting names to current keys.
-   */
+  /** Returns the values of one configuration source by key, after translating aliases. */
   private Map<String, RawSettingValue> byKey(Collection<RawSettingValue> source) {
-    Map<String, RawSettingValue> values =
-        new LinkedHashMap<>(CompatibilityAliases.resolve(source, problems));
-    RenamedSettings.translate(values, warnings, problems);
-    return values;
+    return CompatibilityAliases.resolve(source, problems);
   }
 
   private boolean isSet(Setting<?> key) {
@@ -158,11 +151,7 @@ final class SettingResolver {
     for (Map<String, RawSettingValue> layer : layers()) {
       layer.forEach(
           (name, given) -> {
-            if (name.equals(ObsoleteSettings.HTTP_TOKEN)) {
-              problems.add(ObsoleteSettings.httpTokenError(given.source()));
-            } else if (ObsoleteSettings.REASONS.containsKey(name)) {
-              warnings.add(ObsoleteSettings.warning(name, given.source()));
-            } else if (!keys.contains(name)) {
+            if (!keys.contains(name)) {
               problems.add(
                   "%s: unknown key%s (%s)"
                       .formatted(name, SettingNameSuggestions.advice(name, keys), given.source()));

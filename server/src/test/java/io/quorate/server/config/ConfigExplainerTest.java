@@ -179,12 +179,13 @@ class ConfigExplainerTest {
   }
 
   @Test
-  void reportsObsoleteSettings() throws IOException {
-    Map<String, String> old = Map.of("raft.step_down_wait", "2s");
+  void reportsSettingsThatHaveNoEffect() {
+    Map<String, String> ignored = Map.of("REPLICATION_ROLE", "master");
     assertContains(
-        explain(old, WriteRate.ASSUMED), "raft.step_down_wait (--set raft.step_down_wait) has no");
-    JsonNode json = ConfigExplainer.explainJson(file, ENVIRONMENT, old, WriteRate.ASSUMED);
-    assertEquals(1, json.get("obsolete").size());
+        ConfigExplainer.explain(file, ignored, Map.of(), WriteRate.ASSUMED),
+        "REPLICATION_ROLE has no effect");
+    JsonNode json = ConfigExplainer.explainJson(file, ignored, Map.of(), WriteRate.ASSUMED);
+    assertEquals(1, json.get("warnings").size());
   }
 
   @Test

@@ -244,33 +244,11 @@ class NodeConfigTest {
   @ParameterizedTest
   @EnumSource(Preset.class)
   void everyPresetCanReadTheLargestLogEntry(Preset preset) {
-    // The entry size limit was configurable before version 1.0.0, so an existing log may contain
-    // entries of this size.
+
     int largestEntryBytes = 2 << 20;
     assertTrue(TuningConstants.of(preset).appenderBytes() >= 2L * largestEntryBytes);
     assertTrue(
         largestEntryBytes >= Math.max(TuningConstants.ENTRY_BYTES, Limits.TRANSACTION_BYTES));
-  }
-
-  @Test
-  void obsoleteKeysDoNotPreventStartup() throws IOException {
-    Path file = write("raft:\n  log_cache_bytes: nonsense\n");
-    Map<String, String> environment = Map.of("QUORATE_TRANSFER_CHUNK_BYTES", "1MiB");
-    NodeConfig config = NodeConfig.load(file, environment, with("raft.staging_timeout", "30s"));
-    assertEquals(
-        List.of(
-            "raft.staging_timeout (--set raft.staging_timeout) has no effect since 1.0.0 and may be"
-                + " removed: new members join as learners, which do not delay membership changes",
-            "transfer.chunk_bytes (QUORATE_TRANSFER_CHUNK_BYTES) has no effect since 1.0.0 and may"
-                + " be removed: checkpoints are sent in chunks of 1 MiB",
-            "raft.log_cache_bytes ("
-                + file
-                + ":2) has no effect since 1.0.0 and may be removed: the preset determines this"
-                + " value"),
-        config.warnings());
-    assertTrue(
-        SettingCatalog.ALL.stream()
-            .noneMatch(key -> ObsoleteSettings.REASONS.containsKey(key.name())));
   }
 
   @Test
