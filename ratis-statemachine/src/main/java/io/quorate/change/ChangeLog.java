@@ -61,8 +61,8 @@ public final class ChangeLog {
   private static final int MAX_TRIMMED_PER_ENTRY = 16;
 
   /**
-   * The bytes that closing a segment counts toward the work limit of an entry. This was the size of
-   * the segment's key and value in entry version 7, and must not follow their current size.
+   * The bytes that closing a segment counts toward the work limit of an entry. The value is part of
+   * the entry version, so it must not follow the size of the stored segment.
    */
   private static final int SEGMENT_WORK_BYTES = 9 + 24;
 
@@ -252,9 +252,8 @@ public final class ChangeLog {
             .setDocument(document)
             .setDeleted(deleted)
             .setPartial(partial);
-    // The flag keeps a watcher from erasing the vector by writing the document back. Changes
-    // without a revision must keep the size that they had in older releases.
-    if (!newVectorHash.equals(Hash128.ZERO) && document.getRevision() != 0) {
+    // The flag keeps a watcher from erasing the vector by writing the document back.
+    if (!newVectorHash.equals(Hash128.ZERO)) {
       change.getDocumentBuilder().setVectorOmitted(true);
     }
     if (!oldVectorHash.equals(newVectorHash)) {

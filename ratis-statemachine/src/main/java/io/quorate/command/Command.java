@@ -16,8 +16,9 @@ public sealed interface Command {
       permits KvOperation, LeaseOperation, SessionOperation, DocumentOperation {}
 
   /**
-   * Returns the lowest {@link Entry#version} that may contain this command. Releases that support
-   * only earlier versions cannot read it.
+   * Returns the lowest {@link Entry#version} that may contain this command. A command that a later
+   * release adds, or extends with a field, returns the version of that release. The leader then
+   * rejects it until all members are upgraded.
    */
   default int minEntryVersion() {
     return 1;
@@ -56,41 +57,21 @@ public sealed interface Command {
   record ExpireLeases(int limit) implements Command {}
 
   /** Deletes at most {@code limit} keys whose time to live has passed at the entry's timestamp. */
-  record ExpireKeys(int limit) implements Command {
-    @Override
-    public int minEntryVersion() {
-      return Entry.REVISIONS;
-    }
-  }
+  record ExpireKeys(int limit) implements Command {}
 
   record ExpireSessions(int limit) implements Command {}
 
   /** Discards at most {@code limit} expired idempotency keys and their recorded results. */
-  record ExpireIdempotencyKeys(int limit) implements Command {
-    @Override
-    public int minEntryVersion() {
-      return Entry.IDEMPOTENCY_KEYS;
-    }
-  }
+  record ExpireIdempotencyKeys(int limit) implements Command {}
 
   /** Deletes at most {@code limit} documents that belong to dropped collections. */
-  record DeleteDropped(int limit) implements Command {
-    @Override
-    public int minEntryVersion() {
-      return Entry.DOCUMENTS;
-    }
-  }
+  record DeleteDropped(int limit) implements Command {}
 
   /**
    * Continues to build an added index or to delete a dropped one. It processes at most {@code
    * limit} documents or index records.
    */
-  record MaintainIndexes(int limit) implements Command {
-    @Override
-    public int minEntryVersion() {
-      return Entry.DOCUMENT_UPDATES;
-    }
-  }
+  record MaintainIndexes(int limit) implements Command {}
 
   /**
    * Registers the name and addresses of a node.
@@ -191,22 +172,12 @@ public sealed interface Command {
    * A command that changes the set of in-sync replicas and how many of them must store each write.
    * It must be the only command in its log entry.
    */
-  record SetReplicas(ReplicaSet replicas) implements Command {
-    @Override
-    public int minEntryVersion() {
-      return Entry.REPLICA_SETS;
-    }
-  }
+  record SetReplicas(ReplicaSet replicas) implements Command {}
 
   /** Changes users, roles or tokens, or turns access control on or off. */
   record ChangeAuth(AuthChange change) implements Command {
     public ChangeAuth {
       change = AuthChangeValidator.canonical(change);
-    }
-
-    @Override
-    public int minEntryVersion() {
-      return Entry.ACCESS_CONTROL;
     }
 
     /** Returns only the kind of the change, because the change may contain a token's hash. */

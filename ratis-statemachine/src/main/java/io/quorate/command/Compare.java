@@ -68,12 +68,4 @@ public record Compare(
   public Bytes requiredValue() {
     return Objects.requireNonNull(value);
   }
-
-  /** Returns the lowest {@link Entry#version} that can express this condition. */
-  int minEntryVersion() {
-    if (target == Target.REVISION || target == Target.CREATE_REVISION) {
-      return Entry.REVISIONS;
-    }
-    return collection.isEmpty() ? 1 : Entry.DOCUMENTS;
-  }
 }

@@ -23,14 +23,6 @@ public sealed interface DocumentOperation extends Command.Operation {
     public CreateCollection {
       collection = DocumentValidator.normalize(collection);
     }
-
-    @Override
-    public int minEntryVersion() {
-      if (collection.hasEmbedder()) {
-        return Entry.DOCUMENT_UPDATES;
-      }
-      return collection.getTextFieldsCount() > 0 ? Entry.TEXT_FIELDS : Entry.DOCUMENTS;
-    }
   }
 
   /**
@@ -60,11 +52,6 @@ public sealed interface DocumentOperation extends Command.Operation {
         embedder = DocumentValidator.normalize(embedder);
       }
     }
-
-    @Override
-    public int minEntryVersion() {
-      return Entry.DOCUMENT_UPDATES;
-    }
   }
 
   record DropCollection(String name) implements DocumentOperation {
@@ -90,20 +77,6 @@ public sealed interface DocumentOperation extends Command.Operation {
             "document \"%s\" occurs twice; only an upsert may repeat an ID".formatted(repeated));
       }
       checkSize(bytes(documents));
-    }
-
-    @Override
-    public int minEntryVersion() {
-      for (Document document : documents) {
-        if (MetadataValueOrder.isNested(document.getMetadata())) {
-          return Entry.DOCUMENT_UPDATES;
-        }
-      }
-      return Math.max(
-          precondition.minEntryVersion(),
-          documents.isEmpty() || repeatedId(documents) != null
-              ? Entry.FLEXIBLE_BATCHES
-              : Entry.DOCUMENTS);
     }
 
     private static @Nullable String repeatedId(List<Document> documents) {
@@ -164,15 +137,6 @@ public sealed interface DocumentOperation extends Command.Operation {
     }
 
     @Override
-    public int minEntryVersion() {
-      if (Filter.of(filter).substringSearches() > 0) {
-        return Entry.DOCUMENT_UPDATES;
-      }
-      return Math.max(
-          precondition.minEntryVersion(), ids.isEmpty() ? Entry.FLEXIBLE_BATCHES : Entry.DOCUMENTS);
-    }
-
-    @Override
     public int bytes() {
       return size(ids, filter);
     }
@@ -213,11 +177,6 @@ public sealed interface DocumentOperation extends Command.Operation {
     }
 
     @Override
-    public int minEntryVersion() {
-      return Entry.DOCUMENT_UPDATES;
-    }
-
-    @Override
     public int bytes() {
       return size(ids, set) + size(unset);
     }
@@ -253,10 +212,5 @@ public sealed interface DocumentOperation extends Command.Operation {
               + Limits.DOCUMENTS
               + " are allowed; split it into smaller batches");
     }
-  }
-
-  @Override
-  default int minEntryVersion() {
-    return Entry.DOCUMENTS;
   }
 }

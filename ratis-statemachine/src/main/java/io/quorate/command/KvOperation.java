@@ -1,7 +1,6 @@
 package io.quorate.command;
 
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A client operation on keys. */
@@ -77,11 +76,6 @@ public sealed interface KvOperation extends Command.Operation {
       return ttlMs;
     }
 
-    @Override
-    public int minEntryVersion() {
-      return ttlMs == 0 ? precondition.minEntryVersion() : Entry.REVISIONS;
-    }
-
     /**
      * Returns whether this is a simple put: it has no precondition, has no lease, and does not
      * return the previous value. Such a put succeeds regardless of the stored keys and leases.
@@ -104,11 +98,6 @@ public sealed interface KvOperation extends Command.Operation {
 
     public Delete(Bytes key) {
       this(key, Precondition.NONE, false);
-    }
-
-    @Override
-    public int minEntryVersion() {
-      return precondition.minEntryVersion();
     }
 
     @Override
@@ -217,18 +206,6 @@ public sealed interface KvOperation extends Command.Operation {
                 .formatted(Limits.DOCUMENTS, documents));
       }
       return bytes;
-    }
-
-    @Override
-    public int minEntryVersion() {
-      int version =
-          compares.stream()
-              .mapToInt(Compare::minEntryVersion)
-              .reduce(replay == null ? 1 : Entry.IDEMPOTENCY_KEYS, Math::max);
-      return Stream.of(then, otherwise)
-          .flatMap(List::stream)
-          .mapToInt(step -> step instanceof Command operation ? operation.minEntryVersion() : 1)
-          .reduce(version, Math::max);
     }
   }
 }

@@ -50,8 +50,7 @@ public final class Limits {
 
   /**
    * The maximum number of metadata and filter values in a write. A list counts as one value plus
-   * its elements. The limit is checked when a write is proposed but not when it is applied, because
-   * log entries from older releases may exceed it.
+   * its elements. The limit is checked only when a write is proposed.
    */
   public static final int WRITE_VALUES = 100_000;
 

@@ -86,9 +86,4 @@ public record Precondition(boolean absent, long version, long createRevision, lo
   public boolean isNone() {
     return !absent && version == 0 && createRevision == 0 && revision == 0;
   }
-
-  /** Returns the lowest {@link Entry#version} that can express this precondition. */
-  public int minEntryVersion() {
-    return revision == 0 ? 1 : Entry.REVISIONS;
-  }
 }

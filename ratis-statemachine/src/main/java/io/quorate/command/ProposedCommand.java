@@ -104,21 +104,4 @@ public record ProposedCommand(
             sessionId, sequence, acknowledged, command, wire, user, idempotencyKey)
         : this;
   }
-
-  /** Returns the lowest {@link Entry#version} that can express this command and its restriction. */
-  public int minEntryVersion() {
-    int version = requester.restricted() ? Entry.ACCESS_CONTROL : 1;
-    return Math.max(
-        command.minEntryVersion(), idempotencyKey == null ? version : Entry.IDEMPOTENCY_KEYS);
-  }
-
-  /**
-   * Returns this command for an entry of the given version. In a version without owners, an
-   * unrestricted command creates a session or lease that has no owner.
-   */
-  public ProposedCommand forEntryVersion(int version) {
-    return version >= Entry.ACCESS_CONTROL || requester.restricted()
-        ? this
-        : new ProposedCommand(sessionId, sequence, acknowledged, command, wire);
-  }
 }

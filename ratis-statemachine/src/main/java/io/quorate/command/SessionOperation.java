@@ -4,8 +4,7 @@ package io.quorate.command;
 public sealed interface SessionOperation extends Command.Operation {
   /**
    * Opens a client session. If {@code sessionId} is 0, the ID is derived from the command's log
-   * position. Log entries older than version {@link Entry#EXPLICIT_SESSION_IDS} always derive the
-   * ID.
+   * position.
    */
   record Open(String client, long sessionId) implements SessionOperation {
     public Open {
@@ -45,11 +44,6 @@ public sealed interface SessionOperation extends Command.Operation {
                 + "/"
                 + sequence);
       }
-    }
-
-    @Override
-    public int minEntryVersion() {
-      return sessionId == 0 ? Entry.IDEMPOTENCY_KEYS : 1;
     }
   }
 }

@@ -109,9 +109,7 @@ record DocumentRecord(
 
   /** Decodes the fields that contain the given paths, and counts that as work of a log entry. */
   Fields fields(Set<String> paths, Batch batch) {
-    // A log without revisions has no nested metadata either. Decoding the roots of dotted paths
-    // would change the work that its entries count.
-    return fields(batch.revision() == 0 ? paths : MetadataPaths.withRoots(paths), batch.budget());
+    return fields(MetadataPaths.withRoots(paths), batch.budget());
   }
 
   /**

@@ -2,7 +2,6 @@ package io.quorate.document;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.DocumentOperation;
-import io.quorate.command.Entry;
 import io.quorate.command.Filter;
 import io.quorate.command.MetadataValueOrder;
 import io.quorate.command.Precondition;
@@ -47,10 +46,8 @@ public final class DocumentTable {
    * Creates an empty collection.
    *
    * @param number a collection number that has never been used in this log
-   * @param entryVersion the log entry version, which selects the text analyzer so that all members
-   *     choose the same one
    */
-  public Result create(DocumentOperation.CreateCollection create, long number, int entryVersion) {
+  public Result create(DocumentOperation.CreateCollection create, long number) {
     String name = create.collection().getName();
     if (StoredCollection.find(batch, name) != null) {
       return new Result.Rejected(
@@ -58,7 +55,7 @@ public final class DocumentTable {
     }
     Collection options =
         create.collection().toBuilder().setCreateRevision(batch.revision()).build();
-    if (options.getTextFieldsCount() > 0 && entryVersion >= Entry.TEXT_ANALYZER_2) {
+    if (options.getTextFieldsCount() > 0) {
       options = options.toBuilder().setAnalyzer(2).build();
     }
     new StoredCollection(number, options).write(batch);
@@ -169,7 +166,7 @@ public final class DocumentTable {
       DocumentRecord old = DocumentRecord.find(batch, collection.keyOf(id));
       long version = old == null ? 0 : old.version();
       long createRevision = old == null ? 0 : old.createRevision();
-      long revision = old == null || batch.revision() == 0 ? 0 : old.revision();
+      long revision = old == null ? 0 : old.revision();
       if (!precondition.isSatisfiedBy(version, createRevision, revision)) {
         return precondition.rejection(
             "document \"%s\" of %s".formatted(id, collection.options().getName()),
@@ -195,7 +192,7 @@ public final class DocumentTable {
         new DocumentRecord(
             old == null ? 1 : old.version() + 1,
             batch.revision(),
-            old == null || batch.revision() == 0 ? batch.revision() : old.createRevision(),
+            old == null ? batch.revision() : old.createRevision(),
             vectorHash,
             vector,
             Bytes.wrap(document.getMetadata().toByteArray()));
@@ -350,12 +347,7 @@ public final class DocumentTable {
     }
     new FieldIndex(collection).update(batch, id, old, Fields.getDefaultInstance());
     updateVectorMapping(collection, id, old.vector(), Hash128.ZERO);
-    Document.Builder deleted = old.describe(id);
-    if (batch.revision() == 0) {
-      // The size of the change counts as work, so it must be the same as in older releases.
-      deleted.clearRevision().clearCreateRevision();
-    }
-    effects.deleted(collection.options().getName(), deleted.build(), old.vector());
+    effects.deleted(collection.options().getName(), old.describe(id).build(), old.vector());
   }
 
   private void adjustDocumentCount(StoredCollection collection, int delta) {

@@ -152,7 +152,6 @@ final class CommandApplier {
     private final DocumentTable documents;
     private final IdempotencyTable idempotency;
     private boolean digestMarked;
-    private int entryVersion;
 
     /** The user of the command that is being executed. */
     private Requester requester = Requester.NONE;
@@ -166,13 +165,8 @@ final class CommandApplier {
     }
 
     List<AppliedCommand> apply(Entry entry) {
-      if (entry.version() >= Entry.BOUNDED_WORK) {
-        batch.budget().enforce();
-      }
       changes.beginEntry(batch, changeLimits());
-      sessions.beginEntry(entry.version());
       revisions.beginEntry(entry, batch);
-      entryVersion = entry.version();
       for (ProposedCommand proposed : entry.commands()) {
         if (proposed.command() instanceof KvOperation.Put put) {
           headers.prefetch(put.key());
@@ -241,9 +235,8 @@ final class CommandApplier {
       var applied = withRevision(result);
       OperationResult recorded = ResultCodec.encode(applied);
       sessions.record(proposed, recorded, batch);
-      recordDeleteTargets(proposed, result);
-      changes.endOperation(
-          batch, ordinal, revisions.current(batch), proposed.requestId(), recorded);
+      changes.deleteTargets(DeleteTargets.of(proposed.command(), result));
+      changes.endOperation(batch, ordinal, revisions.last(), proposed.requestId(), recorded);
       return applied;
     }
 
@@ -276,16 +269,16 @@ final class CommandApplier {
       if (changes.hasDataChanges()) {
         var _ = revisions.take(batch);
       }
-      changes.endOperation(batch, ordinal, revisions.current(batch), null, null);
+      changes.endOperation(batch, ordinal, revisions.last(), null, null);
       return finished;
     }
 
     private AppliedCommand applyWithoutSession(ProposedCommand proposed, int ordinal) {
       Result result = executeWithinBudget(proposed, ordinal);
-      recordDeleteTargets(proposed, result);
+      changes.deleteTargets(DeleteTargets.of(proposed.command(), result));
       RequestId answered = result.equals(Result.Rejected.DEFERRED) ? null : proposed.requestId();
       AppliedCommand applied = withRevision(result);
-      changes.endOperation(batch, ordinal, revisions.current(batch), answered, null);
+      changes.endOperation(batch, ordinal, revisions.last(), answered, null);
       return applied;
     }
 
@@ -357,7 +350,7 @@ final class CommandApplier {
         case SessionOperation.Resolve resolve ->
             sessions.resolve(resolve, proposed, batch, sessionLimits());
         case DocumentOperation.CreateCollection create ->
-            documents.create(create, derivedId(ordinal), entryVersion);
+            documents.create(create, derivedId(ordinal));
         case DocumentOperation.DropCollection drop -> documents.drop(drop);
         case DocumentOperation.Put put -> atomically(() -> documents.put(put));
         case DocumentOperation.Delete delete ->
@@ -426,21 +419,13 @@ final class CommandApplier {
       }
     }
 
-    private void recordDeleteTargets(ProposedCommand proposed, Result result) {
-      if (entryVersion >= Entry.DELETE_TARGETS) {
-        changes.deleteTargets(DeleteTargets.of(proposed.command(), result));
-      }
-    }
-
     private static Result done(Runnable effect) {
       effect.run();
       return new Result.Done();
     }
 
     private long sessionId(SessionOperation.Open open, int ordinal) {
-      return entryVersion >= Entry.EXPLICIT_SESSION_IDS && open.sessionId() != 0
-          ? open.sessionId()
-          : derivedId(ordinal);
+      return open.sessionId() != 0 ? open.sessionId() : derivedId(ordinal);
     }
 
     /**

@@ -142,7 +142,7 @@ public final class Engine implements AutoCloseable {
     this.stored = head;
     this.durable = head.applied();
     this.trimmedTo = head.firstChange();
-    this.entryVersion = entryVersion(store, head);
+    this.entryVersion = entryVersion(store);
     List<DigestMark> marks = digestMarks();
     this.lastMark = marks.isEmpty() ? null : marks.getLast();
   }
@@ -167,19 +167,10 @@ public final class Engine implements AutoCloseable {
     }
   }
 
-  private static int entryVersion(RocksStore store, StateSummary head) {
-    return entryVersion(store, head.replicas() == null ? 1 : Entry.REPLICA_SETS);
-  }
-
-  /**
-   * Returns the highest applied log entry version recorded in the store.
-   *
-   * @param fallback the value to return if the store was written by an older release that did not
-   *     record the version
-   */
-  static int entryVersion(RocksStore store, int fallback) {
+  /** Returns the highest applied entry version, which the store records only if it exceeds 1. */
+  static int entryVersion(RocksStore store) {
     Bytes stored = store.get(ColumnFamily.META, Keyspace.ENTRY_VERSION_KEY);
-    return stored == null ? fallback : ByteBuffer.wrap(stored.array()).getInt();
+    return stored == null ? 1 : ByteBuffer.wrap(stored.array()).getInt();
   }
 
   private StateSummary load(CommandApplier loaded) {
@@ -233,7 +224,7 @@ public final class Engine implements AutoCloseable {
 
   /**
    * Returns the revision of the last write, or the base of a later jump. Later writes have higher
-   * revisions. Until the log has revisions, this is the applied index.
+   * revisions.
    */
   public long revision() {
     return head.revision();

@@ -14,10 +14,6 @@ import java.util.OptionalLong;
 /**
  * Assigns a revision to each operation that changes a key, a document or a collection.
  *
- * <p>The counter starts at the index of the first entry of version {@link Entry#REVISIONS}, so that
- * it exceeds the revisions that older records derive from their log indexes. From then on it runs
- * for entries of every version, which is safe because all members have applied that first entry.
- *
  * <p>A promotion or a restore may discard writes whose revisions clients have seen. The counter
  * therefore jumps in each new epoch, to the wall-clock time in nanoseconds or to the entry's {@link
  * Entry#revisionBase}, whichever is higher. A history that makes less than one write per nanosecond
@@ -35,10 +31,10 @@ final class RevisionCounter {
   /** The epoch of a state that was restored, which differs from every real epoch. */
   private static final long RESTORED = 0;
 
-  /** The last revision, or 0 if the log has no revisions yet. */
-  private long last;
+  /** The last revision. As in etcd, an empty store has revision 1. */
+  private long last = 1;
 
-  private long epoch;
+  private long epoch = 1;
 
   /** The revision after the jump for {@link #epoch}. Higher revisions belong to that epoch. */
   private long epochBase;
@@ -52,9 +48,7 @@ final class RevisionCounter {
 
   RevisionCounter(StateReader state) {
     Bytes stored = state.get(ColumnFamily.META, Keyspace.REVISION_KEY);
-    if (stored == null) {
-      epoch = state.get(ColumnFamily.META, Keyspace.ORIGIN_KEY) == null ? 1 : RESTORED;
-    } else {
+    if (stored != null) {
       last = BigEndianLongs.get(stored.array(), 0);
       epoch = BigEndianLongs.get(stored.array(), 8);
       epochBase = BigEndianLongs.get(stored.array(), 16);
@@ -63,13 +57,6 @@ final class RevisionCounter {
 
   long last() {
     return last;
-  }
-
-  /**
-   * Returns the last revision, or the index of the batch's entry if the log has no revisions yet.
-   */
-  long current(Batch batch) {
-    return last != 0 ? last : batch.index();
   }
 
   /** See {@link StateView#skipJumps}. */
@@ -102,15 +89,11 @@ final class RevisionCounter {
   }
 
   void beginEntry(Entry entry, Batch batch) {
-    if (last == 0 && entry.version() < Entry.REVISIONS) {
-      return;
-    }
-    raise(current(batch));
     jumpFrom = last;
     raise(entry.revisionBase());
     long current = TermHistory.epochOf(batch.term());
-    // The entry that starts an epoch has an old version, no time and no writes.
-    if (current != epoch && (entry.version() >= Entry.REVISIONS || entry.wallMs() != 0)) {
+    // The entry that starts an epoch has no time and no writes.
+    if (current != epoch && entry.wallMs() != 0) {
       raise(Math.clamp(entry.wallMs(), 0, MAX_WALL_MS) * REVISIONS_PER_MS);
       epoch = current;
       epochBase = last;
@@ -130,10 +113,8 @@ final class RevisionCounter {
   /** Assigns {@link Batch#revision} to the current operation, and returns it. */
   long take(Batch batch) {
     long revision = batch.revision();
-    if (revision != 0) {
-      raise(revision);
-      batch.setRevision(revision + 1);
-    }
+    raise(revision);
+    batch.setRevision(revision + 1);
     return revision;
   }
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * A new summary is published for every entry.
  *
  * @param replicas the primary and the in-sync set, or null if the group commits by majority
- * @param lastRevision the value of the revision counter, or 0 if the log has no revisions yet
+ * @param revision the value of the revision counter
  * @param revisionEpoch the last epoch for which the revision counter needs no jump
  * @param epochBaseRevision the revision after that epoch's jump
  * @param firstChange the counter of the oldest retained change
@@ -33,7 +33,7 @@ record StateSummary(
     @Nullable ReplicaSet replicas,
     AuthPolicy authPolicy,
     Hash128 digestRoot,
-    long lastRevision,
+    long revision,
     long revisionEpoch,
     long epochBaseRevision,
     long firstChange,
@@ -47,10 +47,6 @@ record StateSummary(
     boolean hasIndexTasks,
     long nodesIndex) {
 
-  long revision() {
-    return lastRevision != 0 ? lastRevision : Math.max(0, applied.index());
-  }
-
   StateSummary advancedTo(TermIndex position, TermHistory newHistory) {
     return new StateSummary(
         position,
@@ -60,7 +56,7 @@ record StateSummary(
         replicas,
         authPolicy,
         digestRoot,
-        lastRevision,
+        revision,
         revisionEpoch,
         epochBaseRevision,
         firstChange,

@@ -70,7 +70,7 @@ public record StateVerification(
       return new StateVerification(
           position.applied(),
           position.timeMs(),
-          Engine.entryVersion(store, 1),
+          Engine.entryVersion(store),
           root.toString(),
           reader.keys,
           reader.documents,

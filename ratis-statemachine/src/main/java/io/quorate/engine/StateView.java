@@ -128,7 +128,7 @@ public final class StateView implements AutoCloseable {
 
   /**
    * Returns the revision of the last write, or the base of a later jump. Later writes have higher
-   * revisions. Until the log has revisions, this is the applied index.
+   * revisions.
    */
   public long revision() {
     return head.revision();

@@ -73,7 +73,7 @@ public final class LeaseTable {
     // later ExpireLeases commands delete the rest.
     lease =
         moveExpiry(lease, Math.min(lease.expiresMs(), batch.timeMs()))
-            .withState(batch.revision() == 0 ? Lease.State.EXPIRED : Lease.State.REVOKED);
+            .withState(Lease.State.REVOKED);
     write(lease);
     return deleteKeys(lease, Limits.KEYS_PER_CHUNK);
   }
@@ -131,7 +131,7 @@ public final class LeaseTable {
       if (deleted > 0 && batch.budget().isExhausted()) {
         break;
       }
-      effects.deleteKey(key, batch.revision() != 0 && ending.state() == Lease.State.EXPIRED);
+      effects.deleteKey(key, ending.state() == Lease.State.EXPIRED);
       deleted++;
     }
     Lease lease = Objects.requireNonNull(Lease.read(batch, ending.id()));

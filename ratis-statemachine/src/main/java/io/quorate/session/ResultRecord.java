@@ -21,10 +21,9 @@ import java.util.Map;
  *
  * <p>There are two stored formats. A per-entry record contains all results that one log entry
  * produced for the session: {@code acknowledged:8}, followed by {@code sequence:8 length:4
- * OperationResult} for each result. A per-operation record is {@code kind:1 index:8 acknowledged:8
- * OperationResult}, where kind 1 is a tombstone. Version 1 entries write only per-operation
- * records. Tombstones always use that format, because a resolve may name a sequence number far
- * ahead, which would keep a shared record from being deleted.
+ * OperationResult} for each result. A tombstone is {@code acknowledged:8 index:8}. It has a record
+ * of its own, because a resolve may name a sequence number far ahead, which would keep a shared
+ * record from being deleted.
  *
  * <p>Every record includes the session's acknowledged sequence number at the time of writing, which
  * avoids rewriting the session header for each operation. That number is never lost, because the
@@ -37,7 +36,7 @@ import java.util.Map;
 record ResultRecord(Bytes key, List<Long> sequences, int bytes, Hash128 hash) {
   private static final int ACKNOWLEDGED_BYTES = 8;
   private static final int RESULT_HEADER_BYTES = 12;
-  private static final int SINGLE_HEADER_BYTES = 17;
+  private static final int TOMBSTONE_BYTES = 16;
 
   ResultRecord {
     sequences = List.copyOf(sequences);
@@ -85,17 +84,10 @@ record ResultRecord(Bytes key, List<Long> sequences, int bytes, Hash128 hash) {
     }
   }
 
-  /** Encodes the outcome of a single operation as a record of its own. */
-  static Bytes encodeSingle(long acknowledged, RecordedResult recorded) {
-    OperationResult result = recorded.result();
-    byte[] tail = result == null ? new byte[0] : result.toByteArray();
+  /** Encodes a tombstone that is written at the given log index. */
+  static Bytes encodeTombstone(long acknowledged, long index) {
     return Bytes.wrap(
-        ByteBuffer.allocate(SINGLE_HEADER_BYTES + tail.length)
-            .put((byte) (result == null ? 1 : 0))
-            .putLong(recorded.index())
-            .putLong(acknowledged)
-            .put(tail)
-            .array());
+        ByteBuffer.allocate(TOMBSTONE_BYTES).putLong(acknowledged).putLong(index).array());
   }
 
   /**
@@ -108,7 +100,7 @@ record ResultRecord(Bytes key, List<Long> sequences, int bytes, Hash128 hash) {
 
   /** Creates the descriptor of a stored result record by parsing its sequence numbers. */
   static ResultRecord of(Bytes key, Bytes stored, Hash128 hash) {
-    if (Keyspace.isSessionResult(key)) {
+    if (Keyspace.isSessionTombstone(key)) {
       return new ResultRecord(key, List.of(Keyspace.secondNumber(key)), stored.size(), hash);
     }
     var sequences = new ArrayList<Long>();
@@ -125,34 +117,31 @@ record ResultRecord(Bytes key, List<Long> sequences, int bytes, Hash128 hash) {
    * Extracts from a stored result record the sequence number up to which the client had
    * acknowledged its results.
    */
-  static long acknowledged(Bytes key, Bytes stored) {
-    return ByteBuffer.wrap(stored.array()).getLong(Keyspace.isSessionResult(key) ? 9 : 0);
+  static long acknowledged(Bytes stored) {
+    return ByteBuffer.wrap(stored.array()).getLong(0);
   }
 
   /** Extracts the result with the given sequence number from this record's stored bytes. */
   RecordedResult find(long sequence, Bytes stored) {
     ByteBuffer buffer = ByteBuffer.wrap(stored.array());
-    if (Keyspace.isSessionResult(key)) {
-      boolean tombstone = buffer.get() != 0;
-      long index = buffer.getLong();
-      return recorded(index, tombstone, buffer.position(SINGLE_HEADER_BYTES));
+    if (Keyspace.isSessionTombstone(key)) {
+      return new RecordedResult(buffer.getLong(ACKNOWLEDGED_BYTES), null);
     }
     buffer.position(ACKNOWLEDGED_BYTES);
     while (buffer.hasRemaining()) {
       long found = buffer.getLong();
       int length = buffer.getInt();
       if (found == sequence) {
-        return recorded(
-            Keyspace.secondNumber(key), false, buffer.limit(buffer.position() + length));
+        return recorded(Keyspace.secondNumber(key), buffer.limit(buffer.position() + length));
       }
       buffer.position(buffer.position() + length);
     }
     throw new CorruptStateException("session result record has no result for sequence " + sequence);
   }
 
-  private static RecordedResult recorded(long index, boolean tombstone, ByteBuffer result) {
+  private static RecordedResult recorded(long index, ByteBuffer result) {
     try {
-      return new RecordedResult(index, tombstone ? null : OperationResult.parseFrom(result));
+      return new RecordedResult(index, OperationResult.parseFrom(result));
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptStateException("cannot decode a session result: " + e.getMessage());
     }

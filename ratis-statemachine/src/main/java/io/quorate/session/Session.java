@@ -65,11 +65,10 @@ final class Session {
           Bytes record = value.bytes();
           Hash128 hash = hasher.compute(ColumnFamily.SESSION, key, record.array());
           session.add(ResultRecord.of(key, record, hash));
-          session.acknowledged =
-              Math.max(session.acknowledged, ResultRecord.acknowledged(key, record));
+          session.acknowledged = Math.max(session.acknowledged, ResultRecord.acknowledged(record));
           return true;
         };
-    state.scanPrefix(ColumnFamily.SESSION, Keyspace.sessionResults(id), results);
+    state.scanPrefix(ColumnFamily.SESSION, Keyspace.sessionTombstones(id), results);
     state.scanPrefix(ColumnFamily.SESSION, Keyspace.sessionEntries(id), results);
     session.storedAcknowledged = session.acknowledged;
     return session;

@@ -3,7 +3,6 @@ package io.quorate.session;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
-import io.quorate.command.Entry;
 import io.quorate.command.Limits;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Requester;
@@ -49,12 +48,6 @@ public final class SessionTable {
   private final LinkedHashMap<Long, Session> cache = new LinkedHashMap<>(16, 0.75f, true);
   private int cachedResults;
 
-  /**
-   * Whether the log entry being applied uses the newer storage format, with one {@link
-   * ResultRecord} per session instead of one per operation.
-   */
-  private boolean recordPerEntry;
-
   /** The key of the result record that the current log entry read most recently. */
   private @Nullable Bytes lastReadKey;
 
@@ -71,14 +64,6 @@ public final class SessionTable {
   public SessionTable(SessionChangeListener effects, Consumer<String> onDenied) {
     this.effects = effects;
     this.onDenied = onDenied;
-  }
-
-  /**
-   * Selects the storage format for operation results, based on the format version of the log entry
-   * that is about to be applied.
-   */
-  public void beginEntry(int version) {
-    recordPerEntry = version >= Entry.RESULTS_PER_ENTRY;
   }
 
   /**
@@ -219,14 +204,12 @@ public final class SessionTable {
 
   private void addResult(
       Session session, long sequence, @Nullable OperationResult result, Batch batch) {
-    if (recordPerEntry && result != null) {
+    if (result != null) {
       session.addPending(sequence, result);
       dirtySessions.add(session);
     } else {
-      Bytes key = Keyspace.sessionResult(session.id, sequence);
-      Bytes record =
-          ResultRecord.encodeSingle(
-              session.acknowledged, new RecordedResult(batch.index(), result));
+      Bytes key = Keyspace.sessionTombstone(session.id, sequence);
+      Bytes record = ResultRecord.encodeTombstone(session.acknowledged, batch.index());
       session.add(ResultRecord.of(key, record, store(key, record, batch)));
     }
     session.storedAcknowledged = session.acknowledged;

@@ -19,7 +19,7 @@ import java.nio.charset.StandardCharsets;
  *          'a'                            → AuthPolicy (auth.proto); absent until the policy is first changed
  * session  'h' sessionId:8                → expires:8 opened:8 acknowledged:8 flags:1 [ownerLength:2 owner] client
  *          'i' sessionId:8 index:8        → the session's results from one log entry; see ResultRecord
- *          'r' sessionId:8 sequence:8     → the result of one operation, written by version 1 entries
+ *          'r' sessionId:8 sequence:8     → tombstone of a canceled operation; see ResultRecord
  *          'e' expires:8 sessionId:8      → (empty)          sessions by expiration time
  *          'k' user 0x00 idempotency key  → expires:8 index:8 hashLength:1 requestHash OperationResult
  *          'x' expires:8 key of a 'k' record → (empty)       idempotency keys by expiration time
@@ -35,7 +35,7 @@ import java.nio.charset.StandardCharsets;
  *          'p'                            → SetReplicas (log.proto): the in-sync set
  * meta     'f'                            → disk format version:4
  *          'a'                            → applied term:8 index:8 time:8
- *          'v'                            → highest applied log entry version:4
+ *          'v'                            → highest applied log entry version:4; absent if it is 1
  *          'r'                            → last revision:8, epoch of the last revision jump:8, revision after that jump:8
  *          'j' revision:8                 → the revision:8 from which the counter jumped to this one
  *          't'                            → lower bound on the expiration times of keys:8, keys with a time to live:8
@@ -89,7 +89,7 @@ public final class Keyspace {
 
   /**
    * The key of the access control policy. It is in the lease column family because digests and
-   * scrubs cover that family, also while some members run an older release.
+   * scrubs cover that family.
    */
   public static final Bytes AUTH_POLICY_KEY = Bytes.utf8("a");
 
@@ -125,23 +125,16 @@ public final class Keyspace {
     return key('h', sessionId);
   }
 
-  /**
-   * Returns the key prefix of a session's stored results in the format with one record per
-   * operation.
-   */
-  public static Bytes sessionResults(long sessionId) {
+  /** Returns the key prefix of a session's tombstones. */
+  public static Bytes sessionTombstones(long sessionId) {
     return key('r', sessionId);
   }
 
-  public static Bytes sessionResult(long sessionId, long sequence) {
+  public static Bytes sessionTombstone(long sessionId, long sequence) {
     return key('r', sessionId, sequence);
   }
 
-  /**
-   * Returns whether the key belongs to the stored result of a single session operation, as built by
-   * {@link #sessionResult}.
-   */
-  public static boolean isSessionResult(Bytes key) {
+  public static boolean isSessionTombstone(Bytes key) {
     return key.array()[0] == 'r';
   }
 

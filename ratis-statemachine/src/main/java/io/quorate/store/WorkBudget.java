@@ -9,8 +9,8 @@ import java.util.Locale;
  *
  * <p>The count decides results, so it must be the same on every node. It covers logical reads and
  * writes and never depends on time, caches or the layout of files. <b>The limits, the weights and
- * the places that report work are part of entry version 7: changing any of them needs a new entry
- * version.</b>
+ * the places that report work are part of the entry version: changing any of them needs a new
+ * one.</b>
  *
  * <p>Only used by the apply thread.
  */
@@ -37,7 +37,6 @@ public final class WorkBudget {
   private static final long VALUE_COMPARED = UNIT / 4;
   private static final long VECTOR_COMPONENT = UNIT / 128;
 
-  private boolean enforced;
   private long used;
 
   // These counters track the work done by the operation that is being applied.
@@ -47,14 +46,6 @@ public final class WorkBudget {
   private long recordsWritten;
   private long bytesWritten;
   private long values;
-
-  /**
-   * Enables the work limits for this log entry. Entries written before the limits were introduced
-   * are applied without them.
-   */
-  public void enforce() {
-    enforced = true;
-  }
 
   /** Starts a new operation by resetting the per-operation work counters. */
   public void beginOperation() {
@@ -124,8 +115,7 @@ public final class WorkBudget {
    * additional records and bytes.
    */
   public boolean isExhaustedAfter(long records, long bytes) {
-    return enforced
-        && used - usedBefore + records * UNIT + bytes * BYTE_WRITTEN >= OPERATION_UNITS * UNIT;
+    return used - usedBefore + records * UNIT + bytes * BYTE_WRITTEN >= OPERATION_UNITS * UNIT;
   }
 
   /**
@@ -133,7 +123,7 @@ public final class WorkBudget {
    * be postponed to a later entry.
    */
   public boolean isEntryFull() {
-    return enforced && used >= ENTRY_UNITS * UNIT;
+    return used >= ENTRY_UNITS * UNIT;
   }
 
   /**

@@ -62,7 +62,7 @@ class ChangeLogTest extends EngineFixture {
   }
 
   @Test
-  void closingASegmentCountsTheSameWorkAsInEntryVersion7(@TempDir Path other) {
+  void closingASegmentCountsAFixedAmountOfWork(@TempDir Path other) {
     var limits = new ChangeLogRetention(1_000_000, 1_000_000, 6_400, false);
     try (RocksStore store = new StateDirectory(other).open(StoreOptions.SMALL)) {
       ChangeLog log = ChangeLog.open(store);
@@ -73,7 +73,7 @@ class ChangeLogTest extends EngineFixture {
 
       var second = new Batch(store, 1, 2, 101, 101, new RecordHasher());
       WorkBudget budget = second.budget();
-      budget.enforce();
+
       log.beginEntry(second, limits);
       // A unit is 1,024 written bytes, and the segment counts as one record of 33 bytes.
       long remaining = WorkBudget.OPERATION_UNITS - 2;
@@ -100,11 +100,9 @@ class ChangeLogTest extends EngineFixture {
   }
 
   @Test
-  void recordsADeleteOfAnAbsentKeySinceEntryVersion7() {
+  void recordsADeleteOfAnAbsentKey() {
     var delete = ProposedCommand.of(new KvOperation.Delete(Bytes.utf8("absent")));
-    var old = new Entry(Entry.DELETE_TARGETS - 1, 1, 1, List.of(delete));
-    var _ = driver.engine.apply(1, ++driver.index, old);
-    assertEquals(List.of(), changes(0));
+
     driver.entry(delete);
     Change change = changes(0).getFirst().change();
     assertEquals("absent", change.getDeleteTargets(0).getKey().toStringUtf8());
@@ -165,9 +163,9 @@ class ChangeLogTest extends EngineFixture {
   void readsCanStartAndEndWithinAnEntry() {
     ProposedCommand put =
         ProposedCommand.of(new KvOperation.Put(Bytes.utf8("a"), Bytes.wrap(new byte[1 << 20])));
-    applyWithoutWorkBudget(Collections.nCopies(7, put));
+    applyInOneEntry(Collections.nCopies(7, put));
     driver.put("b", "1");
-    applyWithoutWorkBudget(Collections.nCopies(3, put));
+    applyInOneEntry(Collections.nCopies(3, put));
     for (long from = 0; from <= 11; from++) {
       long first = Math.max(1, from);
       assertEquals(
@@ -180,12 +178,9 @@ class ChangeLogTest extends EngineFixture {
     assertEquals(List.of(), counters(12, 1000));
   }
 
-  /**
-   * Applies the commands as a single log entry. The entry uses a format from before the work budget
-   * existed, so no command is deferred.
-   */
-  private void applyWithoutWorkBudget(List<ProposedCommand> commands) {
-    var entry = new Entry(Entry.BOUNDED_WORK - 1, driver.timeMs, driver.timeMs, commands);
+  /** Applies the puts as one tentative entry, so that none of them is deferred. */
+  private void applyInOneEntry(List<ProposedCommand> commands) {
+    var entry = new Entry(Entry.VERSION, driver.timeMs, driver.timeMs, commands, true, 0);
     var _ = driver.engine.apply(1, ++driver.index, entry);
   }
 

@@ -6,9 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.command.Command;
 import io.quorate.command.DocumentOperation;
-import io.quorate.command.Entry;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.KvOperation;
 import io.quorate.command.Limits;
@@ -123,21 +121,6 @@ class DocumentUpdateTest extends EngineFixture {
   void rejectsInvalidPaths() {
     for (String path : List.of("a..b", "a.", "a.$b", "a.".repeat(17) + "a", "x", "x.y")) {
       assertThrows(InvalidCommandException.class, () -> update(Map.of(path, 1), "x"), path);
-    }
-  }
-
-  @Test
-  void newFeaturesNeedTheNewEntryVersion() {
-    var nested = Document.newBuilder().setId("d").setMetadata(fields(Map.of("a", Map.of())));
-    var contains = fields(Map.of("a", Map.of("$contains", "x")));
-    var embedded = Collection.newBuilder().setName("c").setDimension(1).setEmbedder(EMBEDDER);
-    for (Command command :
-        List.of(
-            new DocumentOperation.Put("c", List.of(nested.build()), Precondition.NONE),
-            new DocumentOperation.Delete("c", List.of("d"), Precondition.NONE, contains),
-            new DocumentOperation.CreateCollection(embedded.build()),
-            new KvOperation.Transaction(List.of(), List.of(update(Map.of())), List.of()))) {
-      assertEquals(Entry.DOCUMENT_UPDATES, command.minEntryVersion(), command::toString);
     }
   }
 

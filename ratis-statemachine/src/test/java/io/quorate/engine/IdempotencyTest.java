@@ -281,6 +281,5 @@ class IdempotencyTest {
         InvalidCommandException.class, () -> new ProposedCommand(1, 1, 0, PUT).with(key("a")));
     assertThrows(
         InvalidCommandException.class, () -> keyed("a", new SessionOperation.Resolve(1, 1)));
-    assertThrows(InvalidCommandException.class, () -> new Entry(8, 1, 1, List.of(keyed("a", PUT))));
   }
 }

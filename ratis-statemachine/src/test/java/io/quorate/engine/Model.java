@@ -31,15 +31,14 @@ final class Model {
   final TreeMap<Long, Lease> leases = new TreeMap<>();
   final TreeMap<Long, Session> sessions = new TreeMap<>();
 
-  /** The last revision, or 0 before the first entry that has revisions. */
-  long revision;
+  /** The last revision. */
+  long revision = 1;
 
   /** Whether the current operation has written or deleted a key. */
   private boolean changed;
 
   long index;
-  int version;
-  boolean groupsResults;
+
   long timeMs;
 
   static final class Lease {
@@ -93,13 +92,9 @@ final class Model {
 
   List<AppliedCommand> apply(long atIndex, Entry entry) {
     index = atIndex;
-    version = entry.version();
-    groupsResults = version >= Entry.RESULTS_PER_ENTRY;
+
     long elapsedMs = entry.timeMs() - timeMs;
     timeMs = entry.timeMs();
-    if (revision == 0 && version >= Entry.REVISIONS) {
-      revision = index;
-    }
     keys.replaceAll((key, record) -> current(record, elapsedMs));
     var results = new ArrayList<AppliedCommand>();
     for (int i = 0; i < entry.commands().size(); i++) {
@@ -138,21 +133,13 @@ final class Model {
     AppliedCommand applied = run(proposed, ordinal);
     if (!session.ended) {
       session.results.put(sequence, applied);
-      if (groupsResults) {
-        session.addToGroup(index, sequence);
-      } else {
-        session.addOwnGroup(sequence);
-      }
+      session.addToGroup(index, sequence);
     }
     return applied;
   }
 
   /** Returns a record as a read reports it after some time has passed. */
-  private KeyValue current(KeyValue record, long elapsedMs) {
-    return revision == 0 ? record : withRevisions(record, elapsedMs);
-  }
-
-  static KeyValue withRevisions(KeyValue record, long elapsedMs) {
+  private static KeyValue current(KeyValue record, long elapsedMs) {
     return new KeyValue(
         record.key(),
         record.value(),
@@ -171,7 +158,7 @@ final class Model {
     }
     changed = false;
     Result result = execute(proposed, ordinal);
-    boolean hasRevision = revision != 0 && changed && !(result instanceof Result.Rejected);
+    boolean hasRevision = changed && !(result instanceof Result.Rejected);
     return new AppliedCommand(result, index, false, hasRevision ? ++revision : 0);
   }
 
@@ -257,7 +244,7 @@ final class Model {
       }
       case Command.ChangeAuth _ -> throw new UnsupportedOperationException();
       case SessionOperation.Open open -> {
-        long id = version >= 3 && open.sessionId() != 0 ? open.sessionId() : derived;
+        long id = open.sessionId() != 0 ? open.sessionId() : derived;
         var session = new Session();
         session.expiresMs = timeMs + sessionTtlMs + sessionTtlMs / 16;
         sessions.put(id, session);
@@ -294,7 +281,7 @@ final class Model {
       return new Result.Rejected(Result.Reason.NOT_FOUND, "", old == null ? 0 : old.version());
     }
     long version = old == null ? 1 : old.version() + 1;
-    long next = revision == 0 ? 0 : revision + 1;
+    long next = revision + 1;
     long createRevision = old == null ? next : old.createRevision();
     long ttlMs = put.ttlMs() == 0 ? KeyValue.NO_TTL : put.ttlMs();
     keys.put(

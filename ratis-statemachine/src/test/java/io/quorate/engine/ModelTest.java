@@ -61,7 +61,6 @@ class ModelTest {
 
   private static Entry settings() {
     return new Entry(
-        1,
         1_000,
         1_000,
         List.of(ProposedCommand.of(new Command.Configure(500, 0, 0, TTL_MS, MAX_RESULTS, 0))));
@@ -70,7 +69,7 @@ class ModelTest {
   private static void compare(Model model, Engine engine) {
     try (StateView view = engine.view()) {
       assertEquals(
-          model.keys.values().stream().map(record -> Model.withRevisions(record, 0)).toList(),
+          List.copyOf(model.keys.values()),
           view.scan(Bytes.EMPTY, Bytes.EMPTY, 0, 1 << 30, false).records());
       assertEquals(
           List.copyOf(model.leases.keySet()),

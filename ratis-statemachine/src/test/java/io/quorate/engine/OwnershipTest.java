@@ -2,14 +2,12 @@ package io.quorate.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
-import io.quorate.command.InvalidCommandException;
 import io.quorate.command.KvOperation;
 import io.quorate.command.LeaseOperation;
 import io.quorate.command.ProposedCommand;
@@ -160,10 +158,9 @@ class OwnershipTest extends EngineFixture {
   }
 
   @Test
-  void onlyEntryVersion8NamesTheUser() {
+  void anEntryNamesTheUser() {
     var commands = List.of(ProposedCommand.of(PUT).by(ALICE));
     var entry = new Entry(1, 1, commands);
     assertEquals(entry, EntryCodec.decode(EntryCodec.encode(entry)));
-    assertThrows(InvalidCommandException.class, () -> new Entry(7, 1, 1, commands));
   }
 }

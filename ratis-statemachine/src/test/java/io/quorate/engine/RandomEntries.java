@@ -29,9 +29,6 @@ final class RandomEntries {
   private long timeMs = 1_000;
   private long lastRevision;
 
-  /** How many more entries have a version without revisions, as before an upgrade. */
-  private int entriesBeforeUpgrade = 60;
-
   private static final class Client {
     final long session;
     long next = 1;
@@ -53,17 +50,7 @@ final class RandomEntries {
     for (int i = 1 + random.nextInt(12); i > 0; i--) {
       commands.add(proposed());
     }
-    int version = 1 + random.nextInt(isUpgraded() ? Entry.VERSION : Entry.REVISIONS - 1);
-    entriesBeforeUpgrade--;
-    return new Entry(
-        commands.stream().mapToInt(ProposedCommand::minEntryVersion).reduce(version, Math::max),
-        timeMs,
-        timeMs + 5,
-        commands);
-  }
-
-  private boolean isUpgraded() {
-    return entriesBeforeUpgrade <= 0;
+    return new Entry(timeMs, timeMs + 5, commands);
   }
 
   void observe(List<AppliedCommand> results) {
@@ -100,7 +87,7 @@ final class RandomEntries {
   }
 
   private Command internal() {
-    if (isUpgraded() && random.nextInt(4) == 0) {
+    if (random.nextInt(4) == 0) {
       return new Command.ExpireKeys(1 + random.nextInt(3));
     }
     return switch (random.nextInt(8)) {
@@ -157,7 +144,7 @@ final class RandomEntries {
   }
 
   private KvOperation.Put put(Precondition precondition) {
-    if (isUpgraded() && random.nextInt(4) == 0) {
+    if (random.nextInt(4) == 0) {
       return new KvOperation.Put(
           key(), value(), precondition, 0, random.nextBoolean(), 1 + random.nextInt(1_000));
     }
@@ -183,7 +170,7 @@ final class RandomEntries {
     var target = pick(List.of(Compare.Target.values()));
     var relation = pick(List.of(Compare.Relation.values()));
     if (target == Compare.Target.REVISION || target == Compare.Target.CREATE_REVISION) {
-      return isUpgraded() ? new Compare(key(), target, relation, revision(), null) : compare();
+      return new Compare(key(), target, relation, revision(), null);
     }
     return target == Compare.Target.VALUE
         ? new Compare(key(), target, relation, 0, value())
@@ -213,7 +200,7 @@ final class RandomEntries {
       case 0 -> Precondition.ABSENT;
       case 1 -> Precondition.version(1 + random.nextInt(4));
       case 2 -> new Precondition(false, random.nextInt(3), 1 + random.nextInt(40));
-      case 3 -> isUpgraded() ? Precondition.revision(revision()) : Precondition.NONE;
+      case 3 -> Precondition.revision(revision());
       default -> Precondition.NONE;
     };
   }

@@ -24,7 +24,6 @@ import io.quorate.command.Result;
 import io.quorate.proto.internal.v1.Change;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
-import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.GetDocuments;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.StateDirectory;
@@ -107,28 +106,27 @@ class RevisionTest extends EngineFixture {
 
   @Test
   void documentsAreComparedByRevision() {
-    revisions(
-        1, new Entry(Entry.REVISIONS - 1, 1, 1, proposed(CREATE, putDocument(Precondition.NONE))));
-    assertEquals(1, document().getRevision());
-    var swap = putDocument(Precondition.revision(1));
-    assertEquals(List.of(3L, 0L), revisions(swap, swap));
-    assertEquals(1, document().getCreateRevision());
+    revisions(CREATE, putDocument(Precondition.NONE));
+    assertEquals(3, document().getRevision());
+    var swap = putDocument(Precondition.revision(3));
+    assertEquals(List.of(4L, 0L), revisions(swap, swap));
+    assertEquals(3, document().getCreateRevision());
     var compare =
-        new Compare("c", Bytes.utf8("d"), Compare.Target.REVISION, Compare.Relation.EQUAL, 3, null);
+        new Compare("c", Bytes.utf8("d"), Compare.Target.REVISION, Compare.Relation.EQUAL, 4, null);
     var guarded =
         new KvOperation.Transaction(
             List.of(compare), List.of(putDocument(Precondition.NONE)), List.of());
-    assertEquals(List.of(4L, 0L), revisions(guarded, guarded));
-    assertEquals(4, ((Result.Rejected) driver.run(swap)).currentRevision());
+    assertEquals(List.of(5L, 0L), revisions(guarded, guarded));
+    assertEquals(5, ((Result.Rejected) driver.run(swap)).currentRevision());
   }
 
   @Test
-  void jumpsOnceInEachEpochWhateverTheEntryVersion() {
+  void jumpsOnceInEachEpoch() {
     revisions(PUT);
-    revisions(EPOCH_2, new Entry(Entry.REPLICA_SETS, 0, 0, proposed(new Command.Noop())));
+    revisions(EPOCH_2, new Entry(0, 0, proposed(new Command.Noop())));
     assertTrue(driver.engine.needsRevisionJump(EPOCH_2));
     long base = WALL_MS * 1_000_000;
-    assertEquals(List.of(base + 1), revisions(EPOCH_2, new Entry(1, 1, WALL_MS, proposed(PUT))));
+    assertEquals(List.of(base + 1), revisions(EPOCH_2, new Entry(1, WALL_MS, proposed(PUT))));
     assertFalse(driver.engine.needsRevisionJump(EPOCH_2 + 1));
     driver.engine.flush();
     driver.close();
@@ -157,27 +155,6 @@ class RevisionTest extends EngineFixture {
     try (Engine engine = Engine.open(copies.resolve("state"), StoreOptions.SMALL)) {
       var expire = new Entry(driver.timeMs + 10, WALL_MS, proposed(new Command.ExpireKeys(1)));
       assertEquals(WALL_MS * 1_000_000 + 1, engine.apply(1, 2, expire).getFirst().revision());
-    }
-  }
-
-  @Test
-  void oldEntryVersionsRejectTheNewFields() {
-    var revision = Precondition.revision(1);
-    var compare = new Compare(KEY, Compare.Target.CREATE_REVISION, Compare.Relation.EQUAL, 1, null);
-    for (Command command :
-        List.of(
-            putWithTtl(KEY, 1),
-            new KvOperation.Put(KEY, Bytes.EMPTY, revision, 0, false),
-            new KvOperation.Delete(KEY, revision, false),
-            new KvOperation.Transaction(List.of(compare), List.of(), List.of()),
-            new KvOperation.Transaction(List.of(), List.of(), List.of(putWithTtl(KEY, 1))),
-            putDocument(revision),
-            new DocumentOperation.Delete("c", List.of("d"), revision, Fields.getDefaultInstance()),
-            new Command.ExpireKeys(1))) {
-      assertThrows(
-          InvalidCommandException.class,
-          () -> new Entry(Entry.REVISIONS - 1, 1, 1, proposed(command)),
-          command::toString);
     }
   }
 

@@ -8,13 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
-import io.quorate.command.Entry;
 import io.quorate.command.KvOperation;
 import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
 import io.quorate.command.SessionOperation;
-import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -347,7 +345,7 @@ class SessionTest extends EngineFixture {
   @Test
   void opensASessionWithTheRequestedId() {
     long id = 0x7123_4567_89ab_cdefL;
-    assertEquals(id, openSession(Entry.VERSION, id));
+    assertEquals(id, openSession(id));
     driver.run(id, 1, 0, PUT);
     assertTrue(
         Driver.reasonIs(
@@ -357,20 +355,13 @@ class SessionTest extends EngineFixture {
   }
 
   @Test
-  void olderEntriesDeriveTheSessionIdFromTheLogIndex() {
-    long requested = 0x7123_4567_89ab_cdefL;
-    assertEquals(4096, openSession(Entry.EXPLICIT_SESSION_IDS - 1, requested));
-    assertEquals(requested, openSession(Entry.EXPLICIT_SESSION_IDS, requested));
-    assertEquals(3 * 4096, openSession(1, 0));
-    assertEquals(4 * 4096, openSession(Entry.EXPLICIT_SESSION_IDS, 0));
+  void derivesTheSessionIdFromTheLogIndexIfNoneIsRequested() {
+    assertEquals(4096, openSession(0));
+    assertEquals(2 * 4096, openSession(0));
   }
 
-  private long openSession(int version, long id) {
-    driver.index++;
-    driver.timeMs++;
-    var open = ProposedCommand.of(new SessionOperation.Open("test", id));
-    var entry = new Entry(version, driver.timeMs, driver.timeMs, List.of(open));
-    var result = driver.engine.apply(1, driver.index, entry).getFirst().result();
+  private long openSession(long id) {
+    var result = driver.run(new SessionOperation.Open("test", id));
     return ((Result.SessionOpened) result).sessionId();
   }
 }

@@ -70,20 +70,14 @@ class WorkBudgetTest {
   }
 
   @Test
-  void anEntryOfAnOlderVersionHasNoBudget() {
-    assertInstanceOf(Result.DocumentsPut.class, runAsVersion6(put(0, 100, tags(0))));
-    assertEquals(100, documents());
-  }
-
-  @Test
   void rejectsASmallUpsertThatReplacesExpensiveDocuments() {
-    runAsVersion6(put(0, 100, tags(0)));
+    putOneByOne("c", documents(0, 100, tags(0)));
     assertTooLarge(driver.run(put(0, 100, Fields.getDefaultInstance())));
   }
 
   @Test
   void rejectsAnAtomicDeleteOfExpensiveDocuments() {
-    runAsVersion6(put(0, 100, tags(0)));
+    putOneByOne("c", documents(0, 100, tags(0)));
     assertTooLarge(
         driver.run(
             new DocumentOperation.Delete(
@@ -96,7 +90,7 @@ class WorkBudgetTest {
     driver.run(
         new DocumentOperation.CreateCollection(Collection.newBuilder().setName("lists").build()));
     Fields lists = lists(1, 1000, 0);
-    runAsVersion6(new DocumentOperation.Put("lists", documents(0, 200, lists), Precondition.NONE));
+    putOneByOne("lists", documents(0, 200, lists));
     Fields filter =
         Fields.newBuilder()
             .addFields(Field.newBuilder().setName("f0").setValue(Value.newBuilder().setInteger(-1)))
@@ -263,7 +257,7 @@ class WorkBudgetTest {
 
   @Test
   void aPartialDeleteReportsTheRemainingIds() {
-    runAsVersion6(put(0, 100, tags(0)));
+    putOneByOne("c", documents(0, 100, tags(0)));
     var first = deletePartially(ids(0, 100));
     assertEquals(100 - first.deleted(), first.remaining());
     assertTrue(first.remaining() > 0);
@@ -274,14 +268,12 @@ class WorkBudgetTest {
   }
 
   @Test
-  void theLargestDocumentOfAnOlderVersionCanBeDeleted() {
-    runAsVersion6(
-        put(
-            0,
-            1,
-            tags(0).toBuilder()
-                .addAllFields(lists(200, 1000, 0).getFieldsList().subList(1, 200))
-                .build()));
+  void theLargestDocumentCanBeDeleted() {
+    Fields largest =
+        tags(0).toBuilder()
+            .addAllFields(lists(200, 1000, 0).getFieldsList().subList(1, 200))
+            .build();
+    putOneByOne("c", documents(0, 1, largest));
     var filter = Fields.newBuilder();
     for (int i = 0; i < 200; i++) {
       filter.addFieldsBuilder().setName("f" + i).getValueBuilder().setInteger(1);
@@ -333,11 +325,11 @@ class WorkBudgetTest {
     return Bytes.utf8("key-" + (100 + number));
   }
 
-  private Result runAsVersion6(Command command) {
-    var entry =
-        new Entry(
-            Entry.TEXT_FIELDS, driver.timeMs, driver.timeMs, List.of(ProposedCommand.of(command)));
-    return driver.engine.apply(1, ++driver.index, entry).getFirst().result();
+  private void putOneByOne(String collection, List<Document> documents) {
+    for (Document document : documents) {
+      var put = new DocumentOperation.Put(collection, List.of(document), Precondition.NONE);
+      assertInstanceOf(Result.DocumentsPut.class, driver.run(put));
+    }
   }
 
   private long documents() {

@@ -179,7 +179,7 @@ public final class WorstCaseEntryBench {
   }
 
   private void measure(String name, Command... commands) {
-    byte[] encoded = EntryCodec.encode(entry(Entry.VERSION, commands));
+    byte[] encoded = EntryCodec.encode(entry(commands));
     var threads = ManagementFactory.getThreadMXBean();
     long began = threads.getCurrentThreadCpuTime();
     Result result = engine.apply(1, ++index, EntryCodec.decode(encoded)).getLast().result();
@@ -193,20 +193,26 @@ public final class WorstCaseEntryBench {
             : result.getClass().getSimpleName());
   }
 
-  /**
-   * Applies a command that prepares data for a measurement. The command is encoded in an older log
-   * entry format, because the current format limits how much work one entry may do.
-   */
+  /** Applies a command that prepares data, one document at a time to stay within the work limit. */
   private void store(Command command) {
-    var _ = engine.apply(1, ++index, entry(Entry.TEXT_FIELDS, command));
+    if (command instanceof DocumentOperation.Put put && put.documents().size() > 1) {
+      put.documents()
+          .forEach(
+              document ->
+                  store(
+                      new DocumentOperation.Put(
+                          put.collection(), List.of(document), Precondition.NONE)));
+    } else {
+      var _ = engine.apply(1, ++index, entry(command));
+    }
   }
 
   private void create(Collection.Builder collection) {
     store(new DocumentOperation.CreateCollection(collection.build()));
   }
 
-  private static Entry entry(int version, Command... commands) {
-    return new Entry(version, 1, 1, List.of(commands).stream().map(ProposedCommand::of).toList());
+  private static Entry entry(Command... commands) {
+    return new Entry(1, 1, List.of(commands).stream().map(ProposedCommand::of).toList());
   }
 
   private static Command put(String collection, int from, int to, Fields metadata) {

@@ -1,8 +1,5 @@
 package io.quorate.server.cluster;
 
-import io.quorate.command.Entry;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
 
 /**
@@ -15,7 +12,6 @@ import java.util.function.IntSupplier;
 public final class LogEntryVersions {
   private final IntSupplier applied;
   private volatile int commonVersion = 1;
-  private volatile CompletableFuture<Void> negotiation = new CompletableFuture<>();
 
   /**
    * Creates a tracker of the log entry format version that the leader may write. The initial
@@ -33,24 +29,11 @@ public final class LogEntryVersions {
   }
 
   /**
-   * Returns a future that completes when {@link #usable} is the newest version that all members
-   * support. The future is already complete if the log contains entries of the current version.
-   * Otherwise it completes when all members have responded, or after one second if a member is
-   * unresponsive.
-   */
-  public CompletableFuture<Void> negotiated() {
-    return usable() >= Entry.VERSION
-        ? CompletableFuture.completedFuture(null)
-        : negotiation.completeOnTimeout(null, 1, TimeUnit.SECONDS);
-  }
-
-  /**
    * Records the newest log entry format version that all members support, so that the leader can
    * start writing it.
    */
   public void setCommonVersion(int version) {
     commonVersion = Math.max(commonVersion, version);
-    negotiation.complete(null);
   }
 
   /**
@@ -59,8 +42,5 @@ public final class LogEntryVersions {
    */
   public void reset() {
     commonVersion = 1;
-    if (negotiation.isDone()) {
-      negotiation = new CompletableFuture<>();
-    }
   }
 }

@@ -235,7 +235,8 @@ public final class EpochTransition {
     }
     ReplicaSet initialSet = Objects.requireNonNull(group.origin().lineage()).founding();
     ProposedCommand first = ProposedCommand.of(new Command.SetReplicas(initialSet));
-    Entry entry = new Entry(Entry.REPLICA_SETS, 0, 0, List.of(first));
+    // Nothing has been negotiated yet, so use the version that every release supports.
+    Entry entry = new Entry(1, 0, 0, List.of(first), false, 0);
     CompletableFuture<CommittedEntry> logged = pending.add();
     NodeThreads.whenDone(
         logged,

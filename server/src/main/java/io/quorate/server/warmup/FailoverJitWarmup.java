@@ -219,8 +219,7 @@ public final class FailoverJitWarmup implements AutoCloseable {
                           RequestException.unavailable(
                               "forwarding is not supported during warm-up"))),
               new WriteValidator(WarmupClient.MESSAGE_BYTES),
-              new WriteReplyBuilder(leader.groupId(), leader.self(), _ -> 0),
-              () -> CompletableFuture.completedFuture(null));
+              new WriteReplyBuilder(leader.groupId(), leader.self(), _ -> 0));
       WarmupClient.write(
           writes, new NoReads(), new StaticTopology(), BURSTS, BURST_SIZE, this::isStopping);
     }

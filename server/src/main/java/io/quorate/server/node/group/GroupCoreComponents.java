@@ -1,6 +1,5 @@
 package io.quorate.server.node.group;
 
-import io.quorate.command.Entry;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.NodeStatus;
@@ -178,15 +177,7 @@ final class GroupCoreComponents {
                 config.election().fastFailover(),
                 witness ? ElectionPriority.WITNESS : config.election().priority(),
                 LoggerFactory.getLogger(FastFailover.class)));
-    // Once any promotion has taken place, the log entry format that was released together with the
-    // promotion feature is safe to use. Every node that can take part in a promotion supports that
-    // format.
-    this.versions =
-        new LogEntryVersions(
-            () ->
-                Math.max(
-                    state.query(Engine::entryVersion).orElse(1),
-                    replicator.origin().lineage() == null ? 1 : Entry.REPLICA_SETS));
+    this.versions = new LogEntryVersions(() -> state.query(Engine::entryVersion).orElse(1));
     this.proposer = resources.add(newProposer());
 
     metrics.raft(replicator, state);

@@ -56,11 +56,7 @@ final class RequestPipeline {
     this.diskFullPolicy = new DiskFullPolicy(core.replicator, core.node.disk()::space);
     core.resources.add(
         new InSyncSetManager(
-            core.replicator,
-            core.versions::usable,
-            core.proposer,
-            core.state,
-            AsyncCalls.VIRTUAL_THREADS));
+            core.replicator, core.proposer, core.state, AsyncCalls.VIRTUAL_THREADS));
     LeaderChangeNotifier leaderChanges = new LeaderChangeNotifier(core.replicator);
     this.writes = newWriteService(leaderChanges);
     this.embedders = core.resources.add(new Embedders(core.config.embedder()));
@@ -147,7 +143,6 @@ final class RequestPipeline {
             replicator.groupId(),
             core.node.profile().name(),
             index -> core.state.query(engine -> engine.termAt(index)).orElse(0L)),
-        core.versions::negotiated,
         this::writeRejection,
         this::isRecorded,
         core.node.authorizer());

@@ -1,7 +1,6 @@
 package io.quorate.server.replication.primary;
 
 import io.quorate.command.Command;
-import io.quorate.command.Entry;
 import io.quorate.command.ReplicaSet;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.Outcome;
@@ -21,7 +20,6 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,7 +45,6 @@ public final class InSyncSetManager implements AutoCloseable {
   private static final long MAX_CAUGHT_UP_LAG = 1000;
 
   private final Replicator replicator;
-  private final IntSupplier entryVersion;
   private final Proposer proposer;
   private final LocalState state;
   private final Executor flushExecutor;
@@ -70,19 +67,13 @@ public final class InSyncSetManager implements AutoCloseable {
   /**
    * Starts the polling thread.
    *
-   * @param entryVersion supplies the newest log entry version that all members can apply
    * @param flushExecutor an executor that may block, used to flush the state
    */
   public InSyncSetManager(
-      Replicator replicator,
-      IntSupplier entryVersion,
-      Proposer proposer,
-      LocalState state,
-      Executor flushExecutor) {
+      Replicator replicator, Proposer proposer, LocalState state, Executor flushExecutor) {
     this.state = state;
     this.flushExecutor = flushExecutor;
     this.replicator = replicator;
-    this.entryVersion = entryVersion;
     this.proposer = proposer;
     this.thread = new PeriodicTask("quorate-replicas", POLL_INTERVAL, this::poll);
     replicator.onLeadershipChange(thread::wake);
@@ -93,8 +84,7 @@ public final class InSyncSetManager implements AutoCloseable {
     current.ifPresent(this::flushIfChanged);
     if (!replicator.leadership().ready()
         || !(replicator.commitPolicy() instanceof PrimaryCommitPolicy policy)
-        || !policy.isLocalPrimary()
-        || entryVersion.getAsInt() < Entry.REPLICA_SETS) {
+        || !policy.isLocalPrimary()) {
       return;
     }
     Optional<ReplicaSet> next = next(policy, current);

@@ -2,7 +2,6 @@ package io.quorate.server.replication.promotion;
 
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.ClusterCodec;
-import io.quorate.command.Entry;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.PromotionStepReply;
@@ -326,7 +325,7 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
         byId.values().stream()
             .anyMatch(
                 reply ->
-                    reply.getUsableEntryVersion() >= Entry.RECORDED_MODE
+                    reply.getUsableEntryVersion() >= 1
                         || reply.getGroup().getHistory().getModeRecorded());
     Set<String> members = new HashSet<>(latestInSyncSet().members());
     group.peers().forEach(peer -> members.add(peer.id()));

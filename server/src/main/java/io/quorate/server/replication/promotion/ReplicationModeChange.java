@@ -1,6 +1,5 @@
 package io.quorate.server.replication.promotion;
 
-import io.quorate.command.Entry;
 import io.quorate.command.ReplicaSet;
 import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.proto.v1.PromotionReply;
@@ -101,7 +100,7 @@ record ReplicationModeChange(String mode, int syncQuorum) {
     if (!older.isEmpty()) {
       throw RequestException.refused(
           "the mode cannot be changed until all members are known to support log entry version %d, because an older Quorate release would keep using its configured mode; upgrade or start %s"
-              .formatted(Entry.RECORDED_MODE, states.names(older)));
+              .formatted(1, states.names(older)));
     }
   }
 

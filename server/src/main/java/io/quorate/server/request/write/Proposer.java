@@ -505,7 +505,7 @@ public final class Proposer implements AutoCloseable {
     for (Item item = firstItem; item != null; item = pollIfFits(batch, firstItem.retryBatchSize)) {
       queuedBytes.addAndGet(-item.bytes);
       if (item.transition(State.WAITING, State.SUBMITTED)) {
-        if (item.proposed.minEntryVersion() <= batch.version) {
+        if (item.proposed.command().minEntryVersion() <= batch.version) {
           batch.add(item);
         } else {
           fail(Stream.of(item), Proposer::unsupportedByMembers);
@@ -640,9 +640,9 @@ public final class Proposer implements AutoCloseable {
         // timestamps that other leaders have logged since.
         leadership.ready() ? clock.now() : lastLoggedMs.getAsLong(),
         wallMs.getAsLong(),
-        batch.items.stream().map(item -> item.proposed.forEntryVersion(batch.version)).toList(),
-        acknowledgesEarly && batch.version >= Entry.BOUNDED_WORK,
-        batch.version >= Entry.REVISIONS ? revisionBase.applyAsLong(leadership.term()) : 0);
+        batch.items.stream().map(item -> item.proposed).toList(),
+        acknowledgesEarly,
+        revisionBase.applyAsLong(leadership.term()));
   }
 
   private void failExpired() {

@@ -3,12 +3,10 @@ package io.quorate.server.request.write;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
-import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Requester;
 import io.quorate.command.Result;
 import io.quorate.command.ResultCodec;
-import io.quorate.command.SessionOperation;
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.Outcome;
@@ -23,7 +21,6 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestTrace;
 import io.quorate.server.api.RequestTrace.Phase;
 import io.quorate.server.api.WriteApi;
-import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.security.Authorizer;
@@ -52,7 +49,6 @@ public final class WriteService implements WriteApi {
   private final WriteApi forwarder;
   private final WriteValidator validator;
   private final WriteReplyBuilder replies;
-  private final Supplier<CompletableFuture<Void>> memberVersionsKnown;
   private final Supplier<Optional<WriteRejection>> rejection;
   private final Predicate<RequestId> isRecorded;
   private final Authorizer authorizer;
@@ -67,8 +63,7 @@ public final class WriteService implements WriteApi {
       WriteConcernWaiter concerns,
       WriteApi forwarder,
       WriteValidator validator,
-      WriteReplyBuilder replies,
-      Supplier<CompletableFuture<Void>> memberVersionsKnown) {
+      WriteReplyBuilder replies) {
     this(
         consensus,
         proposer,
@@ -76,7 +71,6 @@ public final class WriteService implements WriteApi {
         forwarder,
         validator,
         replies,
-        memberVersionsKnown,
         Optional::empty,
         _ -> false,
         Authorizer.DISABLED);
@@ -86,9 +80,6 @@ public final class WriteService implements WriteApi {
    * Creates the service that handles the client writes that this node receives.
    *
    * @param forwarder the handler for writes while this node is not the leader
-   * @param memberVersionsKnown supplies a future that completes once the leader knows which log
-   *     entry format each member supports. Opening a client session waits for this future, because
-   *     older Quorate releases assign session IDs differently
    * @param rejection supplies the reason to reject writes, or empty to accept them; evaluated once
    *     per batch of writes
    * @param isRecorded tests whether an idempotency key has a recorded result; may block
@@ -101,7 +92,6 @@ public final class WriteService implements WriteApi {
       WriteApi forwarder,
       WriteValidator validator,
       WriteReplyBuilder replies,
-      Supplier<CompletableFuture<Void>> memberVersionsKnown,
       Supplier<Optional<WriteRejection>> rejection,
       Predicate<RequestId> isRecorded,
       Authorizer authorizer) {
@@ -114,14 +104,13 @@ public final class WriteService implements WriteApi {
     this.forwarder = forwarder;
     this.validator = validator;
     this.replies = replies;
-    this.memberVersionsKnown = memberVersionsKnown;
   }
 
   @Override
   public List<CompletableFuture<WriteReply>> writeAll(
       List<WriteRequest> writes, RequestContext call, Executor replyExecutor) {
     if (!consensus.leadership().isLeader()) {
-      return proposer.entryVersion() >= Entry.REVISIONS
+      return proposer.entryVersion() >= Entry.VERSION
           ? forwarder.writeAll(writes, call, replyExecutor)
           : writes.stream().map(write -> forwardDuringUpgrade(write, call, replyExecutor)).toList();
     }
@@ -158,12 +147,7 @@ public final class WriteService implements WriteApi {
         item.lingerUntil = lingerUntil;
         RequestTrace trace = call.traceOf(write);
         var proposalDone = trace == null ? item.future : ProposalTrace.follow(item, trace);
-        if (dependsOnVersion(proposed) && !memberVersionsKnown.get().isDone()) {
-          NodeThreads.watch(
-              memberVersionsKnown.get().thenRun(() -> proposer.propose(List.of(item))));
-        } else {
-          batch.add(item);
-        }
+        batch.add(item);
         replies.add(
             proposalDone.thenCompose(
                 proposal -> {
@@ -217,7 +201,7 @@ public final class WriteService implements WriteApi {
   private CompletableFuture<WriteReply> forwardDuringUpgrade(
       WriteRequest write, RequestContext call, Executor replyExecutor) {
     try {
-      if (validator.decode(write).minEntryVersion() >= Entry.REVISIONS) {
+      if (validator.decode(write).command().minEntryVersion() > proposer.entryVersion()) {
         throw RequestException.notLeader(
             consensus.leaderAddress(),
             "this operation requires a version of Quorate that the leader is not known to run; send"
@@ -244,7 +228,7 @@ public final class WriteService implements WriteApi {
     int bytes = command.change().getSerializedSize() + 16 + caller.user().length();
     ProposedCommand proposed = ProposedCommand.of(command).by(Requester.of(caller.user(), false));
     var item = new Proposer.Item(proposed, bytes, deadline, AsyncCalls.REPLIES);
-    NodeThreads.watch(memberVersionsKnown.get().thenRun(() -> proposer.propose(List.of(item))));
+    proposer.propose(List.of(item));
     return item.future.thenCompose(
         proposal -> {
           if (proposal.applied().result() instanceof Result.Rejected rejected) {
@@ -254,19 +238,6 @@ public final class WriteService implements WriteApi {
           long index = proposal.entryIndex();
           return concerns.await(MAJORITY, index, deadline).thenApply(_ -> index);
         });
-  }
-
-  /**
-   * Returns whether the command depends on the members' Quorate versions. Such a command is not
-   * proposed until the leader knows which log entry format every member supports. A write without a
-   * session waits too, because it would otherwise get no revision in a new cluster. For other
-   * writes, the command that opened the session has already waited.
-   */
-  private static boolean dependsOnVersion(ProposedCommand proposed) {
-    return proposed.command() instanceof SessionOperation.Open
-        || (proposed.sessionId() == 0 && proposed.command() instanceof KvOperation)
-        || proposed.minEntryVersion() > 1
-        || !proposed.requester().isNone();
   }
 
   /**

@@ -1,8 +1,6 @@
 package io.quorate.server.cluster.membership;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.Entry;
 import io.quorate.proto.internal.v1.HelloReply;
@@ -79,20 +77,5 @@ class LogFormatNegotiatorTest {
     applied.set(Entry.VERSION);
     monitor.poll();
     assertEquals(Entry.VERSION, versions.usable());
-  }
-
-  @Test
-  void negotiationCompletesWhenAllMembersHaveResponded() {
-    var negotiation = versions.negotiated();
-    startNode(B, B, Entry.VERSION);
-    monitor.poll();
-    assertFalse(negotiation.isDone(), "c does not respond");
-    startNode(C, C, 0);
-    monitor.poll();
-    assertTrue(negotiation.isDone(), "a response from an older member counts");
-    monitor.reset();
-    assertFalse(versions.negotiated().isDone(), "a new term requires a new negotiation");
-    applied.set(Entry.VERSION);
-    assertTrue(versions.negotiated().isDone());
   }
 }

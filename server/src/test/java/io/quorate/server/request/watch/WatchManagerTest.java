@@ -12,7 +12,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.Command;
-import io.quorate.command.Entry;
 import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
@@ -172,19 +171,6 @@ class WatchManagerTest {
         "delete_documents { collection: 'docs' ids: 'd' }", "drop_collection { name: 'docs' }");
     watch.expect("DELETE d;", "DROP ;");
     assertEquals(List.of(), watch(node, SNAPSHOT + "collection: 'docs'").snapshot());
-  }
-
-  @Test
-  void changesFromBeforeRevisionsReportTheirIndex() {
-    WatchedState node = node();
-    node.version = Entry.REVISIONS - 1;
-    TestWatch watch = watch(node, PREFIX);
-    long index = node.apply(putOf("a/1", "x"), putOf("a/2", "y")).getIndex();
-    for (WatchEvent event : watch.events(2)) {
-      assertEquals(index, event.getRevision());
-      assertEquals(index, event.getKv().getCreateRevision());
-      assertTrue(event.getLastInTransaction());
-    }
   }
 
   @Test

@@ -53,7 +53,6 @@ public final class WatchedState implements AutoCloseable {
   long term = 1;
   long timeMs = 1_000;
   long wallOffsetMs;
-  int version = Entry.VERSION;
 
   private final ReadService reads;
 
@@ -79,7 +78,7 @@ public final class WatchedState implements AutoCloseable {
     timeMs++;
     var proposed = commands.stream().map(ProposedCommand::of).toList();
     long index = engine.applied().index() + 1;
-    engine.apply(term, index, new Entry(version, timeMs, timeMs + wallOffsetMs, proposed));
+    engine.apply(term, index, new Entry(timeMs, timeMs + wallOffsetMs, proposed));
     state.applied(engine.applied());
     return ConsistencyToken.newBuilder()
         .setGroup(GroupIdCodec.bytes(groupId))

@@ -86,7 +86,7 @@ class EarlyAckPolicyTest {
   }
 
   private static Entry put(long sequence, long timeMs) {
-    return new Entry(1, timeMs, timeMs, List.of(new ProposedCommand(1, sequence, 0, PUT)));
+    return new Entry(timeMs, timeMs, List.of(new ProposedCommand(1, sequence, 0, PUT)));
   }
 
   @Test
@@ -103,7 +103,7 @@ class EarlyAckPolicyTest {
         for (int n = random.nextInt(3); n >= 0; n--) {
           commands.add(next());
         }
-        Entry entry = new Entry(Entry.VERSION, timeMs, timeMs, commands);
+        Entry entry = new Entry(timeMs, timeMs, commands);
         AtomicBoolean applied = new AtomicBoolean();
         log.add(new Logged(entry, policy.eligibleCommands(entry, applied::get), applied));
         while (!log.isEmpty() && random.nextInt(5) < 3) {

@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
-import io.quorate.command.DocumentOperation;
 import io.quorate.command.Entry;
 import io.quorate.command.KvOperation;
 import io.quorate.command.Precondition;
@@ -123,28 +122,17 @@ class ProposerTest {
   @Test
   void rejectsACommandThatNotAllMembersSupport() {
     group.becomeLeader(1);
-    entryVersion = Entry.DOCUMENTS - 1;
+    entryVersion = PUT.minEntryVersion() - 1;
     CompletableFuture<ProposalResult> rejected =
-        proposer.propose(
-            new DocumentOperation.DropCollection("c"), Deadline.after(Duration.ofSeconds(30)));
-    CompletableFuture<ProposalResult> put =
         proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30)));
-    assertEquals(1, put.join().term());
-    RequestException rejection =
-        assertInstanceOf(
-            RequestException.class,
-            assertThrows(CompletionException.class, rejected::join).getCause());
-    assertEquals(Outcome.NOT_APPLIED, rejection.error().getOutcome());
-    entryVersion = Entry.DOCUMENTS;
-    proposer
-        .propose(new DocumentOperation.DropCollection("c"), Deadline.after(Duration.ofSeconds(30)))
-        .join();
-    assertEquals(Entry.DOCUMENTS, entries.getLast().version());
+    assertEquals(Outcome.NOT_APPLIED, rejection(rejected).error().getOutcome());
+    entryVersion = PUT.minEntryVersion();
+    proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30))).join();
+    assertEquals(1, entries.size());
   }
 
   @Test
   void commitsAnInSyncSetChangeBeforeOtherWrites() {
-    entryVersion = Entry.REPLICA_SETS;
     List<CompletableFuture<CommittedEntry>> submitted = new CopyOnWriteArrayList<>();
     List<Entry> seen = new CopyOnWriteArrayList<>();
     group.proposals =
@@ -278,15 +266,6 @@ class ProposerTest {
     Proposer.Item put = put(Runnable::run);
     proposer.propose(List.of(put));
     assertEquals(Outcome.NOT_APPLIED, rejection(put.future).error().getOutcome());
-  }
-
-  @Test
-  void usesTheEntryVersionThatAllMembersSupport() {
-    group.becomeLeader(2);
-    proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30))).join();
-    entryVersion = Entry.VERSION;
-    proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30))).join();
-    assertEquals(List.of(1, Entry.VERSION), entries.stream().map(Entry::version).toList());
   }
 
   @Test

@@ -67,8 +67,7 @@ class WriteConcernWaiterTest {
           (requests, call, answering) ->
               List.of(CompletableFuture.failedFuture(new AssertionError())),
           new WriteValidator(1 << 20),
-          new WriteReplyBuilder(FakeGroup.GROUP, "n1", _ -> 0),
-          () -> CompletableFuture.completedFuture(null));
+          new WriteReplyBuilder(FakeGroup.GROUP, "n1", _ -> 0));
 
   @Test
   void aWitnessDoesNotCountTowardWriteConcerns() {

@@ -15,6 +15,7 @@ import io.quorate.command.Requester;
 import io.quorate.command.Result;
 import io.quorate.command.SessionOperation;
 import io.quorate.command.TermIndex;
+import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.LeaseGrant;
 import io.quorate.proto.v1.OpenSession;
@@ -36,9 +37,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.function.Supplier;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -52,10 +51,9 @@ class WriteServiceTest {
   private final List<Command> logged = new CopyOnWriteArrayList<>();
   private final List<Requester> requesters = new CopyOnWriteArrayList<>();
   private volatile int entryVersion = Entry.VERSION;
+  private volatile Predicate<String> isWitness = _ -> false;
   private final FakeGroup group = new FakeGroup("a", "a", "b", "c");
   private final Ticker ticker = new Ticker();
-  private final CompletableFuture<Void> memberVersionsKnown = new CompletableFuture<>();
-  private Supplier<CompletableFuture<Void>> memberVersions = () -> memberVersionsKnown;
   private final Proposer proposer =
       new Proposer(
           group,
@@ -69,12 +67,12 @@ class WriteServiceTest {
       new WriteService(
           group,
           proposer,
-          new WriteConcernWaiter(group, new ReplicationTracker(Runnable::run), id -> false),
+          new WriteConcernWaiter(
+              group, new ReplicationTracker(Runnable::run), _ -> false, id -> isWitness.test(id)),
           (requests, call, answering) ->
               List.of(CompletableFuture.failedFuture(new AssertionError())),
           new WriteValidator(1 << 20),
-          new WriteReplyBuilder(group.groupId(), "a", _ -> 0),
-          () -> memberVersions.get());
+          new WriteReplyBuilder(group.groupId(), "a", _ -> 0));
 
   @BeforeEach
   void commitImmediately() {
@@ -118,7 +116,6 @@ class WriteServiceTest {
 
   @Test
   void anInvalidWriteDoesNotFailItsBatch() {
-    memberVersionsKnown.complete(null);
     WriteRequest put =
         write(
             Operation.newBuilder().setPut(Put.newBuilder().setKey(ByteString.copyFromUtf8("key"))));
@@ -134,15 +131,20 @@ class WriteServiceTest {
 
   @Test
   void anUnexpectedExceptionInOneWriteDoesNotFailItsBatch() {
-    memberVersions =
-        () -> {
+    // Only a write with this concern makes the service ask which members are witnesses.
+    WriteRequest failing =
+        OPEN.toBuilder()
+            .setConcern(Concern.newBuilder().setKind(Concern.Kind.MEMBERS).setMembers(1))
+            .build();
+    isWitness =
+        _ -> {
           throw new IllegalStateException("injected bug");
         };
     WriteRequest grant =
         write(Operation.newBuilder().setLeaseGrant(LeaseGrant.newBuilder().setTtlMs(5_000)));
     List<CompletableFuture<WriteReply>> replies =
         service.writeAll(
-            List.of(grant, OPEN, grant),
+            List.of(grant, failing, grant),
             RequestContext.internal(Duration.ofSeconds(30)),
             Runnable::run);
     assertInstanceOf(IllegalStateException.class, replies.get(1).exceptionNow());
@@ -158,7 +160,6 @@ class WriteServiceTest {
 
   @Test
   void logsTheUserOnlyIfItAffectsTheResult() {
-    memberVersionsKnown.complete(null);
     WriteRequest put =
         write(Operation.newBuilder().setPut(Put.newBuilder().setKey(ByteString.copyFromUtf8("k"))));
     writeAsAlice(OPEN, false).join();
@@ -170,20 +171,9 @@ class WriteServiceTest {
   }
 
   @Test
-  void anOlderEntryVersionOmitsTheOwnerButNeverARestriction() {
-    entryVersion = Entry.ACCESS_CONTROL - 1;
-    memberVersionsKnown.complete(null);
-    writeAsAlice(OPEN, false).join();
-    var failure = assertThrows(CompletionException.class, writeAsAlice(OPEN, true)::join);
-    var error = assertInstanceOf(RequestException.class, failure.getCause()).error();
-    assertEquals(ErrorCode.UNAVAILABLE, error.getCode());
-    assertEquals(List.of(Requester.NONE), requesters);
-  }
+  void aWriteThatNeedsANewerEntryVersionIsNeitherLoggedNorForwarded() {
+    entryVersion = 0;
 
-  @Test
-  void aTimeToLiveIsNeitherLoggedNorForwardedDuringAnUpgrade() {
-    entryVersion = Entry.REVISIONS - 1;
-    memberVersionsKnown.complete(null);
     WriteRequest put =
         write(
             Operation.newBuilder()
@@ -194,15 +184,6 @@ class WriteServiceTest {
     assertEquals(List.of(), logged);
   }
 
-  @Test
-  void anIdempotencyKeyIsNotForwardedToALeaderThatMayIgnoreIt() {
-    entryVersion = Entry.IDEMPOTENCY_KEYS - 1;
-    group.becomeFollower("b", 3);
-    WriteRequest.Builder keyed = OPEN.toBuilder();
-    keyed.getIdempotencyKeyBuilder().setKey("k");
-    assertEquals(ErrorCode.NOT_LEADER, errorOf(keyed.build()));
-  }
-
   private ErrorCode errorOf(WriteRequest request) {
     var failure = assertThrows(CompletionException.class, write(request)::join);
     return assertInstanceOf(RequestException.class, failure.getCause()).error().getCode();
@@ -210,7 +191,6 @@ class WriteServiceTest {
 
   @Test
   void assignsRandomSessionIds() {
-    memberVersionsKnown.complete(null);
     write(OPEN).join();
     write(OPEN).join();
     long first = ((SessionOperation.Open) logged.get(0)).sessionId();
@@ -219,16 +199,6 @@ class WriteServiceTest {
     // Session IDs derived from log positions would stay far below 2^32, so larger IDs must be
     // random.
     assertTrue(Math.min(first, second) > 1L << 32, first + " and " + second);
-  }
-
-  @Test
-  void openingASessionWaitsUntilMemberVersionsAreKnown() throws Exception {
-    CompletableFuture<WriteReply> opened = write(OPEN);
-    assertThrows(TimeoutException.class, () -> opened.get(50, TimeUnit.MILLISECONDS));
-    grant(0).join();
-    memberVersionsKnown.complete(null);
-    opened.get(30, TimeUnit.SECONDS);
-    assertEquals(2, logged.size());
   }
 
   @Test

@@ -10,7 +10,6 @@ import io.quorate.command.DocumentOperation;
 import io.quorate.command.Entry;
 import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
-import io.quorate.document.IndexedContent;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
@@ -35,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 class AnalyzerVersionsTest {
   private static final String OLD = "old";
   private static final String NEW = "new";
-  private static final List<String> BOTH = List.of(OLD, NEW);
+  private static final List<String> BOTH = List.of(NEW);
 
   private final Engine engine;
   private final SearchIndexes indexes;
@@ -48,7 +47,7 @@ class AnalyzerVersionsTest {
 
   AnalyzerVersionsTest(@TempDir Path directory) {
     engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL);
-    create(Entry.TEXT_FIELDS, OLD);
+
     indexes =
         new SearchIndexes(
             directory,
@@ -57,7 +56,7 @@ class AnalyzerVersionsTest {
             damage -> {
               throw damage;
             });
-    create(Entry.VERSION, NEW);
+    create(NEW);
   }
 
   @AfterEach
@@ -111,11 +110,10 @@ class AnalyzerVersionsTest {
                             () -> {
                               var text = pair.getLast();
                               assertEquals(List.of(pair.getFirst()), ids(query(NEW, text)), text);
-                              assertEquals(List.of(), ids(query(OLD, text)), text);
                             }));
     check.run();
     indexerPaused = false;
-    await().atMost(Duration.ofSeconds(30)).until(() -> indexedDocuments() == 2L * queries.size());
+    await().atMost(Duration.ofSeconds(30)).until(() -> indexedDocuments() == queries.size());
     check.run();
   }
 
@@ -125,13 +123,12 @@ class AnalyzerVersionsTest {
     put("zh", "这是一个分布式数据库系统");
     assertEquals("Η [ΟΔΟΣ] είναι", excerpt(query(NEW, "οδος")));
     assertEquals("这是一个分布式[数据库]系统", excerpt(query(NEW, "数据库")));
-    assertEquals("这是一个分布式[数][据][库]系统", excerpt(query(OLD, "数据库")));
   }
 
   @Test
   void anExcerptOfALongTextWithoutSpacesContinuesAfterTheMatch() {
     put("zh", "数据库" + "很好".repeat(200));
-    assertTrue(excerpt(query(OLD, "数据库")).contains("[库]很好"));
+    assertTrue(excerpt(query(NEW, "数据库")).contains("[数据库]很好"));
   }
 
   @Test
@@ -162,30 +159,12 @@ class AnalyzerVersionsTest {
     }
   }
 
-  /**
-   * The expected digest and directory name were recorded before text analyzers were versioned. They
-   * must not change for existing collections.
-   */
-  @Test
-  void anOldCollectionKeepsItsDigestAndItsIndexDirectory(@TempDir Path directory) {
-    try (var old = Engine.open(directory, StoreOptions.SMALL)) {
-      var create = ProposedCommand.of(new DocumentOperation.CreateCollection(options(OLD)));
-      var _ = old.apply(1, 1, new Entry(Entry.TEXT_FIELDS, 1, 1, List.of(create)));
-      try (var view = old.view()) {
-        assertEquals("e46cf8dbb1872fc90fe0955f9a0caaba", view.digest().root());
-        assertEquals(
-            "4096-old-words-177aefccffa6f74acbf1c497eac76e10",
-            view.read(IndexedContent::all).getLast().label());
-      }
-    }
-  }
-
   private static Collection options(String name) {
     return Collection.newBuilder().setName(name).setDimension(2).addTextFields("body").build();
   }
 
-  private void create(int entryVersion, String name) {
-    apply(entryVersion, new DocumentOperation.CreateCollection(options(name)));
+  private void create(String name) {
+    apply(new DocumentOperation.CreateCollection(options(name)));
   }
 
   private void put(String id, String text) {
@@ -198,17 +177,13 @@ class AnalyzerVersionsTest {
         .getValueBuilder()
         .setText(text);
     for (var collection : BOTH) {
-      apply(
-          Entry.VERSION,
-          new DocumentOperation.Put(collection, List.of(document.build()), Precondition.NONE));
+      apply(new DocumentOperation.Put(collection, List.of(document.build()), Precondition.NONE));
     }
   }
 
-  private void apply(int entryVersion, Command command) {
+  private void apply(Command command) {
     long index = Math.max(0, engine.applied().index()) + 1;
-    var _ =
-        engine.apply(
-            1, index, new Entry(entryVersion, index, index, List.of(ProposedCommand.of(command))));
+    var _ = engine.apply(1, index, new Entry(index, index, List.of(ProposedCommand.of(command))));
   }
 
   private long indexedDocuments() {
