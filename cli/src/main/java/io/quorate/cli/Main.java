@@ -94,7 +94,7 @@ public final class Main {
           case io.quorate.server.api.RequestException e -> CommandFailure.of(e);
           case io.quorate.server.api.StartupException e ->
               CommandFailure.of(ExitCode.REFUSED, "REFUSED", String.valueOf(e.getMessage()));
-          case io.quorate.server.backup.RepositoryLockedException e ->
+          case io.quorate.server.backup.repository.RepositoryLockedException e ->
               CommandFailure.refused(String.valueOf(e.getMessage()));
           case io.quorate.store.StorageException e ->
               CommandFailure.failed(String.valueOf(e.getMessage()));

@@ -14,8 +14,9 @@ import io.quorate.embedded.Quorate;
 import io.quorate.server.backup.BackupManifest;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.ProgressListener;
-import io.quorate.server.backup.RestoreJob;
-import io.quorate.server.backup.RestorePlanner;
+import io.quorate.server.backup.restore.BackupFinder;
+import io.quorate.server.backup.restore.RestoreJob;
+import io.quorate.server.backup.restore.RestorePlanner;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -53,7 +54,7 @@ class ArchiveTest {
         .until(() -> first.clusterStatus().health().failureTolerance() == 1);
     first.client().kv().put("a", "discarded");
     assertRestores(first, 1);
-    BackupManifest base = store().newest();
+    BackupManifest base = new BackupFinder(store()).newest();
 
     first.stepDown();
     first.client().kv().put("b", "discarded");

@@ -8,6 +8,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.quorate.embedded.Quorate;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.ProgressListener;
+import io.quorate.server.backup.restore.BackupFinder;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -51,13 +52,15 @@ class BackupScheduleTest {
       assertEquals(true, notified.await(60, TimeUnit.SECONDS));
       var status = node.client().admin().status().backup().orElseThrow();
       assertEquals(
-          BackupStore.open(repository.toString(), null, ProgressListener.NONE).newest().id(),
+          new BackupFinder(BackupStore.open(repository.toString(), null, ProgressListener.NONE))
+              .newest()
+              .id(),
           status.latestId().orElseThrow());
       assertTrue(status.age().isPresent());
     } finally {
       monitor.stop(0);
     }
     var backups = BackupStore.open(repository.toString(), null, ProgressListener.NONE);
-    backups.verify(backups.newest());
+    backups.verify(new BackupFinder(backups).newest());
   }
 }

@@ -8,7 +8,8 @@ import io.quorate.client.Bytes;
 import io.quorate.embedded.Quorate;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.ProgressListener;
-import io.quorate.server.backup.RestoreJob;
+import io.quorate.server.backup.restore.BackupFinder;
+import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.config.NodeConfig;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -62,7 +63,7 @@ class DiskFormatTest {
     var before = files();
     var backups =
         BackupStore.open(directory.resolve("backups").toString(), null, ProgressListener.NONE);
-    var job = new RestoreJob(backups, backups.newest());
+    var job = new RestoreJob(backups, new BackupFinder(backups).newest());
     var restored = directory.resolve("restored");
     var settings = Map.of("node.name", "n1", "node.data_dir", restored.toString());
 

@@ -25,7 +25,7 @@ import io.quorate.embedded.Quorate;
 import io.quorate.server.backup.BackupManifest;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.ProgressListener;
-import io.quorate.server.backup.RestoreJob;
+import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.node.group.EpochMigration;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;

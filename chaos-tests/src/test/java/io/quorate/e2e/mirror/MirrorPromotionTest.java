@@ -19,6 +19,7 @@ import io.quorate.embedded.EmbeddedNodeBuilder;
 import io.quorate.embedded.Quorate;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.ProgressListener;
+import io.quorate.server.backup.restore.BackupFinder;
 import io.quorate.server.concurrent.CloseableStack;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -119,7 +120,9 @@ class MirrorPromotionTest {
 
     var backup = TestBackups.create(client, repository);
     assertEquals(
-        backup, BackupStore.open(repository.toString(), null, ProgressListener.NONE).newest());
+        backup,
+        new BackupFinder(BackupStore.open(repository.toString(), null, ProgressListener.NONE))
+            .newest());
     assertEquals("new", get(start("n2", Quorate.embedded().join(address)).client(), "k"));
   }
 

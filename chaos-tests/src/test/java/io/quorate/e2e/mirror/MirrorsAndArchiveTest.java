@@ -27,6 +27,7 @@ import io.quorate.embedded.EmbeddedNodeBuilder;
 import io.quorate.embedded.Quorate;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.ProgressListener;
+import io.quorate.server.backup.restore.BackupFinder;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -179,7 +180,8 @@ class MirrorsAndArchiveTest {
   void aRecoveryThatMissedLaterEpochsIsReportedAndOverwritesNoCopyOfThem() throws Exception {
     var third = startThreeVotersAndStopTheThird();
     awaitRecoveryPoint("n1");
-    var base = BackupStore.open(repository(), null, ProgressListener.NONE).newest();
+    var base =
+        new BackupFinder(BackupStore.open(repository(), null, ProgressListener.NONE)).newest();
     var point = new RestorePoint(repository(), base.id(), base.term(), base.index());
     for (var i = 0; i < 2; i++) {
       try (var client = connect("n1")) {

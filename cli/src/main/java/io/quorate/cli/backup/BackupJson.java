@@ -2,9 +2,9 @@ package io.quorate.cli.backup;
 
 import io.quorate.json.Json;
 import io.quorate.server.backup.BackupManifest;
-import io.quorate.server.backup.RestorableRange;
-import io.quorate.server.backup.RestoreJob;
-import io.quorate.server.backup.RestorePlan;
+import io.quorate.server.backup.restore.RestorableRange;
+import io.quorate.server.backup.restore.RestoreJob;
+import io.quorate.server.backup.restore.RestorePlan;
 import org.jspecify.annotations.Nullable;
 
 /** Converts backups, restores and restorable ranges to their JSON output. */

@@ -3,12 +3,12 @@ package io.quorate.cli.backup;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Output;
-import io.quorate.server.backup.ArchiveStore;
 import io.quorate.server.backup.BackupManifest;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.CatalogEntry;
-import io.quorate.server.backup.RestorePlan;
-import io.quorate.server.backup.RestorePlanner;
+import io.quorate.server.backup.restore.BackupFinder;
+import io.quorate.server.backup.restore.RestorePlan;
+import io.quorate.server.backup.restore.RestorePlanner;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -106,8 +106,9 @@ public final class BackupSelector {
     var planner = RestorePlanner.of(backups);
     if (planner.hasArchive()) return select(planner, backups, output);
     noteTime(output);
-    if (!isDefault()) return RestorePlan.of(backups.newestOnTimeline(toString(), this::matches));
-    var backup = backups.newest();
+    if (!isDefault())
+      return RestorePlan.of(new BackupFinder(backups).newestOnTimeline(toString(), this::matches));
+    var backup = new BackupFinder(backups).newest();
     noteSkippedBackups(backups, backup, output);
     return RestorePlan.of(backup);
   }
@@ -129,10 +130,13 @@ public final class BackupSelector {
     if (planner.hasArchive()) return select(planner, backups, output);
     noteTime(output);
     return RestorePlan.of(
-        backups.newest(
-            (isDefault() ? "" : this + " on ") + "the timeline of this cluster",
-            backup ->
-                matches(backup) && backup.groupId().equals(groupId) && onTimeline.test(backup)));
+        new BackupFinder(backups)
+            .newest(
+                (isDefault() ? "" : this + " on ") + "the timeline of this cluster",
+                backup ->
+                    matches(backup)
+                        && backup.groupId().equals(groupId)
+                        && onTimeline.test(backup)));
   }
 
   /** Returns whether the options may select a point that is not on the current timeline. */
@@ -141,14 +145,14 @@ public final class BackupSelector {
   }
 
   private RestorePlan selectFromBackup(BackupStore backups, Output output) throws IOException {
-    var backup = backups.newest("--id " + id, entry -> entry.id().equals(id));
+    var backup = new BackupFinder(backups).newest("--id " + id, entry -> entry.id().equals(id));
     if (!cluster.allows(backup.groupId())) {
       throw CommandFailure.refused(
           "backup %s belongs to cluster %s; omit --cluster-id"
               .formatted(id, BackupStore.shortId(backup.groupId())));
     }
     if (!latest && index == null && at == null) {
-      if (new ArchiveStore(backups).groups().contains(backup.groupId())) {
+      if (backups.archive().groups().contains(backup.groupId())) {
         output.note(
             "--id alone omits the archived writes after the backup. To include them, add"
                 + " --latest.");
@@ -158,7 +162,7 @@ public final class BackupSelector {
     var planner = RestorePlanner.from(backups, backup);
     return planner.hasArchive()
         ? select(planner, backups, output)
-        : RestorePlan.of(backups.newest(toString(), this::matches));
+        : RestorePlan.of(new BackupFinder(backups).newest(toString(), this::matches));
   }
 
   private RestorePlan select(RestorePlanner planner, BackupStore backups, Output output)
@@ -194,7 +198,7 @@ public final class BackupSelector {
   /** Prints a note if newer backups belong to a history that a restore or promotion discarded. */
   private static void noteSkippedBackups(BackupStore backups, BackupManifest backup, Output output)
       throws IOException {
-    var skipped = backups.abandonedSince(backup);
+    var skipped = new BackupFinder(backups).abandonedSince(backup);
     if (!skipped.isEmpty()) {
       output.note(
           "Skipping newer backups that are not on the current timeline: %s."

@@ -1,9 +1,9 @@
 package io.quorate.cli.backup;
 
 import io.quorate.cli.output.PluralFormatter;
-import io.quorate.server.backup.RestorableRange;
-import io.quorate.server.backup.RestoreJob;
-import io.quorate.server.backup.RestorePlan;
+import io.quorate.server.backup.restore.RestorableRange;
+import io.quorate.server.backup.restore.RestoreJob;
+import io.quorate.server.backup.restore.RestorePlan;
 
 /** Describes the point that a restore reaches, for messages. */
 public final class RestoreText {

@@ -12,7 +12,7 @@ import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.local.NodeConfigFile;
 import io.quorate.harness.local.NodeProcess;
 import io.quorate.server.backup.BackupStore;
-import io.quorate.server.backup.RestoreJob;
+import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.config.IntendedRole;
 import java.io.IOException;
 import java.nio.file.Path;

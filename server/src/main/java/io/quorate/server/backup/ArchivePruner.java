@@ -1,5 +1,10 @@
 package io.quorate.server.backup;
 
+import io.quorate.server.backup.repository.ArchiveStore;
+import io.quorate.server.backup.repository.FileRepository;
+import io.quorate.server.backup.repository.ReadAhead;
+import io.quorate.server.backup.repository.Repository;
+import io.quorate.server.backup.repository.SegmentInfo;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
@@ -54,7 +59,7 @@ final class ArchivePruner {
 
   ArchivePruner(BackupStore store) {
     this.repository = store.repository().withoutKey();
-    this.archive = new ArchiveStore(store);
+    this.archive = store.archive();
   }
 
   /**

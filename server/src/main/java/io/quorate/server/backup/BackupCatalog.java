@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Entries of one cluster are ordered by log position, and entries of different clusters by
  * sequence number. Timestamps are used only for backups that predate the catalog.
  */
-final class BackupCatalog {
+public final class BackupCatalog {
   /** Orders the entries of the backup catalog by when they were written. */
   static final Comparator<CatalogEntry> BY_SEQUENCE =
       Comparator.comparingLong(CatalogEntry::sequence).thenComparing(CatalogEntry::id);
@@ -29,7 +29,7 @@ final class BackupCatalog {
    * Orders catalog entries by log index. Within one history this is chronological, because the log
    * index keeps increasing after a restore.
    */
-  static final Comparator<CatalogEntry> BY_INDEX =
+  public static final Comparator<CatalogEntry> BY_INDEX =
       Comparator.comparingLong(CatalogEntry::index).thenComparing(BY_SEQUENCE);
 
   private final List<CatalogEntry> backups;
@@ -46,7 +46,7 @@ final class BackupCatalog {
    * @param encrypted whether the manifest is encrypted
    * @param damage a description of the corruption, or empty if the manifest could not be decrypted
    */
-  record Unknown(String id, String manifest, boolean encrypted, String damage) {
+  public record Unknown(String id, String manifest, boolean encrypted, String damage) {
     /** Returns whether the manifest appears to need a different encryption key, or no key. */
     boolean otherKey() {
       return damage.isEmpty();
@@ -57,7 +57,7 @@ final class BackupCatalog {
      * that has no catalog entry and uses a different encryption key was created before the catalog
      * existed, so it is older than every stored entry.
      */
-    boolean mayBeNewerThan(CatalogEntry entry) {
+    public boolean mayBeNewerThan(CatalogEntry entry) {
       return !(otherKey() && entry.sequence() > 0) && id.compareTo(entry.id()) > 0;
     }
   }
@@ -72,7 +72,7 @@ final class BackupCatalog {
    *     empty
    * @param last the highest sequence number of its entries
    */
-  record Cluster(CatalogEntry head, String root, long start, long last, boolean hasBackups) {
+  public record Cluster(CatalogEntry head, String root, long start, long last, boolean hasBackups) {
     static Cluster of(List<CatalogEntry> entries) {
       CatalogEntry last = Collections.max(entries, BY_SEQUENCE);
       CatalogEntry first =
@@ -86,7 +86,7 @@ final class BackupCatalog {
           entries.stream().anyMatch(CatalogEntry::describesBackup));
     }
 
-    String groupId() {
+    public String groupId() {
       return head.groupId();
     }
 
@@ -100,7 +100,7 @@ final class BackupCatalog {
       return root.equals(other.root) && (hasBackups ? other.start : other.last) > last;
     }
 
-    boolean contains(CatalogEntry backup) {
+    public boolean contains(CatalogEntry backup) {
       return head.timeline().contains(backup.groupId(), backup.term(), backup.index());
     }
   }
@@ -112,7 +112,7 @@ final class BackupCatalog {
    * @param problem the reason why the most recent entry cannot be read, or empty if it can
    * @param selected the group ID of the cluster that the operator has selected, or null for none
    */
-  BackupCatalog(
+  public BackupCatalog(
       List<CatalogEntry> entries,
       List<Unknown> unknown,
       long nextSequence,
@@ -135,15 +135,15 @@ final class BackupCatalog {
   }
 
   /** Returns all backups in the order in which they were written. */
-  List<CatalogEntry> backups() {
+  public List<CatalogEntry> backups() {
     return backups;
   }
 
-  List<Unknown> unknown() {
+  public List<Unknown> unknown() {
     return unknown;
   }
 
-  long nextSequence() {
+  public long nextSequence() {
     return nextSequence;
   }
 
@@ -155,17 +155,17 @@ final class BackupCatalog {
    * Returns the clusters that have not been replaced by a cluster restored from a backup. If there
    * is exactly one, restores use its backups by default.
    */
-  List<Cluster> active() {
+  public List<Cluster> active() {
     return active;
   }
 
   /** Returns the selected cluster, even if it has been replaced, or else the active clusters. */
-  List<Cluster> current() {
+  public List<Cluster> current() {
     return current;
   }
 
   /** Returns whether a related cluster is active besides, or instead of, the selected one. */
-  boolean overridesDefault() {
+  public boolean overridesDefault() {
     return active.stream()
         .filter(other -> !current.contains(other))
         .anyMatch(other -> current.stream().anyMatch(it -> it.root.equals(other.root)));
@@ -179,11 +179,11 @@ final class BackupCatalog {
    * Returns the backups in a cluster's history, oldest first. If the cluster was restored from a
    * backup, this includes that backup and its predecessors.
    */
-  List<CatalogEntry> timeline(Cluster cluster) {
+  public List<CatalogEntry> timeline(Cluster cluster) {
     return backups.stream().filter(cluster::contains).sorted(BY_INDEX).toList();
   }
 
-  Optional<Cluster> cluster(String groupId) {
+  public Optional<Cluster> cluster(String groupId) {
     return clusters.stream().filter(cluster -> cluster.groupId().equals(groupId)).findAny();
   }
 
@@ -191,7 +191,7 @@ final class BackupCatalog {
    * Returns whether a backup is not part of the history of any current cluster, for example because
    * an older backup was restored.
    */
-  boolean isAbandoned(CatalogEntry backup) {
+  public boolean isAbandoned(CatalogEntry backup) {
     return current.stream().noneMatch(cluster -> cluster.contains(backup));
   }
 
@@ -200,7 +200,7 @@ final class BackupCatalog {
    * the same original cluster. Several clusters share an origin if backups were restored into new
    * clusters.
    */
-  boolean isOnlyLatest(CatalogEntry backup) {
+  public boolean isOnlyLatest(CatalogEntry backup) {
     return backups.contains(backup)
         && active.stream()
             .filter(cluster -> cluster.root.equals(root(backup)))
@@ -278,7 +278,7 @@ final class BackupCatalog {
     return cluster(backup.groupId()).orElseThrow().root;
   }
 
-  static Optional<CatalogEntry> last(List<CatalogEntry> entries) {
+  public static Optional<CatalogEntry> last(List<CatalogEntry> entries) {
     return entries.reversed().stream().findFirst();
   }
 }

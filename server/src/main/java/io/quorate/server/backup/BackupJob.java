@@ -2,6 +2,8 @@ package io.quorate.server.backup;
 
 import io.quorate.engine.StateVerification;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.backup.repository.Repository;
+import io.quorate.server.backup.repository.Sha256;
 import io.quorate.server.peer.CheckpointDownloadClient;
 import io.quorate.server.peer.Manifest;
 import io.quorate.server.peer.ManifestFile;
@@ -75,7 +77,7 @@ public final class BackupJob {
    *     no limit
    */
   public record Options(boolean scheduled, boolean changeKey, long bytesPerSecond) {
-    static Options scheduled(long bytesPerSecond) {
+    public static Options scheduled(long bytesPerSecond) {
       return new Options(true, false, bytesPerSecond);
     }
   }

@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.quorate.command.Entry;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.backup.repository.Repository;
 import io.quorate.server.peer.ManifestFile;
 import io.quorate.store.Keyspace;
 import io.quorate.store.UnknownFormatException;
@@ -57,9 +58,6 @@ public record BackupManifest(
     List<Content> files) {
   static final int FORMAT = 1;
 
-  /** The prefix of the names under which data files are stored in a backup repository. */
-  static final String OBJECTS = "objects/";
-
   private static final Pattern ID = Pattern.compile("[0-9-]{1,64}");
   private static final Pattern SHA_256 = Pattern.compile("[0-9a-f]{64}");
 
@@ -88,8 +86,8 @@ public record BackupManifest(
       return new ManifestFile(name, sizeBytes, crc32c);
     }
 
-    String object() {
-      return OBJECTS + sha256;
+    public String object() {
+      return Repository.OBJECTS + sha256;
     }
   }
 
@@ -111,7 +109,7 @@ public record BackupManifest(
   }
 
   /** Refuses a backup whose data this version cannot read. */
-  void requireSupportedVersion() {
+  public void requireSupportedVersion() {
     if (stateFormat != Keyspace.FORMAT) {
       throw RequestException.refused(
           UnknownFormatException.describe("backup " + id, stateFormat, Keyspace.FORMAT));

@@ -5,6 +5,7 @@ import io.quorate.cluster.TermHistory;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.BackupStatus;
 import io.quorate.server.api.ExceptionMessages;
+import io.quorate.server.backup.repository.RepositoryLockedException;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.raft.EpochHistory;
@@ -36,7 +37,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Creates a backup of this node whenever the cluster's latest backup is older than the configured
- * interval, or the {@link Archiver} needs a base backup.
+ * interval, or the archive needs a base backup.
  *
  * <p>Every node runs a scheduler, without coordination. The nodes use staggered delays, and the
  * leader's is the longest. Usually the first node creates the backup, and the others then find that
@@ -107,7 +108,7 @@ public final class BackupScheduler implements AutoCloseable {
    * Gives the backup scheduler access to the backup repository and the node. It is an interface so
    * that tests can substitute their own.
    */
-  interface Environment {
+  public interface Environment {
     BackupStore open() throws IOException;
 
     BackupJob.Result run(BackupStore store, BackupJob.Source source, BackupJob.Options options)
@@ -149,7 +150,8 @@ public final class BackupScheduler implements AutoCloseable {
     this(config, nodeStates, new Production(config, checkpoints), InstantSource.system());
   }
 
-  BackupScheduler(
+  /** Creates a scheduler with another environment and clock, for tests. */
+  public BackupScheduler(
       NodeConfig.Backup config,
       Supplier<Optional<NodeState>> nodeStates,
       Environment environment,
@@ -213,17 +215,17 @@ public final class BackupScheduler implements AutoCloseable {
    *
    * @param onCreated runs on the scheduler's thread when the backup is complete
    */
-  void request(Runnable onCreated) {
+  public void request(Runnable onCreated) {
     request.set(onCreated);
     wake.release();
   }
 
-  boolean isRequested() {
+  public boolean isRequested() {
     return request.get() != null;
   }
 
   /** Withdraws a {@link #request}. A backup that has already started continues. */
-  void cancelRequest() {
+  public void cancelRequest() {
     request.set(null);
   }
 
@@ -315,7 +317,7 @@ public final class BackupScheduler implements AutoCloseable {
   /**
    * If a backup is due, creates one and then deletes the expired backups. Returns false on failure.
    */
-  boolean poll() throws InterruptedException {
+  public boolean poll() throws InterruptedException {
     try {
       // Read the request first, so that the node's state is at least as recent.
       Runnable requested = request.get();
@@ -397,7 +399,7 @@ public final class BackupScheduler implements AutoCloseable {
     }
   }
 
-  static IOException notInitialized(String repository) {
+  public static IOException notInitialized(String repository) {
     return new IOException(
         "%s is not a backup repository; check that the disk is mounted, or initialize it with `quorate backup create %s`"
             .formatted(repository, repository));

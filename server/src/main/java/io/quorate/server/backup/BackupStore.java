@@ -3,6 +3,14 @@ package io.quorate.server.backup;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.quorate.engine.StateVerification;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.backup.repository.ArchiveStore;
+import io.quorate.server.backup.repository.BackupCipher;
+import io.quorate.server.backup.repository.EncryptedRepository;
+import io.quorate.server.backup.repository.FileRepository;
+import io.quorate.server.backup.repository.Repository;
+import io.quorate.server.backup.repository.S3Repository;
+import io.quorate.server.backup.repository.ScratchDirectory;
+import io.quorate.server.backup.repository.Sha256;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.DiskSpace;
@@ -21,10 +29,9 @@ import java.util.SortedMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Lists, selects, verifies and prunes the backups in one repository. Not thread-safe. */
+/** Lists, verifies and prunes the backups in one repository. Not thread-safe. */
 public final class BackupStore {
   static final String MANIFESTS = "backups/";
 
@@ -101,7 +108,7 @@ public final class BackupStore {
   public record Pruned(
       List<String> backups, int files, int segments, long bytes, List<String> unreadable) {}
 
-  BackupStore(Repository repository, ProgressListener progress) {
+  public BackupStore(Repository repository, ProgressListener progress) {
     this(repository, progress, "", null);
   }
 
@@ -111,7 +118,7 @@ public final class BackupStore {
     this.node = node;
     this.repository = repository;
     this.progress = progress;
-    this.keyId = repository instanceof EncryptedRepository encrypted ? encrypted.keyId() : "";
+    this.keyId = repository.keyId();
     this.catalogStore = new CatalogStore(repository, keyId);
   }
 
@@ -126,7 +133,7 @@ public final class BackupStore {
     return open(location, keyFile, progress, S3Repository::of);
   }
 
-  static BackupStore open(
+  public static BackupStore open(
       String location,
       @Nullable Path keyFile,
       ProgressListener progress,
@@ -181,7 +188,7 @@ public final class BackupStore {
   }
 
   /** Returns a filter for the selected cluster and its predecessors, or else for all clusters. */
-  Predicate<String> selectedGroups() throws IOException {
+  public Predicate<String> selectedGroups() throws IOException {
     if (selected == null) {
       return _ -> true;
     }
@@ -193,23 +200,28 @@ public final class BackupStore {
   }
 
   /** Returns the option, or on a node the setting, that selects a cluster. */
-  String selector(String groupId) {
+  public String selector(String groupId) {
     return (node.isEmpty() ? "--cluster-id " : "mirror.cluster_id: ") + shortId(groupId);
   }
 
-  Repository repository() {
+  public Repository repository() {
     return repository;
   }
 
-  ProgressListener progress() {
+  public ProgressListener progress() {
     return progress;
   }
 
-  CatalogStore catalogStore() {
+  /** Opens the archive in the repository. */
+  public ArchiveStore archive() {
+    return new ArchiveStore(repository);
+  }
+
+  public CatalogStore catalogStore() {
     return catalogStore;
   }
 
-  BackupCatalog catalog() throws IOException {
+  public BackupCatalog catalog() throws IOException {
     return catalogStore.load(selected);
   }
 
@@ -217,7 +229,7 @@ public final class BackupStore {
    * Returns the ID of the encryption key that the repository was opened with, or an empty string if
    * no key was given.
    */
-  String keyId() {
+  public String keyId() {
     return keyId;
   }
 
@@ -226,8 +238,8 @@ public final class BackupStore {
     return list(catalog());
   }
 
-  List<Listed> list(BackupCatalog catalog) throws IOException {
-    SortedMap<String, Long> objects = repository.list(BackupManifest.OBJECTS);
+  public List<Listed> list(BackupCatalog catalog) throws IOException {
+    SortedMap<String, Long> objects = repository.list(Repository.OBJECTS);
     List<Listed> found = new ArrayList<>();
     boolean hasCurrentKey = currentKey(catalog).equals(keyId);
     for (CatalogEntry entry : catalog.backups()) {
@@ -270,14 +282,14 @@ public final class BackupStore {
     }
   }
 
-  private BackupManifest readManifest(CatalogEntry entry) throws IOException {
+  public BackupManifest readManifest(CatalogEntry entry) throws IOException {
     if (!entry.keyId().equals(keyId)) {
       throw RequestException.refused("backup " + entry.id() + " " + mismatch(entry.keyId()));
     }
     return parseManifest(entry.manifest(), repository.read(entry.manifest()));
   }
 
-  private RequestException problem(BackupCatalog.Unknown unknown) {
+  public RequestException problem(BackupCatalog.Unknown unknown) {
     return unknown.otherKey()
         ? RequestException.refused(
             "backup " + unknown.id() + " " + mismatch(unknown.encrypted() ? UNKNOWN_KEY : ""))
@@ -308,9 +320,9 @@ public final class BackupStore {
    * Returns whether the backup's manifest can be read and all the files that it lists exist in the
    * repository.
    */
-  boolean isRestorable(CatalogEntry entry) throws IOException {
+  public boolean isRestorable(CatalogEntry entry) throws IOException {
     return entry.keyId().equals(keyId)
-        && listed(entry, false, false, repository.list(BackupManifest.OBJECTS))
+        && listed(entry, false, false, repository.list(Repository.OBJECTS))
             .filter(Listed::isRestorable)
             .isPresent();
   }
@@ -334,7 +346,7 @@ public final class BackupStore {
    *
    * @throws RequestException REFUSED if the key is missing, unexpected or different
    */
-  void requireKey(BackupCatalog catalog) {
+  public void requireKey(BackupCatalog catalog) {
     String current = currentKey(catalog);
     if (!current.equals(keyId)) {
       throw RequestException.refused(
@@ -380,112 +392,10 @@ public final class BackupStore {
   }
 
   /**
-   * Returns the latest backup on the current timeline (the cluster's history, excluding writes
-   * discarded by restores). If that backup is unusable, this method fails rather than silently
-   * losing writes by returning an older one.
-   *
-   * @throws RequestException NOT_FOUND if there is no backup; DATA_CORRUPT if the backup cannot be
-   *     restored; REFUSED if it needs another encryption key, or if several clusters are using the
-   *     repository
-   */
-  public BackupManifest newest() throws IOException {
-    BackupCatalog catalog = catalog();
-    return restorable(catalog, latestOnTimeline(catalog), "the current timeline");
-  }
-
-  /**
-   * Returns the cluster whose timeline is current.
-   *
-   * @throws RequestException as {@link #newest()}
-   */
-  BackupCatalog.Cluster currentCluster(BackupCatalog catalog) {
-    Optional<CatalogEntry> latest = latestOnTimeline(catalog);
-    return catalog.current().stream()
-        .filter(cluster -> latest.filter(cluster::contains).isPresent())
-        .max(Comparator.comparingLong(BackupCatalog.Cluster::last))
-        .orElseThrow(
-            () ->
-                RequestException.notFound(
-                    catalog.backups().isEmpty()
-                        ? "there is no backup in %s yet, and the archive cannot be restored without one; `quorate status` shows why a base backup is missing"
-                            .formatted(repository)
-                        : "there is no backup on the current timeline in " + repository));
-  }
-
-  /**
-   * Returns the latest backup on the current timeline that matches a filter.
-   *
-   * @param description describes the filter in error messages
-   * @throws RequestException as {@link #newest()}
-   */
-  public BackupManifest newestOnTimeline(String description, Predicate<CatalogEntry> filter)
-      throws IOException {
-    BackupCatalog catalog = catalog();
-    return restorable(
-        catalog, latestOnTimeline(catalog, filter), description + " on the current timeline");
-  }
-
-  /**
-   * Returns the backup with the highest log index that matches a filter, on any timeline.
-   *
-   * @param description describes the filter in error messages
-   * @throws RequestException as {@link #newest()}
-   */
-  public BackupManifest newest(String description, Predicate<CatalogEntry> filter)
-      throws IOException {
-    BackupCatalog catalog = catalog();
-    return restorable(
-        catalog,
-        catalog.backups().stream()
-            .sorted(BackupCatalog.BY_INDEX.reversed())
-            .filter(filter)
-            .findFirst(),
-        description);
-  }
-
-  /**
-   * Returns the IDs of the backups that are newer than the given one but contain writes that a
-   * restore or a forced promotion later discarded.
-   */
-  public List<String> abandonedSince(BackupManifest backup) throws IOException {
-    BackupCatalog catalog = catalog();
-    return catalog.backups().stream()
-        .dropWhile(entry -> !entry.id().equals(backup.id()))
-        .skip(1)
-        .filter(catalog::isAbandoned)
-        .map(CatalogEntry::id)
-        .toList();
-  }
-
-  private Optional<CatalogEntry> latestOnTimeline(BackupCatalog catalog) {
-    Optional<CatalogEntry> latest = latestOnTimeline(catalog, _ -> true);
-    for (BackupCatalog.Unknown unknown : catalog.unknown()) {
-      if (latest.map(unknown::mayBeNewerThan).orElse(true)) {
-        throw problem(unknown);
-      }
-    }
-    return latest;
-  }
-
-  private Optional<CatalogEntry> latestOnTimeline(
-      BackupCatalog catalog, Predicate<CatalogEntry> filter) {
-    requireReadable(catalog);
-    List<CatalogEntry> candidates =
-        catalog.current().stream()
-            .flatMap(it -> catalog.timeline(it).reversed().stream().filter(filter).limit(1))
-            .distinct()
-            .toList();
-    if (candidates.size() > 1) {
-      throw ClusterChoice.refusal(this, catalog);
-    }
-    return BackupCatalog.last(candidates);
-  }
-
-  /**
    * Throws DATA_CORRUPT if the most recent catalog entry cannot be read. That entry may record a
    * restore, so without it the latest valid backup cannot be determined.
    */
-  static void requireReadable(BackupCatalog catalog) {
+  public static void requireReadable(BackupCatalog catalog) {
     if (!catalog.problem().isEmpty()) {
       throw RequestException.corrupt(
           "the current timeline is unknown because %s. Choose a backup with --id, and add --latest to replay the archive on it; or create a new backup"
@@ -493,36 +403,12 @@ public final class BackupStore {
     }
   }
 
-  private BackupManifest restorable(
-      BackupCatalog catalog, Optional<CatalogEntry> chosen, String description) throws IOException {
-    if (chosen.isPresent()) {
-      return requireObjects(readManifest(chosen.get()));
-    }
-    List<Listed> all = list(catalog);
-    if (all.isEmpty()) {
-      throw RequestException.notFound("there is no backup in " + repository);
-    }
-    throw RequestException.notFound(
-        "no backup in %s matches %s; it contains %s%s"
-            .formatted(
-                repository,
-                description,
-                all.stream()
-                    .map(listed -> listed.id + (listed.abandoned ? " (abandoned)" : ""))
-                    .collect(Collectors.joining(", ")),
-                all.reversed().stream()
-                    .filter(listed -> listed.entry == null)
-                    .findFirst()
-                    .map(listed -> ". " + listed.problem)
-                    .orElse("")));
-  }
-
   /**
    * Checks that all files of the backup exist in the repository, and returns the backup. Throws
    * DATA_CORRUPT if a file is missing or truncated.
    */
-  BackupManifest requireObjects(BackupManifest backup) throws IOException {
-    String missing = missing(backup, repository.list(BackupManifest.OBJECTS));
+  public BackupManifest requireObjects(BackupManifest backup) throws IOException {
+    String missing = missing(backup, repository.list(Repository.OBJECTS));
     if (!missing.isEmpty()) {
       throw RequestException.corrupt(
           "backup %s cannot be restored: %s".formatted(backup.id(), missing));
@@ -539,7 +425,7 @@ public final class BackupStore {
   public void verify(BackupManifest backup) throws IOException {
     backup.requireSupportedVersion();
     try (var scratch = new ScratchDirectory()) {
-      if (repository.file(BackupManifest.OBJECTS).isEmpty()) {
+      if (repository.file(Repository.OBJECTS).isEmpty()) {
         requireSpace(scratch.directory(), backup.sizeBytes());
       }
       assemble(backup.files(), scratch.directory(), false);
@@ -551,7 +437,7 @@ public final class BackupStore {
    * Throws an {@link IOException} if the directory's file system has less than the given space
    * available.
    */
-  static void requireSpace(Path directory, long bytes) throws IOException {
+  public static void requireSpace(Path directory, long bytes) throws IOException {
     long usable = DiskSpace.usable(directory);
     if (bytes > usable) {
       throw new IOException(
@@ -566,7 +452,7 @@ public final class BackupStore {
    * @param copy whether the caller needs its own copies; if false, the files may be links into the
    *     repository and must not be modified
    */
-  void assemble(List<BackupManifest.Content> files, Path directory, boolean copy)
+  public void assemble(List<BackupManifest.Content> files, Path directory, boolean copy)
       throws IOException {
     long total = files.stream().mapToLong(BackupManifest.Content::sizeBytes).sum();
     long done = 0;
@@ -580,7 +466,7 @@ public final class BackupStore {
   /**
    * Places one file of a backup in the directory and verifies its checksum, like {@link #assemble}.
    */
-  void read(BackupManifest.Content file, Path directory, boolean copy) throws IOException {
+  public void read(BackupManifest.Content file, Path directory, boolean copy) throws IOException {
     Path target = directory.resolve(file.name());
     try {
       Optional<Path> localFile = copy ? Optional.empty() : repository.file(file.object());
@@ -616,7 +502,7 @@ public final class BackupStore {
    * Opens the database in a directory and recomputes the digest of all its records, so that a
    * backup's content can be verified.
    */
-  StateVerification verifyState(Path directory) {
+  public StateVerification verifyState(Path directory) {
     return verifyState(directory, new Throttle(0));
   }
 
@@ -631,7 +517,7 @@ public final class BackupStore {
     }
   }
 
-  static void requireMatchesManifest(BackupManifest backup, StateVerification found) {
+  public static void requireMatchesManifest(BackupManifest backup, StateVerification found) {
     if (!found.digest().equals(backup.digest()) || found.applied().index() != backup.index()) {
       throw RequestException.corrupt(
           "backup %s has digest %s at index %d, but its manifest specifies %s at %d"
@@ -663,7 +549,7 @@ public final class BackupStore {
    * Prunes the scheduled backups of the cluster that has just created and verified the given
    * backup. Manual backups are not deleted.
    */
-  Pruned pruneScheduled(int keep, BackupManifest created) throws IOException {
+  public Pruned pruneScheduled(int keep, BackupManifest created) throws IOException {
     Predicate<CatalogEntry> scope =
         entry ->
             entry.kind() == CatalogEntry.Kind.SCHEDULED

@@ -3,6 +3,7 @@ package io.quorate.server.backup;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.TermIndex;
+import io.quorate.server.backup.repository.ArchiveChain;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -57,7 +58,7 @@ public record BackupTimeline(List<Segment> segments, long startSequence) {
   }
 
   /** Returns the last index of the epoch that a term belongs to, or -1 if it is not covered. */
-  long lastIndex(String groupId, long term) {
+  public long lastIndex(String groupId, long term) {
     return segments.stream()
         .filter(it -> it.groupId.equals(groupId) && it.firstTerm <= term && term <= it.lastTerm)
         .mapToLong(Segment::lastIndex)
@@ -66,7 +67,7 @@ public record BackupTimeline(List<Segment> segments, long startSequence) {
   }
 
   /** Returns this timeline followed by archived entries that continue its last entry. */
-  BackupTimeline extendedBy(String groupId, ArchiveChain chain) {
+  public BackupTimeline extendedBy(String groupId, ArchiveChain chain) {
     List<Segment> all = new ArrayList<>(segments);
     for (ArchiveChain.Link link : chain.links()) {
       TermIndex end = link.end();

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.TermIndex;
+import io.quorate.server.backup.repository.ArchiveChain;
 import java.time.Instant;
 import java.util.List;
 
@@ -79,7 +80,7 @@ public record CatalogEntry(
    * Builds a catalog entry from the manifest of a backup that has no entry. Assumes that the
    * backed-up cluster never rolled back any log entries.
    */
-  static CatalogEntry derive(BackupManifest backup, String manifest, String keyId) {
+  public static CatalogEntry derive(BackupManifest backup, String manifest, String keyId) {
     var span = new TermHistory.Span(0, backup.term(), backup.index());
     return of(
         backup,
@@ -96,7 +97,8 @@ public record CatalogEntry(
    *
    * @param replayed the archived entries that were replayed on the backup
    */
-  CatalogEntry restoredAs(String target, long epoch, long newSequence, ArchiveChain replayed) {
+  public CatalogEntry restoredAs(
+      String target, long epoch, long newSequence, ArchiveChain replayed) {
     BackupTimeline restored = timeline.extendedBy(groupId, replayed);
     return new CatalogEntry(
         FORMAT,
@@ -117,7 +119,7 @@ public record CatalogEntry(
     return Instant.parse(created);
   }
 
-  TermIndex position() {
+  public TermIndex position() {
     return new TermIndex(term, index);
   }
 

@@ -2,6 +2,10 @@ package io.quorate.server.backup;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.backup.repository.BackupCipher;
+import io.quorate.server.backup.repository.Repository;
+import io.quorate.server.backup.repository.ScratchDirectory;
+import io.quorate.server.backup.repository.Sha256;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -28,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * writes are needed, and entries are cached by name, so reloading an unchanged catalog takes only
  * two list requests.
  */
-final class CatalogStore {
+public final class CatalogStore {
   private static final Logger LOG = LoggerFactory.getLogger(CatalogStore.class);
 
   static final String PREFIX = "catalog/";
@@ -140,7 +144,7 @@ final class CatalogStore {
    * Stores an entry in the backup catalog. No lock is needed, because concurrent writers are
    * allowed to use the same sequence number.
    */
-  void add(CatalogEntry entry) throws IOException {
+  public void add(CatalogEntry entry) throws IOException {
     byte[] json = BackupManifest.toJson(entry);
     String name =
         String.format(Locale.ROOT, "%s%010d.%.16s.json", PREFIX, entry.sequence(), Sha256.of(json));

@@ -57,7 +57,7 @@ public record ClusterOrigin(
         Stream.concat(segments.stream(), own.stream()).toList(), Math.min(startSequence, sequence));
   }
 
-  Bytes toBytes() {
+  public Bytes toBytes() {
     return Bytes.wrap(BackupManifest.toJson(this));
   }
 }

@@ -4,6 +4,8 @@ import static java.util.stream.Collectors.toSet;
 
 import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.BackupStore.Listed;
+import io.quorate.server.backup.repository.FileRepository;
+import io.quorate.server.backup.repository.Repository;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.HashSet;
@@ -37,7 +39,7 @@ record PruneJob(
    */
   private static final Pattern OBJECT =
       Pattern.compile(
-          BackupManifest.OBJECTS
+          Repository.OBJECTS
               + "[0-9a-f]{64}(?:\\.([0-9a-f]{8}))?(?:"
               + FileRepository.PARTIAL
               + ")?");
@@ -148,7 +150,7 @@ record PruneJob(
       }
     }
     Repository raw = store.repository().withoutKey();
-    for (Map.Entry<String, Long> object : raw.list(BackupManifest.OBJECTS).entrySet()) {
+    for (Map.Entry<String, Long> object : raw.list(Repository.OBJECTS).entrySet()) {
       Matcher name = OBJECT.matcher(object.getKey());
       if (name.matches()
           && !used.contains(object.getKey())

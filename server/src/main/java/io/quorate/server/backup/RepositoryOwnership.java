@@ -19,11 +19,11 @@ import java.util.TreeSet;
  * <p>A repository belongs to the clusters that have scheduled backups or an archive in it or, if
  * there are none, to those that have manual backups. The successors of those clusters inherit it.
  */
-final class RepositoryOwnership {
+public final class RepositoryOwnership {
   private RepositoryOwnership() {}
 
   /** Returns why a cluster must not write to the repository, or empty if it may. */
-  static Optional<String> refusal(
+  public static Optional<String> refusal(
       NodeConfig.Backup config,
       BackupStore store,
       BackupCatalog catalog,
@@ -41,7 +41,7 @@ final class RepositoryOwnership {
     if (config.sharedRepository() || owners.contains(groupId) || known.equals(Set.of(groupId))) {
       return Optional.empty();
     }
-    owners.addAll(new ArchiveStore(store).groups());
+    owners.addAll(store.archive().groups());
     known.addAll(owners);
     if (owners.isEmpty()) {
       owners = known;

@@ -1,8 +1,7 @@
 /**
- * Creates, lists, verifies, prunes and restores backups. A backup can be restored into a new
- * cluster, or in place into the cluster that it was taken from.
+ * Creates, lists, verifies and prunes backups.
  *
- * <p>A {@link io.quorate.server.backup.Repository} contains:
+ * <p>A {@link io.quorate.server.backup.repository.Repository} contains:
  *
  * <ul>
  *   <li>{@code objects/SHA-256}: the files of all backups, deduplicated by content.
@@ -11,9 +10,8 @@
  *   <li>{@code catalog/SEQ.HASH.json}: one {@link io.quorate.server.backup.CatalogEntry} per backup
  *       or restore, with its timeline, key ID and creator.
  *   <li>{@code log/GROUP/TERM-INDEX/…}: the segments of the continuous archive (see {@link
- *       io.quorate.server.backup.ArchiveStore}).
- *   <li>{@code running/KIND-UUID}: in a bucket, the {@link io.quorate.server.backup.RepositoryLock}
- *       of a running backup or prune.
+ *       io.quorate.server.backup.repository.ArchiveStore}).
+ *   <li>{@code running/KIND-UUID}: in a bucket, the lock of a running backup or prune.
  * </ul>
  *
  * <p>The manifest is written last, after the state has been opened from the repository and its

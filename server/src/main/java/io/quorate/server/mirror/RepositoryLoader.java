@@ -8,12 +8,11 @@ import io.quorate.engine.StateView;
 import io.quorate.proto.internal.v1.LogBatch;
 import io.quorate.server.api.ReloadResult;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.backup.ArchiveChain;
-import io.quorate.server.backup.ArchiveStore;
 import io.quorate.server.backup.BackupStore;
-import io.quorate.server.backup.CompleteCopyFinder;
-import io.quorate.server.backup.RestoreJob;
-import io.quorate.server.backup.RestorePlan;
+import io.quorate.server.backup.repository.ArchiveChain;
+import io.quorate.server.backup.restore.CompleteCopyFinder;
+import io.quorate.server.backup.restore.RestoreJob;
+import io.quorate.server.backup.restore.RestorePlan;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.shipping.ShippingException;
 import io.quorate.server.storage.disk.DiskSpace;
@@ -156,7 +155,7 @@ final class RepositoryLoader {
     if (chain.isEmpty()) {
       return;
     }
-    var archive = new ArchiveStore(store);
+    var archive = store.archive();
     try {
       try {
         for (ArchiveChain.Link link : chain.get().links()) {

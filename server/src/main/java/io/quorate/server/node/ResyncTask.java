@@ -9,9 +9,10 @@ import io.quorate.proto.v1.ResyncRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.BackupManifest;
 import io.quorate.server.backup.BackupStore;
-import io.quorate.server.backup.RestoreJob;
-import io.quorate.server.backup.RestorePlan;
-import io.quorate.server.backup.RestorePlanner;
+import io.quorate.server.backup.restore.BackupFinder;
+import io.quorate.server.backup.restore.RestoreJob;
+import io.quorate.server.backup.restore.RestorePlan;
+import io.quorate.server.backup.restore.RestorePlanner;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.group.Group;
@@ -145,8 +146,7 @@ final class ResyncTask implements AutoCloseable {
             (phase, done, total) ->
                 state = state.toBuilder().setBytesReceived(done).setBytesTotal(total).build());
     BackupManifest backup =
-        backups
-            .onNode(config.node().name())
+        new BackupFinder(backups.onNode(config.node().name()))
             .newest("--id " + id, manifest -> manifest.id().equals(id));
     if (!backup.groupId().equals(groupId)) {
       throw RequestException.refused(

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.backup.restore.BackupFinder;
+import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.config.NodeConfig;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -210,8 +212,9 @@ class BackupHistoryTest {
               .filter(candidate -> candidate.id().equals(timeline.getLast()))
               .findAny()
               .orElseThrow(() -> new AssertionError("the latest backup was pruned"));
-      assertEquals(latest.backup, open(latest.key).newest());
-      assertThrows(RequestException.class, () -> open((latest.key + 1) % KEYS).newest());
+      assertEquals(latest.backup, new BackupFinder(open(latest.key)).newest());
+      assertThrows(
+          RequestException.class, () -> new BackupFinder(open((latest.key + 1) % KEYS)).newest());
       for (int keyNumber = 0; keyNumber < KEYS; keyNumber++) {
         List<BackupStore.Listed> listed = open(keyNumber).list();
         assertEquals(existing.size(), listed.size());

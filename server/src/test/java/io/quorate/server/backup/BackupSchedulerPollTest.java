@@ -9,6 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.quorate.command.ReplicaSet;
 import io.quorate.proto.v1.BackupStatus;
+import io.quorate.server.backup.repository.FileRepository;
+import io.quorate.server.backup.repository.Repository;
+import io.quorate.server.backup.restore.BackupFinder;
+import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
@@ -125,12 +129,12 @@ class BackupSchedulerPollTest {
 
     var scheduler = scheduler("");
     assertTrue(scheduler.poll());
-    BackupManifest created = backups.newest();
+    BackupManifest created = new BackupFinder(backups).newest();
     assertNotEquals(lost, created);
-    assertEquals(List.of(lost.id()), backups.abandonedSince(kept));
+    assertEquals(List.of(lost.id()), new BackupFinder(backups).abandonedSince(kept));
     node.put("key", "later");
     assertTrue(scheduler.poll());
-    assertEquals(created, backups.newest());
+    assertEquals(created, new BackupFinder(backups).newest());
   }
 
   @Test
@@ -138,11 +142,11 @@ class BackupSchedulerPollTest {
     BackupManifest old = manualBackup();
     BackupManifest recent = manualBackup();
     assertTrue(new RestoreJob(backups, old).recordNewCluster(UUID.randomUUID().toString()));
-    assertEquals(old, backups.newest());
+    assertEquals(old, new BackupFinder(backups).newest());
 
     assertTrue(scheduler("").poll());
-    assertEquals(recent.index(), backups.newest().index());
-    assertEquals(List.of(), backups.abandonedSince(old));
+    assertEquals(recent.index(), new BackupFinder(backups).newest().index());
+    assertEquals(List.of(), new BackupFinder(backups).abandonedSince(old));
   }
 
   @Test

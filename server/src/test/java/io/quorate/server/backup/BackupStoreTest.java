@@ -11,6 +11,10 @@ import io.quorate.engine.Engine;
 import io.quorate.engine.StateView;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.backup.repository.FileRepository;
+import io.quorate.server.backup.repository.Repository;
+import io.quorate.server.backup.restore.BackupFinder;
+import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.store.DurableFiles;
@@ -173,7 +177,7 @@ class BackupStoreTest {
     Files.writeString(
         manifest, Files.readString(manifest).replace("\"keys\" : 100", "\"keys\" : 101"));
     assertFalse(backups.list().getFirst().isRestorable());
-    RequestException failure = failure(backups::newest);
+    RequestException failure = failure(new BackupFinder(backups)::newest);
     assertTrue(failure.error().getMessage().contains(backup.id()), failure::toString);
   }
 
@@ -234,7 +238,7 @@ class BackupStoreTest {
   void aFullRepositoryFailsTheBackupAndKeepsExistingOnes() throws Exception {
     BackupManifest first = backup().backup();
     node.put("key", "later");
-    for (String rejected : List.of(BackupManifest.OBJECTS, "backups/")) {
+    for (String rejected : List.of(Repository.OBJECTS, "backups/")) {
       var full =
           (Repository)
               Proxy.newProxyInstance(
@@ -274,7 +278,7 @@ class BackupStoreTest {
             .replace("\"format\" : 1", "\"format\" : 2")
             .getBytes(StandardCharsets.UTF_8);
     Files.write(repositoryDir.resolve(BackupStore.manifestName("29991231-000000-1", later)), later);
-    RequestException failure = failure(backups::newest);
+    RequestException failure = failure(new BackupFinder(backups)::newest);
     assertTrue(failure.error().getMessage().contains("newer version"), failure::toString);
     assertEquals(0, backups.prune(1, false).files(), "an unreadable manifest may need any object");
     BackupManifest entries =
@@ -295,8 +299,10 @@ class BackupStoreTest {
     Files.write(
         repositoryDir.resolve(BackupStore.manifestName("29991231-000000-1", new byte[9])),
         new byte[9]);
-    assertThrows(RequestException.class, backups::newest);
-    assertEquals(backup.id(), backups.newest("--id", entry -> entry.id().equals(backup.id())).id());
+    assertThrows(RequestException.class, new BackupFinder(backups)::newest);
+    assertEquals(
+        backup.id(),
+        new BackupFinder(backups).newest("--id", entry -> entry.id().equals(backup.id())).id());
   }
 
   /**
@@ -312,7 +318,7 @@ class BackupStoreTest {
             .replace("\"" + backup.groupId() + "\"", "\"00000000-0000-4000-8000-000000000000\"")
             .getBytes(StandardCharsets.UTF_8);
     Files.write(repositoryDir.resolve(BackupStore.manifestName("29991231-000000-1", other)), other);
-    assertEquals(ErrorCode.REFUSED, failure(backups::newest).error().getCode());
+    assertEquals(ErrorCode.REFUSED, failure(new BackupFinder(backups)::newest).error().getCode());
     assertEquals(List.of(), backups.prune(1, false).backups());
   }
 
@@ -326,9 +332,9 @@ class BackupStoreTest {
     Files.write(repositoryDir.resolve(BackupStore.manifestName("29991231-000000-1", ahead)), ahead);
     node.put("key", "later");
     BackupManifest last = backup().backup();
-    assertEquals(last.id(), backups.newest().id());
+    assertEquals(last.id(), new BackupFinder(backups).newest().id());
     assertEquals(2, backups.prune(1, false).backups().size());
-    assertEquals(last.id(), backups.newest().id());
+    assertEquals(last.id(), new BackupFinder(backups).newest().id());
   }
 
   @Test
@@ -439,7 +445,7 @@ class BackupStoreTest {
   void theNextBackupReplacesACorruptEncryptedFile() throws Exception {
     backups = BackupStore.open(repositoryDir.toString(), key("key", "a"), ProgressListener.NONE);
     backup();
-    for (String object : new FileRepository(repositoryDir).list(BackupManifest.OBJECTS).keySet()) {
+    for (String object : new FileRepository(repositoryDir).list(Repository.OBJECTS).keySet()) {
       byte[] bytes = Files.readAllBytes(repositoryDir.resolve(object));
       bytes[bytes.length / 2]++;
       Files.write(repositoryDir.resolve(object), bytes);
@@ -503,7 +509,10 @@ class BackupStoreTest {
     assertTrue(backup().copiedBytes() < backup.sizeBytes() / 10, "copied again");
     assertTrue(plain.list().getFirst().problem().contains("no key was given"));
     assertTrue(
-        failure(() -> plain.newest("--id " + backup.id(), entry -> entry.id().equals(backup.id())))
+        failure(
+                () ->
+                    new BackupFinder(plain)
+                        .newest("--id " + backup.id(), entry -> entry.id().equals(backup.id())))
             .error()
             .getMessage()
             .contains("no key was given"));
@@ -511,7 +520,7 @@ class BackupStoreTest {
         BackupStore.open(repositoryDir.toString(), other, ProgressListener.NONE);
     assertTrue(wrongKeyStore.list().getFirst().problem().contains("another key"));
     assertEquals(ErrorCode.REFUSED, failure(() -> wrongKeyStore.prune(1, false)).error().getCode());
-    for (String name : new FileRepository(repositoryDir).list(BackupManifest.OBJECTS).keySet()) {
+    for (String name : new FileRepository(repositoryDir).list(Repository.OBJECTS).keySet()) {
       byte[] bytes = Files.readAllBytes(repositoryDir.resolve(name));
       bytes[bytes.length / 2]++;
       Files.write(repositoryDir.resolve(name), bytes);
@@ -523,7 +532,7 @@ class BackupStoreTest {
   void prunesBackupsWithAnotherKeyOnlyOnRequest() throws Exception {
     backups = BackupStore.open(repositoryDir.toString(), key("former", "a"), ProgressListener.NONE);
     backup();
-    Set<String> former = new FileRepository(repositoryDir).list(BackupManifest.OBJECTS).keySet();
+    Set<String> former = new FileRepository(repositoryDir).list(Repository.OBJECTS).keySet();
     // Backup IDs sort by second and then by log index, so this write makes the next backup sort
     // later.
     node.put("key", "later");
@@ -535,15 +544,12 @@ class BackupStoreTest {
     assertEquals(List.of(), pruned.backups(), "they may be another cluster's");
     assertEquals(1, pruned.unreadable().size());
     assertTrue(
-        new FileRepository(repositoryDir)
-            .list(BackupManifest.OBJECTS)
-            .keySet()
-            .containsAll(former));
+        new FileRepository(repositoryDir).list(Repository.OBJECTS).keySet().containsAll(former));
     assertEquals(former.size(), backups.prune(1, true).files());
     assertTrue(
         Collections.disjoint(
-            former, new FileRepository(repositoryDir).list(BackupManifest.OBJECTS).keySet()));
-    backups.verify(backups.newest());
+            former, new FileRepository(repositoryDir).list(Repository.OBJECTS).keySet()));
+    backups.verify(new BackupFinder(backups).newest());
   }
 
   @Test
@@ -553,13 +559,14 @@ class BackupStoreTest {
       Path repository = temp.resolve("repository" + used);
       backups = BackupStore.open(repository.toString(), keys[used], ProgressListener.NONE);
       backup();
-      var objects = new FileRepository(repository).list(BackupManifest.OBJECTS);
+      var objects = new FileRepository(repository).list(Repository.OBJECTS);
       for (int given : List.of((used + 1) % keys.length, (used + 2) % keys.length)) {
         backups = BackupStore.open(repository.toString(), keys[given], ProgressListener.NONE);
         assertEquals(ErrorCode.REFUSED, failure(this::backup).error().getCode());
-        assertEquals(ErrorCode.REFUSED, failure(backups::newest).error().getCode());
+        assertEquals(
+            ErrorCode.REFUSED, failure(new BackupFinder(backups)::newest).error().getCode());
         assertEquals(ErrorCode.REFUSED, failure(() -> backups.prune(1, true)).error().getCode());
-        assertEquals(objects, new FileRepository(repository).list(BackupManifest.OBJECTS));
+        assertEquals(objects, new FileRepository(repository).list(Repository.OBJECTS));
       }
     }
   }
@@ -570,7 +577,7 @@ class BackupStoreTest {
   @Test
   void anObjectThatAConcurrentBackupStoredIsNotUploadedAgain() throws Exception {
     backup();
-    Set<String> stored = new FileRepository(repositoryDir).list(BackupManifest.OBJECTS).keySet();
+    Set<String> stored = new FileRepository(repositoryDir).list(Repository.OBJECTS).keySet();
     // Delete the manifest, so that the stored objects appear to belong to an unfinished backup.
     Files.delete(repositoryDir.resolve(backups.list().getFirst().name()));
     var guarded =
@@ -600,9 +607,11 @@ class BackupStoreTest {
         repositoryDir.resolve(new FileRepository(repositoryDir).list("catalog/").lastKey()), "{}");
 
     backups = BackupStore.open(repositoryDir.toString(), null, ProgressListener.NONE);
-    assertEquals(ErrorCode.DATA_CORRUPT, failure(backups::newest).error().getCode());
+    assertEquals(
+        ErrorCode.DATA_CORRUPT, failure(new BackupFinder(backups)::newest).error().getCode());
     assertEquals(ErrorCode.DATA_CORRUPT, failure(() -> backups.prune(1, false)).error().getCode());
-    assertEquals(good, backups.newest("--id", entry -> entry.id().equals(good.id())));
+    assertEquals(
+        good, new BackupFinder(backups).newest("--id", entry -> entry.id().equals(good.id())));
   }
 
   @Test
@@ -615,7 +624,7 @@ class BackupStoreTest {
       copy.put("key", "test");
       new BackupJob(backups, copy).run(copy.asSource());
 
-      assertEquals(ErrorCode.REFUSED, failure(backups::newest).error().getCode());
+      assertEquals(ErrorCode.REFUSED, failure(new BackupFinder(backups)::newest).error().getCode());
       backups.prune(1, false);
       backups.verify(production);
     }

@@ -6,6 +6,7 @@ import io.quorate.command.Entry;
 import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.engine.Engine;
+import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.peer.CheckpointDownloadClient;
 import io.quorate.server.peer.ChunkStream;
 import io.quorate.server.peer.Manifest;
@@ -28,10 +29,10 @@ import java.util.concurrent.atomic.AtomicInteger;
  * A fake node for backup tests. It accepts writes, serves snapshots, and records the digest of its
  * data at every log index.
  */
-final class SourceNode implements CheckpointDownloadClient, AutoCloseable {
-  static final String GROUP = "11111111-2222-3333-4444-555555555555";
+public final class SourceNode implements CheckpointDownloadClient, AutoCloseable {
+  public static final String GROUP = "11111111-2222-3333-4444-555555555555";
 
-  final Map<Long, String> digests = new ConcurrentHashMap<>();
+  public final Map<Long, String> digests = new ConcurrentHashMap<>();
   private final String id = CheckpointServer.idForBackup("job");
   private final String groupId;
   private final long term;
@@ -44,11 +45,11 @@ final class SourceNode implements CheckpointDownloadClient, AutoCloseable {
    */
   final AtomicInteger filesLeft = new AtomicInteger(Integer.MAX_VALUE);
 
-  SourceNode(Path directory) throws IOException {
+  public SourceNode(Path directory) throws IOException {
     this(directory, StoreOptions.SMALL);
   }
 
-  SourceNode(Path directory, StoreOptions options) throws IOException {
+  public SourceNode(Path directory, StoreOptions options) throws IOException {
     this(directory, options, GROUP, 7);
   }
 
@@ -56,7 +57,7 @@ final class SourceNode implements CheckpointDownloadClient, AutoCloseable {
    * Opens the data in {@code directory/state}. New log entries are written with the given Raft
    * term.
    */
-  SourceNode(Path directory, String groupId, long term) throws IOException {
+  public SourceNode(Path directory, String groupId, long term) throws IOException {
     this(directory, StoreOptions.SMALL, groupId, term);
   }
 
@@ -64,8 +65,8 @@ final class SourceNode implements CheckpointDownloadClient, AutoCloseable {
    * Returns a node restored from a backup, running in the given epoch (the tenure of a primary).
    * The restore is not recorded in the repository.
    */
-  static SourceNode inEpoch(long epoch, Path directory, BackupStore backups, BackupManifest backup)
-      throws IOException {
+  public static SourceNode inEpoch(
+      long epoch, Path directory, BackupStore backups, BackupManifest backup) throws IOException {
     Path copy = directory.resolve("copy");
     new RestoreJob(backups, backup).copyTo(copy, 0);
     new StateDirectory(directory.resolve("state")).install(Checkpoint.read(copy));
@@ -90,7 +91,7 @@ final class SourceNode implements CheckpointDownloadClient, AutoCloseable {
         new CheckpointServer(directory, group -> Optional.of(origin), TransferConfig.DEFAULT);
   }
 
-  void put(String key, String value) {
+  public void put(String key, String value) {
     put(List.of(new KvOperation.Put(Bytes.utf8(key), Bytes.utf8(value))));
   }
 
@@ -102,17 +103,17 @@ final class SourceNode implements CheckpointDownloadClient, AutoCloseable {
     digests.put(index, engine.digest().root());
   }
 
-  LocalState state() {
+  public LocalState state() {
     var state = new LocalState(Runnable::run);
     state.onOpened(engine);
     return state;
   }
 
-  Engine engine() {
+  public Engine engine() {
     return engine;
   }
 
-  BackupJob.Source asSource() {
+  public BackupJob.Source asSource() {
     return new BackupJob.Source("test", groupId, "n2", "n2:7400", engine.applied().index());
   }
 

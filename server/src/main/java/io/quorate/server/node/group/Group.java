@@ -13,7 +13,7 @@ import io.quorate.server.api.KvApi;
 import io.quorate.server.api.Principal;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.TopologySource;
-import io.quorate.server.backup.ArchiveSource;
+import io.quorate.server.backup.archive.ArchiveSource;
 import io.quorate.server.cluster.admin.AuthAdmin;
 import io.quorate.server.cluster.election.LeadershipHooks;
 import io.quorate.server.cluster.election.WitnessLeadershipTransfer;

@@ -1,7 +1,7 @@
 package io.quorate.server.node.group;
 
 import io.quorate.proto.v1.BackupStatus;
-import io.quorate.server.backup.Archiver;
+import io.quorate.server.backup.archive.Archiver;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.cluster.bootstrap.DiscoveryService;
 import io.quorate.server.config.NodeConfig;
