@@ -103,8 +103,8 @@ class BackupIT {
   }
 
   private static boolean isBeingBackedUp(ClusterNode source) throws IOException {
-    try (var checkpoints = Files.list(source.data().resolve("checkpoints"))) {
-      return checkpoints.findAny().isPresent();
+    try (var snapshots = Files.list(source.data().resolve("snapshots"))) {
+      return snapshots.findAny().isPresent();
     }
   }
 

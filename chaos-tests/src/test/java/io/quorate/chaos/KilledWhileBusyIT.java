@@ -154,7 +154,7 @@ class KilledWhileBusyIT {
     Await.until(
         node + " receives the state",
         Cluster.TIMEOUT,
-        () -> cluster.status(node).traffic().checkpointBytesReceived() > 0,
+        () -> cluster.status(node).traffic().snapshotBytesReceived() > 0,
         cluster::describe);
   }
 }

@@ -44,7 +44,7 @@ class LargeTransferIT {
               write(cluster, 48 << 20);
               var added = cluster.node(4);
               added.start();
-              added.awaitLogged("fetching checkpoint", TIMEOUT);
+              added.awaitLogged("fetching snapshot", TIMEOUT);
               write(cluster, 32 << 20);
               cluster.awaitAllServing(TIMEOUT);
               cluster.awaitEqualDigests();
@@ -75,14 +75,14 @@ class LargeTransferIT {
       var status = cluster.status(added);
       TestLog.line(
           "%d MiB in %d transfers to a new node with a heap of %s: %d ms, peak memory %s",
-          status.traffic().checkpointBytesReceived() >> 20,
+          status.traffic().snapshotBytesReceived() >> 20,
           status.traffic().fullSyncs(),
           HEAP,
           (System.nanoTime() - start) / 1_000_000,
           peakMemory(added));
       assertTrue(status.traffic().fullSyncs() > 0, () -> "no full sync happened: " + status);
       assertTrue(
-          status.traffic().checkpointBytesReceived() > STATE_BYTES * 9 / 10,
+          status.traffic().snapshotBytesReceived() > STATE_BYTES * 9 / 10,
           () -> "too few bytes received: " + status);
       load.verify(cluster);
     }

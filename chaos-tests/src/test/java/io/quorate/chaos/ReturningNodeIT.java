@@ -55,8 +55,8 @@ class ReturningNodeIT {
         after.id(),
         "the node should keep its ID because its votes and log are intact");
     assertTrue(after.traffic().fullSyncs() > 0, () -> "no full sync: " + after);
-    assertTrue(after.traffic().checkpointBytesReceived() > 0, () -> "no bytes received: " + after);
-    TestLog.line("full sync of %d bytes", after.traffic().checkpointBytesReceived());
+    assertTrue(after.traffic().snapshotBytesReceived() > 0, () -> "no bytes received: " + after);
+    TestLog.line("full sync of %d bytes", after.traffic().snapshotBytesReceived());
   }
 
   private void writeUntilPurged(long index) {

@@ -60,7 +60,7 @@ class WitnessIT {
                   cluster::describe);
               assertEquals("", warnings(cluster));
               assertTrue(
-                  cluster.status(witness).traffic().checkpointBytesReceived() < MAX_WITNESS_BYTES,
+                  cluster.status(witness).traffic().snapshotBytesReceived() < MAX_WITNESS_BYTES,
                   cluster::describe);
               assertTrue(size(witness.group().resolve("state")) < MAX_WITNESS_BYTES);
 

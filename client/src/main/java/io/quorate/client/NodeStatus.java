@@ -253,18 +253,18 @@ public record NodeStatus(
    * @param logBytesSent the number of log bytes that the leader has sent to the node since the
    *     leader started; empty if unknown
    * @param logBytesReceived the number of log bytes that the node has appended since it started
-   * @param checkpointBytesReceived the number of snapshot bytes that the node has received since it
+   * @param snapshotBytesReceived the number of snapshot bytes that the node has received since it
    *     started
    * @param fullSyncs the number of snapshot transfers completed since the node started
-   * @param lastCheckpointBytes the size of the last snapshot that the node received; empty if it
-   *     has received none since it started
+   * @param lastSnapshotBytes the size of the last snapshot that the node received; empty if it has
+   *     received none since it started
    */
   public record Traffic(
       OptionalLong logBytesSent,
       long logBytesReceived,
-      long checkpointBytesReceived,
+      long snapshotBytesReceived,
       long fullSyncs,
-      OptionalLong lastCheckpointBytes) {}
+      OptionalLong lastSnapshotBytes) {}
 
   /** Determines which of a node's connections use TLS. */
   public enum TlsMode {

@@ -56,8 +56,8 @@ public final class ClusterStatusSummarizer {
     max(replicas, NodeStatus::hasLagMs, NodeStatus::getLagMs).ifPresent(summary::setMaxLagMs);
     max(replicas, NodeStatus::hasLagOperations, NodeStatus::getLagOperations)
         .ifPresent(summary::setMaxLagOperations);
-    max(replicas, NodeStatus::hasCheckpointBytes, NodeStatus::getCheckpointBytes)
-        .ifPresent(summary::setMaxCheckpointBytes);
+    max(replicas, NodeStatus::hasSnapshotBytes, NodeStatus::getSnapshotBytes)
+        .ifPresent(summary::setMaxSnapshotBytes);
     max(replicas, NodeStatus::hasLastHeardMs, NodeStatus::getLastHeardMs)
         .ifPresent(summary::setLastContactMs);
     return summary.build();

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The engine's durable position is reported to Ratis as a snapshot without files, so Ratis
  * replays the log from the next entry and never purges beyond that position. Ratis does not take
- * snapshots automatically, and checkpoints are transferred outside of Raft.
+ * snapshots automatically, and they are transferred outside of Raft.
  */
 public final class QuorateStateMachine extends BaseStateMachine {
   private final StateMachineHost host;
@@ -302,7 +302,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
       return CompletableFuture.completedFuture(null);
     }
     String leader = role.getFollowerInfo().getLeaderInfo().getId().getId().toStringUtf8();
-    return host.fetchCheckpoint(leader, new TermIndex(first.getTerm(), first.getIndex()))
+    return host.fetchSnapshot(leader, new TermIndex(first.getTerm(), first.getIndex()))
         .thenApply(
             staged ->
                 staged

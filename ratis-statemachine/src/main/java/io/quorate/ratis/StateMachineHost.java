@@ -84,7 +84,7 @@ public interface StateMachineHost {
    * completes when the snapshot is ready for {@link #open}. If no snapshot can be fetched yet, the
    * future's result is empty, and the leader retries.
    */
-  CompletableFuture<Optional<TermIndex>> fetchCheckpoint(String leader, TermIndex firstAvailable);
+  CompletableFuture<Optional<TermIndex>> fetchSnapshot(String leader, TermIndex firstAvailable);
 
   /** Called when Ratis learns the leader of the current term. */
   void leaderChanged(String leader);

@@ -15,7 +15,7 @@ import java.util.zip.CRC32C;
  * manifest that lists their names, sizes and CRC32C checksums. The manifest is a text file:
  *
  * <pre>
- * quorate-checkpoint 1
+ * quorate-snapshot 1
  * applied 3 812
  * file 000012.sst 48211 9f3c0a11
  * …
@@ -28,7 +28,7 @@ import java.util.zip.CRC32C;
  */
 public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile> files) {
   /** The file name of the manifest. */
-  public static final String MANIFEST = "checkpoint.manifest";
+  public static final String MANIFEST = "snapshot.manifest";
 
   private static final int FORMAT = 1;
 
@@ -37,7 +37,7 @@ public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile>
     public CheckpointFile {
       if (!name.matches("[A-Za-z0-9][A-Za-z0-9_.-]*")) {
         throw new CorruptStateException(
-            "checkpoint contains invalid file name \""
+            "snapshot contains invalid file name \""
                 + name
                 + "\"; expected a plain name without a path");
       }
@@ -100,7 +100,7 @@ public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile>
   }
 
   private String manifest() {
-    var text = new StringBuilder("quorate-checkpoint " + FORMAT + "\n");
+    var text = new StringBuilder("quorate-snapshot " + FORMAT + "\n");
     text.append("applied ").append(applied.term()).append(' ').append(applied.index()).append('\n');
     for (CheckpointFile file : files) {
       text.append("file ").append(file.name()).append(' ').append(file.sizeBytes()).append(' ');
@@ -121,15 +121,15 @@ public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile>
     try {
       if (Files.notExists(manifest)) {
         throw new CorruptStateException(
-            manifest + " is missing: the directory is not a complete checkpoint");
+            manifest + " is missing: the directory is not a complete snapshot");
       }
       text = Files.readString(manifest);
     } catch (IOException e) {
       throw StorageErrors.of("reading " + manifest, e);
     }
     String first = text.substring(0, Math.max(0, text.indexOf('\n')));
-    if (first.matches("quorate-checkpoint \\d{1,9}")) {
-      int format = Integer.parseInt(first.substring("quorate-checkpoint ".length()));
+    if (first.matches("quorate-snapshot \\d{1,9}")) {
+      int format = Integer.parseInt(first.substring("quorate-snapshot ".length()));
       if (format > FORMAT) {
         throw new UnknownFormatException(manifest.toString(), format, FORMAT);
       }

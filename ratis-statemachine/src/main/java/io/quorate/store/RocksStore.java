@@ -630,7 +630,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
   /** Creates hard links to the files of the current state in a directory that must not exist. */
   void linkFiles(Path target) {
     use(
-        "taking a checkpoint in " + target,
+        "creating a snapshot in " + target,
         database -> {
           drainWriteBuffer(database);
           try (var checkpoint = Checkpoint.create(database)) {

@@ -151,7 +151,7 @@ public final class StateDirectory {
       DurableFiles.replace(
           directory.resolve(CURRENT), (next + "\n").getBytes(StandardCharsets.UTF_8));
     } catch (IOException e) {
-      throw StorageErrors.of("installing a checkpoint in " + directory, e);
+      throw StorageErrors.of("installing a snapshot in " + directory, e);
     }
   }
 

@@ -153,7 +153,7 @@ class CheckpointTest {
     Files.writeString(manifest, text.replace("applied 1 ", "applied 2 "));
     assertThrows(
         CorruptStateException.class, () -> Checkpoint.read(directory.resolve("checkpoint")));
-    Files.writeString(manifest, text.replace("quorate-checkpoint 1", "quorate-checkpoint 2"));
+    Files.writeString(manifest, text.replace("quorate-snapshot 1", "quorate-snapshot 2"));
     var unknown =
         assertThrows(
             UnknownFormatException.class, () -> Checkpoint.read(directory.resolve("checkpoint")));

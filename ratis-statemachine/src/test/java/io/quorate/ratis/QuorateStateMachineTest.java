@@ -31,7 +31,7 @@ class QuorateStateMachineTest {
   @TempDir Path directory;
 
   @Test
-  void defersInstallSnapshotWhileACheckpointIsBeingOpened() throws IOException {
+  void defersInstallSnapshotWhileASnapshotIsBeingOpened() throws IOException {
     List<CompletableFuture<?>> responses = new ArrayList<>();
     var host = new Host();
     var machine = new QuorateStateMachine(host);
@@ -114,9 +114,9 @@ class QuorateStateMachineTest {
     }
 
     @Override
-    public CompletableFuture<Optional<TermIndex>> fetchCheckpoint(
+    public CompletableFuture<Optional<TermIndex>> fetchSnapshot(
         String leader, TermIndex firstAvailable) {
-      throw new AssertionError("unexpected checkpoint fetch: a checkpoint was just installed");
+      throw new AssertionError("unexpected snapshot fetch: a snapshot was just installed");
     }
 
     @Override

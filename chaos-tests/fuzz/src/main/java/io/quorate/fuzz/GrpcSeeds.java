@@ -150,14 +150,14 @@ final class GrpcSeeds {
             "progress {mirror %s descendants %1$s}".formatted(MIRROR),
             "read_index {id: 1 timeout_ms: 200}"));
     var open = List.of("group_id: '%s' reader_id: 'm'".formatted(groupId));
-    var read = List.of("checkpoint_id: 'a' file: 'CURRENT' offset: 1");
-    var close = List.of("checkpoint_id: 'a'");
+    var read = List.of("snapshot_id: 'a' file: 'CURRENT' offset: 1");
+    var close = List.of("snapshot_id: 'a'");
     seeds.put(SnapshotsGrpc.getOpenMethod(), open);
     seeds.put(SnapshotsGrpc.getReadMethod(), read);
     seeds.put(SnapshotsGrpc.getCloseMethod(), close);
-    seeds.put(LogShippingGrpc.getCheckpointOpenMethod(), open);
-    seeds.put(LogShippingGrpc.getCheckpointReadMethod(), read);
-    seeds.put(LogShippingGrpc.getCheckpointCloseMethod(), close);
+    seeds.put(LogShippingGrpc.getSnapshotOpenMethod(), open);
+    seeds.put(LogShippingGrpc.getSnapshotReadMethod(), read);
+    seeds.put(LogShippingGrpc.getSnapshotCloseMethod(), close);
     return seeds;
   }
 

@@ -34,8 +34,8 @@ final class MessageMutator {
           "token",
           "after",
           "token",
-          "checkpoint_id",
-          "checkpoint_id");
+          "snapshot_id",
+          "snapshot_id");
 
   /** The latest value of each of those response fields, whichever role received it. */
   private static final Map<String, Object> OBSERVED = new HashMap<>();

@@ -114,7 +114,7 @@ final class SnapshotTransferNemeses {
         () -> {
           var status = cluster.status().get(node);
           return status != null
-              && (status.traffic().checkpointBytesReceived() > bytes
+              && (status.traffic().snapshotBytesReceived() > bytes
                   || status.traffic().fullSyncs() > 0
                   || status.raft().appliedIndex() > 0);
         },

@@ -218,11 +218,11 @@ class InPlaceRestoreTest {
     var others = nodes.stream().filter(node -> !node.equals(leader)).toList();
     try (var client = clientOf(others)) {
       var backup = backupBeforeTheLastWrite(client);
-      var checkpoints = tempDir.resolve(leader.name()).resolve("checkpoints");
-      DurableFiles.deleteTree(checkpoints);
+      var snapshots = tempDir.resolve(leader.name()).resolve("snapshots");
+      DurableFiles.deleteTree(snapshots);
       // Create a file where the node would create its snapshot directory, so that the node cannot
       // send snapshots to other nodes.
-      Files.createFile(checkpoints);
+      Files.createFile(snapshots);
       var restored =
           CompletableFuture.runAsync(() -> client.admin().restore(point(backup), progress));
       await()

@@ -57,7 +57,7 @@ class OperatorMessagesTest {
             .ignoreException(UnavailableException.class)
             .untilAsserted(() -> admin.startResync(replica.name()));
         soon().until(() -> admin.resyncStatus(replica.name()).state() == ResyncStatus.State.DONE);
-        long received = admin.localStatus(replica.address()).traffic().checkpointBytesReceived();
+        long received = admin.localStatus(replica.address()).traffic().snapshotBytesReceived();
         assertTrue(received > before, received + " after " + before);
         before = received;
       }

@@ -100,7 +100,7 @@ public final class StatusJson {
         .add("log_start_index", raft.logStartIndex())
         .add("log_bytes", raft.logBytes())
         .add("log_bytes_received", traffic.logBytesReceived())
-        .add("bytes_received", traffic.checkpointBytesReceived())
+        .add("bytes_received", traffic.snapshotBytesReceived())
         .add("full_syncs", traffic.fullSyncs())
         .add("time_ms", storage.clusterTime().map(Instant::toEpochMilli).orElse(0L))
         .add("clock_offset_ms", node.clockOffset().map(Duration::toMillis))
@@ -108,7 +108,7 @@ public final class StatusJson {
         .add("last_heard_ms", progress.lastContact().map(Instant::toEpochMilli))
         .add("catch_up_ms", progress.catchUp().map(Duration::toMillis))
         .add("log_bytes_sent", traffic.logBytesSent())
-        .add("checkpoint_bytes", traffic.lastCheckpointBytes())
+        .add("snapshot_bytes", traffic.lastSnapshotBytes())
         .add("serves_reads", node.receivesReads())
         .add("security", node.security().map(StatusJson::security));
   }

@@ -150,7 +150,7 @@ public final class StatusDecoder {
             summary.getBytesReceived(),
             instant(summary.getLastContactMs()),
             count(summary.hasMaxLagOperations(), summary.getMaxLagOperations()),
-            count(summary.hasMaxCheckpointBytes(), summary.getMaxCheckpointBytes()),
+            count(summary.hasMaxSnapshotBytes(), summary.getMaxSnapshotBytes()),
             status.getNodesList().stream()
                 .filter(node -> node.getNodeId().equals(summary.getPrimaryId()))
                 .mapToLong(io.quorate.proto.v1.NodeStatus::getReplicationLogSize)
@@ -197,7 +197,7 @@ public final class StatusDecoder {
             node.getLogBytesReceived(),
             node.getBytesReceived(),
             node.getFullSyncs(),
-            count(node.hasCheckpointBytes(), node.getCheckpointBytes())),
+            count(node.hasSnapshotBytes(), node.getSnapshotBytes())),
         node.hasClockOffsetMs()
             ? Optional.of(Duration.ofMillis(node.getClockOffsetMs()))
             : Optional.empty(),

@@ -4,11 +4,11 @@ import io.quorate.engine.StateVerification;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.repository.Repository;
 import io.quorate.server.backup.repository.Sha256;
-import io.quorate.server.peer.CheckpointDownloadClient;
 import io.quorate.server.peer.Manifest;
 import io.quorate.server.peer.ManifestFile;
-import io.quorate.server.replication.snapshot.CheckpointFetcher;
-import io.quorate.server.replication.snapshot.StagedCheckpoint;
+import io.quorate.server.peer.SnapshotDownloadClient;
+import io.quorate.server.replication.snapshot.SnapshotFetcher;
+import io.quorate.server.replication.snapshot.StagedSnapshot;
 import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.replication.snapshot.TransferStats;
 import io.quorate.store.Checkpoint;
@@ -42,7 +42,7 @@ public final class BackupJob {
       DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss").withZone(ZoneOffset.UTC);
 
   private final BackupStore store;
-  private final CheckpointDownloadClient source;
+  private final SnapshotDownloadClient source;
   private final Options options;
   private final Throttle throttle;
 
@@ -86,11 +86,11 @@ public final class BackupJob {
    * Prepares a manual backup that uses the repository's current encryption key and has no rate
    * limit.
    */
-  public BackupJob(BackupStore store, CheckpointDownloadClient source) {
+  public BackupJob(BackupStore store, SnapshotDownloadClient source) {
     this(store, source, new Options(false, false, 0));
   }
 
-  public BackupJob(BackupStore store, CheckpointDownloadClient source, Options options) {
+  public BackupJob(BackupStore store, SnapshotDownloadClient source, Options options) {
     this.store = store;
     this.options = options;
     this.throttle = new Throttle(options.bytesPerSecond());
@@ -100,7 +100,7 @@ public final class BackupJob {
   /**
    * Creates the backup, and blocks until it is verified and its manifest is stored.
    *
-   * @throws RequestException if {@link CheckpointFetcher#fetch} fails, with {@code REFUSED} if the
+   * @throws RequestException if {@link SnapshotFetcher#fetch} fails, with {@code REFUSED} if the
    *     key is not the repository's, or with {@code DATA_CORRUPT} if verification fails; no backup
    *     was created
    */
@@ -113,7 +113,7 @@ public final class BackupJob {
         }
       }
       deleteLinks(repository.scratch());
-      StagedCheckpoint staged = fetch(from);
+      StagedSnapshot staged = fetch(from);
       Result result = store(from, staged);
       DurableFiles.deleteTree(repository.scratch());
       return result;
@@ -142,12 +142,12 @@ public final class BackupJob {
     }
   }
 
-  private StagedCheckpoint fetch(Source from) throws IOException, InterruptedException {
+  private StagedSnapshot fetch(Source from) throws IOException, InterruptedException {
     Path scratch = store.repository().scratch();
     try (var fetcher =
-        new CheckpointFetcher(scratch, source, TransferConfig.DEFAULT, this::provide)) {
+        new SnapshotFetcher(scratch, source, TransferConfig.DEFAULT, this::provide)) {
       store.progress().onProgress("waiting for " + from.node(), 0, 0);
-      CompletableFuture<StagedCheckpoint> fetched =
+      CompletableFuture<StagedSnapshot> fetched =
           fetcher.fetch(List.of(from.address()), from.groupId(), from.index());
       while (true) {
         try {
@@ -162,7 +162,7 @@ public final class BackupJob {
             case RequestException refused -> throw refused;
             case IOException cause -> throw cause;
             case null, default ->
-                throw new IOException("failed to download the node's checkpoint", e);
+                throw new IOException("failed to download the node's snapshot", e);
           }
         }
       }
@@ -194,7 +194,7 @@ public final class BackupJob {
     }
   }
 
-  private Result store(Source from, StagedCheckpoint staged) throws IOException {
+  private Result store(Source from, StagedSnapshot staged) throws IOException {
     Manifest manifest = staged.manifest();
     Path copy = store.repository().scratch().resolve("proof");
     DurableFiles.deleteTree(copy);

@@ -10,7 +10,7 @@ import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.replication.snapshot.CheckpointServer;
+import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.storage.state.LocalState;
 import java.io.IOException;
 import java.net.URI;
@@ -120,7 +120,7 @@ public final class BackupScheduler implements AutoCloseable {
     void run() throws InterruptedException;
   }
 
-  private record Production(NodeConfig.Backup config, CheckpointServer checkpoints)
+  private record Production(NodeConfig.Backup config, SnapshotServer snapshots)
       implements Environment {
     @Override
     public BackupStore open() throws IOException {
@@ -132,7 +132,7 @@ public final class BackupScheduler implements AutoCloseable {
     public BackupJob.Result run(
         BackupStore store, BackupJob.Source source, BackupJob.Options options)
         throws IOException, InterruptedException {
-      try (var node = new LocalSnapshotSource(checkpoints)) {
+      try (var node = new LocalSnapshotSource(snapshots)) {
         return new BackupJob(store, node, options).run(source);
       }
     }
@@ -145,9 +145,9 @@ public final class BackupScheduler implements AutoCloseable {
    */
   public BackupScheduler(
       NodeConfig.Backup config,
-      CheckpointServer checkpoints,
+      SnapshotServer snapshots,
       Supplier<Optional<NodeState>> nodeStates) {
-    this(config, nodeStates, new Production(config, checkpoints), InstantSource.system());
+    this(config, nodeStates, new Production(config, snapshots), InstantSource.system());
   }
 
   /** Creates a scheduler with another environment and clock, for tests. */

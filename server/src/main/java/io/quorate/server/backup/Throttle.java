@@ -1,10 +1,10 @@
 package io.quorate.server.backup;
 
 import com.google.common.util.concurrent.RateLimiter;
-import io.quorate.server.peer.CheckpointDownloadClient;
 import io.quorate.server.peer.Chunk;
 import io.quorate.server.peer.ChunkStream;
 import io.quorate.server.peer.Manifest;
+import io.quorate.server.peer.SnapshotDownloadClient;
 import java.io.IOException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -35,22 +35,22 @@ final class Throttle {
   }
 
   /** Returns a wrapper around the snapshot source that applies this rate limit to its downloads. */
-  CheckpointDownloadClient limit(CheckpointDownloadClient source) {
-    return new CheckpointDownloadClient() {
+  SnapshotDownloadClient limit(SnapshotDownloadClient source) {
+    return new SnapshotDownloadClient() {
       @Override
       public Manifest open(String address, String groupId) throws IOException {
         return source.open(address, groupId);
       }
 
       @Override
-      public ChunkStream read(String address, String checkpointId, String file, long offset)
+      public ChunkStream read(String address, String snapshotId, String file, long offset)
           throws IOException {
-        return limit(source.read(address, checkpointId, file, offset));
+        return limit(source.read(address, snapshotId, file, offset));
       }
 
       @Override
-      public void close(String address, String checkpointId) {
-        source.close(address, checkpointId);
+      public void close(String address, String snapshotId) {
+        source.close(address, snapshotId);
       }
     };
   }

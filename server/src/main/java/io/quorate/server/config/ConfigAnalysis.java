@@ -116,7 +116,7 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
     Failures   %s
     Outage     The log retains up to %s and %s operations for up to %s.
                At %s, a node can be offline for %s and still
-               catch up from the log. After a longer outage, it downloads a checkpoint.
+               catch up from the log. After a longer outage, it downloads a snapshot.
     %s
     Security   %s
                %s

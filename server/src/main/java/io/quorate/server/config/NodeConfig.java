@@ -217,7 +217,7 @@ public record NodeConfig(
   public record Scrub(Duration interval) {}
 
   /**
-   * The settings for sending snapshots (checkpoints) to other nodes.
+   * The settings for sending snapshots to other nodes.
    *
    * @param rateBytesPerSecond the rate limit; 0 means no limit
    */

@@ -278,7 +278,7 @@ final class SettingCatalog {
           new SettingDefault.Constant<>(1_000_000L),
           "The maximum number of operations retained in the log for offline or lagging nodes,"
               + " within the limits of raft.log_retention_bytes and raft.log_retention_time. A node"
-              + " that is further behind downloads a checkpoint.");
+              + " that is further behind downloads a snapshot.");
   static final Setting<Duration> CORRUPT_CHECK_INTERVAL =
       constant(
           "replication.corrupt_check_interval",
@@ -413,8 +413,8 @@ final class SettingCatalog {
           512 * MIB,
           32 * MIB,
           "The maximum size of the log retained for offline or lagging nodes, mirrors and the"
-              + " archive. A node that is further behind downloads a checkpoint, during which the"
-              + " log may exceed this limit by the size of the checkpoint.");
+              + " archive. A node that is further behind downloads a snapshot, during which the"
+              + " log may exceed this limit by the size of the snapshot.");
   static final Setting<Duration> LOG_RETENTION_TIME =
       constant(
           "raft.log_retention_time",
@@ -572,7 +572,7 @@ final class SettingCatalog {
           "snapshot.rate_bytes_per_second",
           bytes(0, 1024 * GIB),
           0L,
-          "The rate limit for sending checkpoints to other nodes, in bytes per second. 0 means no"
+          "The rate limit for sending snapshots to other nodes, in bytes per second. 0 means no"
               + " limit.");
   static final Setting<Long> BALLAST_BYTES =
       constant(

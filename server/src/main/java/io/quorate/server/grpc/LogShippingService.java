@@ -5,22 +5,22 @@ import io.grpc.Context;
 import io.grpc.ServerInterceptors;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.quorate.proto.internal.v1.CheckpointOpenRequest;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
+import io.quorate.proto.internal.v1.SnapshotOpenRequest;
 import io.quorate.proto.internal.v1.TailRequest;
 import io.quorate.proto.internal.v1.TailResponse;
-import io.quorate.proto.v1.CheckpointChunk;
-import io.quorate.proto.v1.CheckpointCloseReply;
-import io.quorate.proto.v1.CheckpointCloseRequest;
-import io.quorate.proto.v1.CheckpointManifest;
-import io.quorate.proto.v1.CheckpointReadRequest;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.OpenSnapshotRequest;
+import io.quorate.proto.v1.SnapshotChunk;
+import io.quorate.proto.v1.SnapshotCloseReply;
+import io.quorate.proto.v1.SnapshotCloseRequest;
+import io.quorate.proto.v1.SnapshotManifest;
+import io.quorate.proto.v1.SnapshotReadRequest;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
-import io.quorate.server.replication.snapshot.CheckpointServer;
+import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.security.PeerVerifier;
 import io.quorate.server.shipping.LogShipper;
@@ -35,13 +35,13 @@ import java.util.function.Supplier;
 /**
  * Implements the gRPC {@code LogShipping} service, which mirrors call on a member or on another
  * mirror. A mirror cannot disturb a member's full sync or a backup: the service has its own
- * threads, and can access only the checkpoints of mirrors. Thread-safe.
+ * threads, and can access only the snapshots of mirrors. Thread-safe.
  */
 public final class LogShippingService extends LogShippingGrpc.LogShippingImplBase
     implements Closeable {
   private final Supplier<LogShipper> shipper;
-  private final CheckpointServer checkpoints;
-  private final CheckpointEndpoints endpoints;
+  private final SnapshotServer snapshots;
+  private final SnapshotEndpoints endpoints;
   private final GrpcErrorMapper errors;
 
   /**
@@ -51,10 +51,10 @@ public final class LogShippingService extends LogShippingGrpc.LogShippingImplBas
    *     says why there is none
    */
   public LogShippingService(
-      Supplier<LogShipper> shipper, CheckpointServer checkpoints, GrpcErrorMapper errors) {
+      Supplier<LogShipper> shipper, SnapshotServer snapshots, GrpcErrorMapper errors) {
     this.shipper = shipper;
-    this.checkpoints = checkpoints;
-    this.endpoints = new CheckpointEndpoints(checkpoints);
+    this.snapshots = snapshots;
+    this.endpoints = new SnapshotEndpoints(snapshots);
     this.errors = errors;
   }
 
@@ -105,46 +105,45 @@ public final class LogShippingService extends LogShippingGrpc.LogShippingImplBas
 
   /** Opens a snapshot. The reader ID is the mirror's node ID. */
   @Override
-  public void checkpointOpen(
-      OpenSnapshotRequest request, StreamObserver<CheckpointManifest> reply) {
+  public void snapshotOpen(OpenSnapshotRequest request, StreamObserver<SnapshotManifest> reply) {
     handle(
         reply,
         current -> {
           current.beginFullSync(request.getReaderId());
           endpoints.open(
-              CheckpointOpenRequest.newBuilder()
+              SnapshotOpenRequest.newBuilder()
                   .setGroupId(request.getGroupId())
-                  .setNodeId(CheckpointServer.idForMirror(request.getReaderId()))
+                  .setNodeId(SnapshotServer.idForMirror(request.getReaderId()))
                   .build(),
               reply);
         });
   }
 
   @Override
-  public void checkpointRead(CheckpointReadRequest request, StreamObserver<CheckpointChunk> reply) {
+  public void snapshotRead(SnapshotReadRequest request, StreamObserver<SnapshotChunk> reply) {
     handle(
         reply,
         current -> {
-          onDownload(current, request.getCheckpointId());
+          onDownload(current, request.getSnapshotId());
           endpoints.read(request, reply);
         });
   }
 
   @Override
-  public void checkpointClose(
-      CheckpointCloseRequest request, StreamObserver<CheckpointCloseReply> reply) {
+  public void snapshotClose(
+      SnapshotCloseRequest request, StreamObserver<SnapshotCloseReply> reply) {
     handle(
         reply,
         current -> {
-          onDownload(current, request.getCheckpointId());
+          onDownload(current, request.getSnapshotId());
           endpoints.close(request, reply);
         });
   }
 
-  /** Renews the hold on the entries that follow a checkpoint, which must belong to a mirror. */
-  private void onDownload(LogShipper current, String checkpointId) {
-    checkpoints
-        .findForMirror(checkpointId)
+  /** Renews the hold on the entries that follow a snapshot, which must belong to a mirror. */
+  private void onDownload(LogShipper current, String snapshotId) {
+    snapshots
+        .findForMirror(snapshotId)
         .ifPresent(download -> current.tracker().onDownload(download.nodeId(), download.index()));
   }
 

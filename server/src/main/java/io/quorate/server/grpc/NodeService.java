@@ -5,7 +5,6 @@ import io.grpc.ServerInterceptors;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.quorate.proto.internal.v1.CheckpointOpenRequest;
 import io.quorate.proto.internal.v1.HelloReply;
 import io.quorate.proto.internal.v1.HelloRequest;
 import io.quorate.proto.internal.v1.JoinReply;
@@ -14,13 +13,14 @@ import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.proto.internal.v1.PromotionStepRequest;
-import io.quorate.proto.v1.CheckpointChunk;
-import io.quorate.proto.v1.CheckpointCloseReply;
-import io.quorate.proto.v1.CheckpointCloseRequest;
-import io.quorate.proto.v1.CheckpointManifest;
-import io.quorate.proto.v1.CheckpointReadRequest;
+import io.quorate.proto.internal.v1.SnapshotOpenRequest;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.SnapshotChunk;
+import io.quorate.proto.v1.SnapshotCloseReply;
+import io.quorate.proto.v1.SnapshotCloseRequest;
+import io.quorate.proto.v1.SnapshotManifest;
+import io.quorate.proto.v1.SnapshotReadRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.bootstrap.DiscoveryService;
 import io.quorate.server.cluster.membership.JoinService;
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeService extends NodeGrpc.NodeImplBase {
   private final DiscoveryService hello;
-  private final CheckpointEndpoints checkpoints;
+  private final SnapshotEndpoints snapshots;
   private final Function<String, Optional<PeerRequestDispatcher>> dispatchers;
   private final Function<PromotionStepRequest, PromotionStepReply> promotions;
   private final BiConsumer<String, String> onUnknownGroup;
@@ -60,13 +60,13 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
    */
   public NodeService(
       DiscoveryService hello,
-      CheckpointEndpoints checkpoints,
+      SnapshotEndpoints snapshots,
       Function<String, Optional<PeerRequestDispatcher>> dispatchers,
       Function<PromotionStepRequest, PromotionStepReply> promotions,
       BiConsumer<String, String> onUnknownGroup) {
     this.onUnknownGroup = onUnknownGroup;
     this.hello = hello;
-    this.checkpoints = checkpoints;
+    this.snapshots = snapshots;
     this.dispatchers = dispatchers;
     this.promotions = promotions;
   }
@@ -125,21 +125,19 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void checkpointOpen(
-      CheckpointOpenRequest request, StreamObserver<CheckpointManifest> reply) {
-    checkpoints.open(request, reply);
+  public void snapshotOpen(SnapshotOpenRequest request, StreamObserver<SnapshotManifest> reply) {
+    snapshots.open(request, reply);
   }
 
   @Override
-  public void checkpointRead(
-      CheckpointReadRequest request, StreamObserver<CheckpointChunk> chunks) {
-    checkpoints.read(request, chunks);
+  public void snapshotRead(SnapshotReadRequest request, StreamObserver<SnapshotChunk> chunks) {
+    snapshots.read(request, chunks);
   }
 
   @Override
-  public void checkpointClose(
-      CheckpointCloseRequest request, StreamObserver<CheckpointCloseReply> reply) {
-    checkpoints.close(request, reply);
+  public void snapshotClose(
+      SnapshotCloseRequest request, StreamObserver<SnapshotCloseReply> reply) {
+    snapshots.close(request, reply);
   }
 
   /**

@@ -6,14 +6,14 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.quorate.proto.internal.v1.CheckpointOpenRequest;
 import io.quorate.proto.internal.v1.HelloRequest;
 import io.quorate.proto.internal.v1.Identity;
 import io.quorate.proto.internal.v1.JoinRequest;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.proto.internal.v1.SnapshotOpenRequest;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.replication.snapshot.CheckpointServer;
+import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.rpc.GroupIdentityInterceptor;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.security.PeerVerifier;
@@ -78,8 +78,8 @@ final class PeerAuthInterceptor implements ServerInterceptor {
     switch (message) {
       case HelloRequest hello when hello.hasFrom() -> caller.requireSender(member(hello.getFrom()));
       case JoinRequest join -> caller.requireSender(member(join.getFrom()));
-      case CheckpointOpenRequest open ->
-          caller.requireSender(CheckpointServer.nodeIdOf(open.getNodeId()));
+      case SnapshotOpenRequest open ->
+          caller.requireSender(SnapshotServer.nodeIdOf(open.getNodeId()));
       case PeerFrame frame -> checkFrame(caller, frame);
       default -> {}
     }

@@ -1,38 +1,38 @@
 package io.quorate.server.grpc;
 
 import io.grpc.stub.StreamObserver;
-import io.quorate.proto.internal.v1.CheckpointOpenRequest;
-import io.quorate.proto.v1.CheckpointChunk;
-import io.quorate.proto.v1.CheckpointCloseReply;
-import io.quorate.proto.v1.CheckpointCloseRequest;
-import io.quorate.proto.v1.CheckpointManifest;
-import io.quorate.proto.v1.CheckpointReadRequest;
+import io.quorate.proto.internal.v1.SnapshotOpenRequest;
 import io.quorate.proto.v1.OpenSnapshotRequest;
+import io.quorate.proto.v1.SnapshotChunk;
+import io.quorate.proto.v1.SnapshotCloseReply;
+import io.quorate.proto.v1.SnapshotCloseRequest;
+import io.quorate.proto.v1.SnapshotManifest;
+import io.quorate.proto.v1.SnapshotReadRequest;
 import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.peer.SnapshotRpcErrorCodec;
-import io.quorate.server.replication.snapshot.CheckpointServer;
+import io.quorate.server.replication.snapshot.SnapshotServer;
 import java.io.Closeable;
 import java.util.regex.Pattern;
 
 /**
  * Implements the gRPC {@code Snapshots} service, from which administrators download backups. A
  * caller cannot disturb a member's full sync: the service has its own threads, and cannot open,
- * read or close a member's checkpoint. Thread-safe.
+ * read or close a member's snapshot. Thread-safe.
  */
 public final class SnapshotService extends SnapshotsGrpc.SnapshotsImplBase implements Closeable {
   private static final Pattern READER_ID = Pattern.compile("[A-Za-z0-9-]{1,64}");
 
-  private final CheckpointServer checkpoints;
-  private final CheckpointEndpoints endpoints;
+  private final SnapshotServer snapshots;
+  private final SnapshotEndpoints endpoints;
 
-  public SnapshotService(CheckpointServer checkpoints) {
-    this.checkpoints = checkpoints;
-    this.endpoints = new CheckpointEndpoints(checkpoints);
+  public SnapshotService(SnapshotServer snapshots) {
+    this.snapshots = snapshots;
+    this.endpoints = new SnapshotEndpoints(snapshots);
   }
 
   @Override
-  public void open(OpenSnapshotRequest request, StreamObserver<CheckpointManifest> reply) {
+  public void open(OpenSnapshotRequest request, StreamObserver<SnapshotManifest> reply) {
     if (!READER_ID.matcher(request.getReaderId()).matches()) {
       reply.onError(
           SnapshotRpcErrorCodec.toWire(
@@ -40,23 +40,23 @@ public final class SnapshotService extends SnapshotsGrpc.SnapshotsImplBase imple
       return;
     }
     endpoints.open(
-        CheckpointOpenRequest.newBuilder()
+        SnapshotOpenRequest.newBuilder()
             .setGroupId(request.getGroupId())
-            .setNodeId(CheckpointServer.idForBackup(request.getReaderId()))
+            .setNodeId(SnapshotServer.idForBackup(request.getReaderId()))
             .build(),
         reply);
   }
 
   @Override
-  public void read(CheckpointReadRequest request, StreamObserver<CheckpointChunk> chunks) {
-    if (!rejectIfForFullSync(request.getCheckpointId(), chunks)) {
+  public void read(SnapshotReadRequest request, StreamObserver<SnapshotChunk> chunks) {
+    if (!rejectIfForFullSync(request.getSnapshotId(), chunks)) {
       endpoints.read(request, chunks);
     }
   }
 
   @Override
-  public void close(CheckpointCloseRequest request, StreamObserver<CheckpointCloseReply> reply) {
-    if (!rejectIfForFullSync(request.getCheckpointId(), reply)) {
+  public void close(SnapshotCloseRequest request, StreamObserver<SnapshotCloseReply> reply) {
+    if (!rejectIfForFullSync(request.getSnapshotId(), reply)) {
       endpoints.close(request, reply);
     }
   }
@@ -68,11 +68,11 @@ public final class SnapshotService extends SnapshotsGrpc.SnapshotsImplBase imple
   }
 
   private boolean rejectIfForFullSync(String id, StreamObserver<?> reply) {
-    boolean forFullSync = checkpoints.isRetainedForFullSync(id);
+    boolean forFullSync = snapshots.isRetainedForFullSync(id);
     if (forFullSync) {
       reply.onError(
           SnapshotRpcErrorCodec.toWire(
-              RequestException.refused("checkpoint " + id + " belongs to a full sync")));
+              RequestException.refused("snapshot " + id + " belongs to a full sync")));
     }
     return forFullSync;
   }

@@ -48,7 +48,7 @@ record ReplicationRoutes(HttpConfig config, AdminCalls admin) {
       @JsonPropertyDescription(
               "the log bytes sent to all replicas since this node started, after compression")
           long bytesSent,
-      @JsonPropertyDescription("the log and checkpoint bytes received since this node started")
+      @JsonPropertyDescription("the log and snapshot bytes received since this node started")
           long bytesReceived,
       @JsonPropertyDescription(
               "the Unix time, in seconds, of the last write that this node applied")
@@ -57,7 +57,7 @@ record ReplicationRoutes(HttpConfig config, AdminCalls admin) {
               "the largest replica lag in operations; a replica reports its own lag")
           @Nullable Long operationsPending,
       @JsonPropertyDescription(
-              "the size in bytes of the largest checkpoint that a replica was initialized from; 0"
+              "the size in bytes of the largest snapshot that a replica was initialized from; 0"
                   + " if there was none")
           long snapshotSize,
       int connectedReplicas,
@@ -284,7 +284,7 @@ record ReplicationRoutes(HttpConfig config, AdminCalls admin) {
         self.getBytesReceived() + (leader ? 0 : self.getLogBytesReceived()),
         self.getTimeMs() == 0 ? null : self.getTimeMs() / 1000,
         leader ? maxLag : lagOperations(self),
-        leader ? summary.getMaxCheckpointBytes() : self.getCheckpointBytes(),
+        leader ? summary.getMaxSnapshotBytes() : self.getSnapshotBytes(),
         summary.getConnectedReplicas(),
         self.getOperations(),
         config.replicationLogSize());

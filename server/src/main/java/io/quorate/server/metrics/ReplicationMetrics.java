@@ -156,10 +156,9 @@ public final class ReplicationMetrics {
    */
   public void snapshots(
       LongSupplier bytesSent, LongSupplier bytesReceived, LongSupplier completed) {
-    meters.counter(
-        "quorate.snapshot.sent.bytes", "Checkpoint bytes sent to other nodes", bytesSent);
-    meters.counter("quorate.snapshot.received.bytes", "Checkpoint bytes received", bytesReceived);
-    meters.counter("quorate.snapshot.installed", "Checkpoints received and installed", completed);
+    meters.counter("quorate.snapshot.sent.bytes", "Snapshot bytes sent to other nodes", bytesSent);
+    meters.counter("quorate.snapshot.received.bytes", "Snapshot bytes received", bytesReceived);
+    meters.counter("quorate.snapshot.installed", "Snapshots received and installed", completed);
   }
 
   private MultiGauge lagGauge(String unit, String description) {

@@ -9,9 +9,9 @@ import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.peer.LogShippingClient;
-import io.quorate.server.replication.snapshot.CheckpointFetcher;
-import io.quorate.server.replication.snapshot.CheckpointInstaller;
-import io.quorate.server.replication.snapshot.StagedCheckpoint;
+import io.quorate.server.replication.snapshot.SnapshotFetcher;
+import io.quorate.server.replication.snapshot.SnapshotInstaller;
+import io.quorate.server.replication.snapshot.StagedSnapshot;
 import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.StorageException;
@@ -41,7 +41,7 @@ final class FullSync implements AutoCloseable {
   private final MirrorState state;
   private final LogShippingClient client;
   private final MirrorLog log;
-  private final CheckpointFetcher fetcher;
+  private final SnapshotFetcher fetcher;
   private final AtomicLong completed = new AtomicLong();
 
   /** The position of the last state whose discarded writes were saved. */
@@ -54,7 +54,7 @@ final class FullSync implements AutoCloseable {
     this.client = client;
     this.log = log;
     this.fetcher =
-        new CheckpointFetcher(
+        new SnapshotFetcher(
             state.directory().root(),
             client,
             TransferConfig.of(context.config()).withAttempts(ATTEMPTS),
@@ -70,12 +70,12 @@ final class FullSync implements AutoCloseable {
   void run(String address, String groupId, TailEnd end, String cause) throws IOException {
     TermIndex applied = state.applied();
     var requirement =
-        new CheckpointFetcher.Requirement(
+        new SnapshotFetcher.Requirement(
             it -> it.compareTo(applied) > 0, "a position after " + applied);
     if (state.unusableReason().isPresent()) {
       long term = Math.max(applied.term(), confirmedTerm(address, groupId, applied));
       requirement =
-          new CheckpointFetcher.Requirement(it -> it.term() >= term, TermFormat.format(term));
+          new SnapshotFetcher.Requirement(it -> it.term() >= term, TermFormat.format(term));
       if (end.getCommonIndex() > 0 && !saved.equals(applied)) {
         saveDiscardedWrites(end.getCommonIndex(), term);
         saved = applied;
@@ -84,11 +84,11 @@ final class FullSync implements AutoCloseable {
       learnWhetherAuthIsEnforced(address);
     }
     LOG.info("starting a full sync from {}, because the log cannot be used: {}", address, cause);
-    StagedCheckpoint staged = await(fetcher.fetch(List.of(address), groupId, requirement));
+    StagedSnapshot staged = await(fetcher.fetch(List.of(address), groupId, requirement));
     try {
       state.replace(groupId, Checkpoint.read(staged.directory()), this::clearLog);
     } finally {
-      CheckpointInstaller.delete(staged);
+      SnapshotInstaller.delete(staged);
     }
     completed.incrementAndGet();
     LOG.info("full sync done: the state is now at {}", state.applied());

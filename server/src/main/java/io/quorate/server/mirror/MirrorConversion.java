@@ -79,7 +79,7 @@ final class MirrorConversion {
       GroupDirectory staged = staged(mirror);
       GroupDirectory group = directory.groupDirectory(groupId);
       DurableFiles.moveIfPresent(staged.state(), group.state());
-      DurableFiles.moveIfPresent(staged.installedCheckpoint(), group.installedCheckpoint());
+      DurableFiles.moveIfPresent(staged.installedSnapshot(), group.installedSnapshot());
       DurableFiles.deleteTree(mirror.root());
     }
   }

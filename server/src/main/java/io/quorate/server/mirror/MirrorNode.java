@@ -40,7 +40,7 @@ import io.quorate.server.node.NodeComponents;
 import io.quorate.server.node.ServerNode;
 import io.quorate.server.node.Version;
 import io.quorate.server.replication.rollback.RollbackStore;
-import io.quorate.server.replication.snapshot.CheckpointServer;
+import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.request.embedding.Embedders;
 import io.quorate.server.request.embedding.EmbeddingReads;
@@ -108,7 +108,7 @@ public final class MirrorNode implements ServerNode {
   private final WatchManager watches;
   private final MirrorAdmin admin;
   private final MirrorPromoter promoter;
-  private final CheckpointServer checkpoints;
+  private final SnapshotServer snapshots;
   private final Metrics metrics;
   private final ActivityHistory activity;
   private final GrpcErrorMapper errors;
@@ -179,17 +179,16 @@ public final class MirrorNode implements ServerNode {
               activity,
               this::status,
               call -> reads.serve(call, () -> reader.authPolicy(call)));
-      this.checkpoints =
-          resources.add(
-              new CheckpointServer(dataDir, state::checkpoints, TransferConfig.of(config)));
+      this.snapshots =
+          resources.add(new SnapshotServer(dataDir, state::snapshots, TransferConfig.of(config)));
       this.errors = new GrpcErrorMapper(name);
       this.grpc =
           NodeComponents.grpcServer(
               config, errors, reporter::notServingMessage, security, authorizer);
-      grpc.add(resources.add(new SnapshotService(checkpoints)));
+      grpc.add(resources.add(new SnapshotService(snapshots)));
       grpc.add(
           resources
-              .add(new LogShippingService(this::shipper, checkpoints, errors))
+              .add(new LogShippingService(this::shipper, snapshots, errors))
               .verifiedBy(new PeerVerifier(security, List::of, authorizer::deniedPeer)));
       var handlers =
           new NodeHandlers(

@@ -16,8 +16,8 @@ import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.group.StateMachineRecovery;
-import io.quorate.server.replication.snapshot.CheckpointServer;
-import io.quorate.server.replication.snapshot.LocalCheckpointProvider;
+import io.quorate.server.replication.snapshot.LocalSnapshotProvider;
+import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.request.read.ConfirmedReadIndex;
 import io.quorate.server.shipping.LogReplayer;
 import io.quorate.server.shipping.ShippingException;
@@ -87,7 +87,7 @@ final class MirrorState implements AutoCloseable {
   private volatile @Nullable String unusableReason;
   private volatile @Nullable ConfirmedReadIndex confirmation;
   private volatile CompletableFuture<Void> switching = CompletableFuture.completedFuture(null);
-  private volatile CheckpointServer.Origin checkpoints;
+  private volatile SnapshotServer.Origin snapshots;
   private volatile LongSupplier logStart = () -> 0;
   private volatile long lastEntryMs;
 
@@ -116,7 +116,7 @@ final class MirrorState implements AutoCloseable {
             new SearchIndexes(
                 directory.root(), local, () -> disk.space() == DiskSpace.FULL, this::onCorruption));
     local.indexes(indexes::of);
-    this.checkpoints = newCheckpointOrigin();
+    this.snapshots = newSnapshotOrigin();
   }
 
   /**
@@ -221,8 +221,8 @@ final class MirrorState implements AutoCloseable {
   }
 
   /** Returns the source of this mirror's snapshots, or empty if it cannot serve that cluster. */
-  Optional<CheckpointServer.Origin> checkpoints(String groupId) {
-    return Optional.of(checkpoints)
+  Optional<SnapshotServer.Origin> snapshots(String groupId) {
+    return Optional.of(snapshots)
         .filter(_ -> groupId.equals(groupId()) && notServingReason().isEmpty());
   }
 
@@ -247,14 +247,14 @@ final class MirrorState implements AutoCloseable {
   }
 
   /**
-   * Replaces the data with a checkpoint. The old data is served until the new data is ready, and
+   * Replaces the data with a snapshot. The old data is served until the new data is ready, and
    * {@link MirrorReads} repeats the reads that overlap with the switch.
    *
    * @param onSwitch runs after the old data has been closed and before the new data is opened
-   * @throws RequestException if the checkpoint belongs to another cluster than the current data
-   * @throws StorageException if the checkpoint is damaged or cannot be stored; nothing has changed
+   * @throws RequestException if the snapshot belongs to another cluster than the current data
+   * @throws StorageException if the snapshot is damaged or cannot be stored; nothing has changed
    */
-  void replace(String groupId, Checkpoint checkpoint, Runnable onSwitch) throws IOException {
+  void replace(String groupId, Checkpoint snapshot, Runnable onSwitch) throws IOException {
     if (hasData() && !groupId.equals(record.groupId())) {
       throw RequestException.of(
           ErrorCode.WRONG_CLUSTER,
@@ -263,8 +263,8 @@ final class MirrorState implements AutoCloseable {
               .formatted(groupId, record.groupId(), RESET_ADVICE));
     }
     update(stored -> stored.withGroupId(groupId));
-    SearchIndexes.receive(checkpoint.directory(), directory.root());
-    generations.install(checkpoint);
+    SearchIndexes.receive(snapshot.directory(), directory.root());
+    generations.install(snapshot);
     switchEngine(onSwitch, local.keepsReplacedData());
   }
 
@@ -285,7 +285,7 @@ final class MirrorState implements AutoCloseable {
         old.close();
       }
       onSwitch.run();
-      checkpoints = newCheckpointOrigin();
+      snapshots = newSnapshotOrigin();
       Set<Long> inUse = replaced.generations();
       Engine opened = Engine.open(directory.state(), StateMachineRecovery.options(config), inUse);
       engine = opened;
@@ -300,9 +300,9 @@ final class MirrorState implements AutoCloseable {
     }
   }
 
-  private CheckpointServer.Origin newCheckpointOrigin() {
-    var provider = new LocalCheckpointProvider(local, indexes, false);
-    return new CheckpointServer.Origin(
+  private SnapshotServer.Origin newSnapshotOrigin() {
+    var provider = new LocalSnapshotProvider(local, indexes, false);
+    return new SnapshotServer.Origin(
         provider.factory(Engine::checkpoint),
         provider.factory(Engine::compactedCheckpoint),
         () -> logStart.getAsLong());

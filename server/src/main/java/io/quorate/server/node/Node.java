@@ -21,10 +21,10 @@ import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.IntendedRole;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.grpc.CheckpointEndpoints;
 import io.quorate.server.grpc.GrpcServer;
 import io.quorate.server.grpc.LogShippingService;
 import io.quorate.server.grpc.NodeService;
+import io.quorate.server.grpc.SnapshotEndpoints;
 import io.quorate.server.grpc.SnapshotService;
 import io.quorate.server.http.HttpConfig;
 import io.quorate.server.http.HttpServer;
@@ -39,7 +39,7 @@ import io.quorate.server.peer.PromotionClient;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.ratis.RaftServerHost;
 import io.quorate.server.replication.promotion.EpochWatcher;
-import io.quorate.server.replication.snapshot.CheckpointServer;
+import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.rpc.Dialer;
 import io.quorate.server.rpc.GroupScopedChannels;
@@ -97,7 +97,7 @@ public final class Node implements ServerNode {
   private final NodeChannels channels;
   private final GrpcHelloClient helloClient;
   private final GroupManager groups = new GroupManager();
-  private final CheckpointServer checkpoints;
+  private final SnapshotServer snapshots;
   private final DiskSpaceMonitor disk;
   private final GrpcErrorMapper errors;
   private final GrpcServer grpc;
@@ -156,15 +156,14 @@ public final class Node implements ServerNode {
               security, new KnownMembers(profile, directory, serving), authorizer::deniedPeer);
       Path dataDir = config.node().dataDir();
       this.disk = resources.add(NodeComponents.diskMonitor(config));
-      this.checkpoints =
-          resources.add(
-              new CheckpointServer(dataDir, groups::checkpoints, TransferConfig.of(config)));
-      CheckpointEndpoints checkpointEndpoints = resources.add(new CheckpointEndpoints(checkpoints));
+      this.snapshots =
+          resources.add(new SnapshotServer(dataDir, groups::snapshots, TransferConfig.of(config)));
+      SnapshotEndpoints snapshotEndpoints = resources.add(new SnapshotEndpoints(snapshots));
       this.admin = new NodeAdmin(config, profile, directory, serving, authorizer, resources);
       this.nodes =
           new NodeService(
               hello,
-              checkpointEndpoints,
+              snapshotEndpoints,
               group -> groups.find(group).map(Group::peerDispatcher),
               admin::onPromotionRequest,
               bootstrapState::onPeerConnected);
@@ -173,10 +172,10 @@ public final class Node implements ServerNode {
           NodeComponents.grpcServer(
               config, errors, serving::notServingMessage, security, authorizer);
       grpc.add(nodes.verifiedBy(peers, errors));
-      grpc.add(resources.add(new SnapshotService(checkpoints)));
+      grpc.add(resources.add(new SnapshotService(snapshots)));
       grpc.add(
           resources
-              .add(new LogShippingService(this::shipper, checkpoints, errors))
+              .add(new LogShippingService(this::shipper, snapshots, errors))
               .verifiedBy(peers));
       this.http =
           new HttpServer(
@@ -187,7 +186,7 @@ public final class Node implements ServerNode {
               () -> serving.metrics() + NodeComponents.nodeMetrics(config, serving, disk, security),
               serving::status,
               admin.handlers());
-      this.backups = new BackupScheduler(config.backup(), checkpoints, serving::backupTurn);
+      this.backups = new BackupScheduler(config.backup(), snapshots, serving::backupTurn);
       http.enableBackups(new ManualBackups(backups, serving::status));
       this.archiver =
           new Archiver(
@@ -304,7 +303,7 @@ public final class Node implements ServerNode {
             hello,
             TransferConfig.of(config),
             admin.rollbacks,
-            checkpoints::bytesSent,
+            snapshots::bytesSent,
             backups::status,
             archiver,
             new LongAdder(),

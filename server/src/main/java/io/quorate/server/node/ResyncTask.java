@@ -275,7 +275,7 @@ final class ResyncTask implements AutoCloseable {
             now ->
                 running.toBuilder()
                     .setBytesReceived(now.getBytesReceived())
-                    .setBytesTotal(now.getCheckpointBytes())
+                    .setBytesTotal(now.getSnapshotBytes())
                     .build())
         .orElse(running);
   }

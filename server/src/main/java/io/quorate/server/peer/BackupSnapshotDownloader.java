@@ -1,9 +1,9 @@
 package io.quorate.server.peer;
 
 import io.grpc.StatusException;
-import io.quorate.proto.v1.CheckpointCloseRequest;
-import io.quorate.proto.v1.CheckpointReadRequest;
 import io.quorate.proto.v1.OpenSnapshotRequest;
+import io.quorate.proto.v1.SnapshotCloseRequest;
+import io.quorate.proto.v1.SnapshotReadRequest;
 import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.server.grpc.SnapshotService;
 import io.quorate.server.rpc.Dialer;
@@ -15,10 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Downloads snapshots (checkpoints) from a node's {@link SnapshotService} in order to create a
- * backup. This class runs outside a server process, for example in the CLI.
+ * Downloads snapshots from a node's {@link SnapshotService} in order to create a backup. This class
+ * runs outside a server process, for example in the CLI.
  */
-public final class BackupSnapshotDownloader implements CheckpointDownloadClient, AutoCloseable {
+public final class BackupSnapshotDownloader implements SnapshotDownloadClient, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BackupSnapshotDownloader.class);
   private static final Duration CHUNK_TIMEOUT = Duration.ofSeconds(10);
 
@@ -29,7 +29,7 @@ public final class BackupSnapshotDownloader implements CheckpointDownloadClient,
    * The action that tells the remote node to release the snapshot that was most recently opened for
    * download.
    */
-  private volatile Runnable closeLastCheckpoint = () -> {};
+  private volatile Runnable closeLastSnapshot = () -> {};
 
   /** Creates a downloader whose channels carry the caller's credentials. */
   public BackupSnapshotDownloader(Dialer dialer) {
@@ -42,37 +42,37 @@ public final class BackupSnapshotDownloader implements CheckpointDownloadClient,
         OpenSnapshotRequest.newBuilder().setGroupId(groupId).setReaderId(readerId).build();
     try {
       Manifest manifest =
-          CheckpointCodec.fromWire(
-              stub(address).withDeadlineAfter(CheckpointClient.OPEN_TIMEOUT).open(request));
-      closeLastCheckpoint = () -> close(address, manifest.id());
+          SnapshotCodec.fromWire(
+              stub(address).withDeadlineAfter(SnapshotClient.OPEN_TIMEOUT).open(request));
+      closeLastSnapshot = () -> close(address, manifest.id());
       return manifest;
     } catch (StatusException e) {
       throw SnapshotRpcErrorCodec.fromWire(e);
     } catch (IllegalArgumentException e) {
-      throw new IOException("invalid checkpoint manifest from " + address, e);
+      throw new IOException("invalid snapshot manifest from " + address, e);
     }
   }
 
   @Override
-  public ChunkStream read(String address, String checkpointId, String file, long offset) {
-    CheckpointReadRequest request =
-        CheckpointReadRequest.newBuilder()
-            .setCheckpointId(checkpointId)
+  public ChunkStream read(String address, String snapshotId, String file, long offset) {
+    SnapshotReadRequest request =
+        SnapshotReadRequest.newBuilder()
+            .setSnapshotId(snapshotId)
             .setFile(file)
             .setOffset(offset)
             .build();
-    return new CheckpointClient.Stream(stub(address).read(request), CHUNK_TIMEOUT);
+    return new SnapshotClient.Stream(stub(address).read(request), CHUNK_TIMEOUT);
   }
 
   @Override
-  public void close(String address, String checkpointId) {
+  public void close(String address, String snapshotId) {
     try {
       var _ =
           stub(address)
-              .withDeadlineAfter(CheckpointClient.CLOSE_TIMEOUT)
-              .close(CheckpointCloseRequest.newBuilder().setCheckpointId(checkpointId).build());
+              .withDeadlineAfter(SnapshotClient.CLOSE_TIMEOUT)
+              .close(SnapshotCloseRequest.newBuilder().setSnapshotId(snapshotId).build());
     } catch (StatusException e) {
-      LOG.debug("could not close checkpoint {} at {}", checkpointId, address, e);
+      LOG.debug("could not close snapshot {} at {}", snapshotId, address, e);
     }
   }
 
@@ -82,7 +82,7 @@ public final class BackupSnapshotDownloader implements CheckpointDownloadClient,
    */
   @Override
   public void close() {
-    closeLastCheckpoint.run();
+    closeLastSnapshot.run();
     channels.close();
   }
 

@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * A contiguous part of a checkpoint file.
+ * A contiguous part of a snapshot file.
  *
  * @param offset the file offset of the first byte
  * @param data the bytes between the buffer's position and limit, which the recipient may consume

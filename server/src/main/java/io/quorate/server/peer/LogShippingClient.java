@@ -12,10 +12,10 @@ import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.TailRequest;
 import io.quorate.proto.internal.v1.TailResponse;
 import io.quorate.proto.internal.v1.TailStart;
-import io.quorate.proto.v1.CheckpointCloseRequest;
-import io.quorate.proto.v1.CheckpointReadRequest;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.OpenSnapshotRequest;
+import io.quorate.proto.v1.SnapshotCloseRequest;
+import io.quorate.proto.v1.SnapshotReadRequest;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.grpc.LogShippingService;
@@ -36,7 +36,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Makes the calls of a mirror to the {@link LogShippingService} of its upstreams. Thread-safe. */
-public final class LogShippingClient implements CheckpointDownloadClient {
+public final class LogShippingClient implements SnapshotDownloadClient {
   private static final Logger LOG = LoggerFactory.getLogger(LogShippingClient.class);
   private static final Duration CHUNK_TIMEOUT = Duration.ofSeconds(10);
 
@@ -84,36 +84,35 @@ public final class LogShippingClient implements CheckpointDownloadClient {
   public Manifest open(String address, String groupId) throws IOException {
     var request = OpenSnapshotRequest.newBuilder().setGroupId(groupId).setReaderId(nodeId).build();
     try {
-      return CheckpointCodec.fromWire(
-          stub(address).withDeadlineAfter(CheckpointClient.OPEN_TIMEOUT).checkpointOpen(request));
+      return SnapshotCodec.fromWire(
+          stub(address).withDeadlineAfter(SnapshotClient.OPEN_TIMEOUT).snapshotOpen(request));
     } catch (StatusException e) {
       throw SnapshotRpcErrorCodec.fromWire(e);
     } catch (IllegalArgumentException e) {
-      throw new IOException("invalid checkpoint manifest from " + address, e);
+      throw new IOException("invalid snapshot manifest from " + address, e);
     }
   }
 
   @Override
-  public ChunkStream read(String address, String checkpointId, String file, long offset) {
+  public ChunkStream read(String address, String snapshotId, String file, long offset) {
     var request =
-        CheckpointReadRequest.newBuilder()
-            .setCheckpointId(checkpointId)
+        SnapshotReadRequest.newBuilder()
+            .setSnapshotId(snapshotId)
             .setFile(file)
             .setOffset(offset)
             .build();
-    return new CheckpointClient.Stream(stub(address).checkpointRead(request), CHUNK_TIMEOUT);
+    return new SnapshotClient.Stream(stub(address).snapshotRead(request), CHUNK_TIMEOUT);
   }
 
   @Override
-  public void close(String address, String checkpointId) {
+  public void close(String address, String snapshotId) {
     try {
       var _ =
           stub(address)
-              .withDeadlineAfter(CheckpointClient.CLOSE_TIMEOUT)
-              .checkpointClose(
-                  CheckpointCloseRequest.newBuilder().setCheckpointId(checkpointId).build());
+              .withDeadlineAfter(SnapshotClient.CLOSE_TIMEOUT)
+              .snapshotClose(SnapshotCloseRequest.newBuilder().setSnapshotId(snapshotId).build());
     } catch (StatusException e) {
-      LOG.debug("could not close checkpoint {} at {}", checkpointId, address, e);
+      LOG.debug("could not close snapshot {} at {}", snapshotId, address, e);
     }
   }
 

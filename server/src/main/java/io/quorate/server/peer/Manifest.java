@@ -9,13 +9,13 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Describes a checkpoint and lists its files.
+ * Describes a snapshot and lists its files.
  *
  * @param id the ID that the sender chose; its characters are restricted because it is used as a
  *     directory name
  * @param format the version of the state's on-disk format
- * @param position the last log entry that the checkpoint includes
- * @param files all files of the checkpoint, with unique names
+ * @param position the last log entry that the snapshot includes
+ * @param files all files of the snapshot, with unique names
  */
 @JsonIgnoreProperties(ignoreUnknown = true)
 public record Manifest(String id, int format, TermIndex position, List<ManifestFile> files) {
@@ -23,17 +23,17 @@ public record Manifest(String id, int format, TermIndex position, List<ManifestF
 
   public Manifest {
     if (!ID.matcher(id).matches()) {
-      throw new IllegalArgumentException("invalid checkpoint ID: \"" + id + "\"");
+      throw new IllegalArgumentException("invalid snapshot ID: \"" + id + "\"");
     }
     if (files.isEmpty()) {
-      throw new IllegalArgumentException("checkpoint " + id + " has no files");
+      throw new IllegalArgumentException("snapshot " + id + " has no files");
     }
     files = List.copyOf(files);
     Set<String> names = new HashSet<>();
     for (ManifestFile file : files) {
       if (!names.add(file.name())) {
         throw new IllegalArgumentException(
-            "checkpoint " + id + " has a duplicate file: " + file.name());
+            "snapshot " + id + " has a duplicate file: " + file.name());
       }
     }
   }

@@ -3,7 +3,7 @@ package io.quorate.server.peer;
 import java.util.regex.Pattern;
 
 /**
- * Describes one file of a checkpoint.
+ * Describes one file of a snapshot.
  *
  * @param name the file name, which must have no directory part because it is received from the
  *     network and used in a path

@@ -38,7 +38,7 @@ public final class EpochTransition {
   private final RatisGroup group;
   private final LocalRaftMember division;
   private final LocalState state;
-  private final StalledSnapshotInstallFix checkpoint;
+  private final StalledSnapshotInstallFix snapshot;
   private final EpochFencingInterceptor epochGate;
   private final HighWatermarkGate watermarkGate;
   private final DamagedLogVoteGuard voteGuard;
@@ -56,7 +56,7 @@ public final class EpochTransition {
       RatisGroup group,
       LocalRaftMember division,
       LocalState state,
-      StalledSnapshotInstallFix checkpoint,
+      StalledSnapshotInstallFix snapshot,
       EpochFencingInterceptor epochGate,
       HighWatermarkGate watermarkGate,
       DamagedLogVoteGuard voteGuard,
@@ -66,7 +66,7 @@ public final class EpochTransition {
     this.group = group;
     this.division = division;
     this.state = state;
-    this.checkpoint = checkpoint;
+    this.snapshot = snapshot;
     this.epochGate = epochGate;
     this.watermarkGate = watermarkGate;
     this.voteGuard = voteGuard;
@@ -162,7 +162,7 @@ public final class EpochTransition {
    */
   private boolean isInFullSync() {
     RaftServer.Division current = division.current();
-    return checkpoint.exists()
+    return snapshot.exists()
         || (current != null && current.getRaftLog().getSnapshotIndex() > state.applied().index());
   }
 

@@ -54,7 +54,7 @@ final class FollowerAppendMonitor implements ServerInterceptor {
     this.syncs = new SyncDetector(nanoTime);
   }
 
-  /** Records that this node fetches a checkpoint, so that no partial sync is logged after it. */
+  /** Records that this node fetches a snapshot, so that no partial sync is logged after it. */
   void onFullSync() {
     var _ = syncs.onFullSync();
   }

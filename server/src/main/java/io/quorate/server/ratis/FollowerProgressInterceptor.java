@@ -90,10 +90,10 @@ final class FollowerProgressInterceptor implements LeaderState {
   }
 
   /**
-   * Logs why the follower is asked to fetch a checkpoint. Ratis also offers one to every new
-   * member, which declines it if the log is sufficient.
+   * Logs why the follower is asked to fetch a snapshot. Ratis also offers one to every new member,
+   * which declines it if the log is sufficient.
    */
-  void onCheckpointNotice(FollowerInfo follower) {
+  void onSnapshotNotice(FollowerInfo follower) {
     long start = division.getRaftLog().getStartIndex();
     long next = follower.getNextIndex();
     if (start > 0 && next <= start && syncs.onFullSync()) {

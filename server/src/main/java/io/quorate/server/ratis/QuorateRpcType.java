@@ -12,10 +12,10 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.leader.CheckpointNotice;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
+import org.apache.ratis.server.leader.SnapshotNotice;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
@@ -156,8 +156,8 @@ public final class QuorateRpcType implements RpcType {
 
     @Override
     public InstallSnapshotRequestProto newInstallSnapshotNotificationRequest(TermIndex first) {
-      progress.onCheckpointNotice(getFollower());
-      return CheckpointNotice.of(getServer(), getFollowerId(), term, first);
+      progress.onSnapshotNotice(getFollower());
+      return SnapshotNotice.of(getServer(), getFollowerId(), term, first);
     }
 
     /**

@@ -52,7 +52,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   private final StateMachineResources local;
   private final ReplicationTracker tracker;
   private final DurableAppendInterceptor appends;
-  private final StalledSnapshotInstallFix checkpoint;
+  private final StalledSnapshotInstallFix snapshot;
   private final DiskFence fence = new DiskFence();
   private final EpochFencingInterceptor epochGate;
   private final DamagedLogVoteGuard voteGuard;
@@ -110,8 +110,8 @@ public final class RatisGroup implements Replicator, AutoCloseable {
         new DurableAppendInterceptor(
             FollowerLog.of(this::ratisDivision),
             LoggerFactory.getLogger(DurableAppendInterceptor.class));
-    this.checkpoint =
-        new StalledSnapshotInstallFix(this::ratisDivision, local.checkpoints()::discardStaged);
+    this.snapshot =
+        new StalledSnapshotInstallFix(this::ratisDivision, local.snapshots()::discardStaged);
     this.requests = new RaftAdminRequestFactory(self, group);
     RaftExceptionTranslator failures = new RaftExceptionTranslator(this::leaderAddress);
     this.pending = new PendingEntries(failures);
@@ -146,7 +146,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
             this,
             division,
             local.state(),
-            checkpoint,
+            snapshot,
             epochGate,
             watermarkGate,
             voteGuard,
@@ -177,7 +177,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
             () -> leadership().isFollowing() && appends.isDiskKeepingUp(),
             List.of(
                 appends,
-                checkpoint,
+                snapshot,
                 new NextIndexBackoffFix(FollowerLog.of(this::ratisDivision)),
                 appendMonitor,
                 voteGuard,
@@ -356,7 +356,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     if (now.isLeader() || now.leader().isEmpty()) {
       return Optional.empty();
     }
-    return checkpoint.exists()
+    return snapshot.exists()
         ? Optional.of("this node accepts no entries until its full sync has finished")
         : appendMonitor.blockedReason();
   }

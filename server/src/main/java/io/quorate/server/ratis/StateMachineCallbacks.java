@@ -81,7 +81,7 @@ final class StateMachineCallbacks implements StateMachineHost {
 
   @Override
   public Engine open() throws IOException {
-    local.checkpoints().installStaged();
+    local.snapshots().installStaged();
     Engine engine = local.source().get();
     watermarkGate.opened(engine.applied().index(), engine.replicas());
     local.state().onOpened(engine);
@@ -152,7 +152,7 @@ final class StateMachineCallbacks implements StateMachineHost {
   }
 
   @Override
-  public CompletableFuture<Optional<TermIndex>> fetchCheckpoint(
+  public CompletableFuture<Optional<TermIndex>> fetchSnapshot(
       String leader, TermIndex firstAvailable) {
     Optional<PeerAddress> source = group.membership().peer(leader);
     // This node may not know the address of the leader from which to fetch the snapshot, if that
@@ -167,7 +167,7 @@ final class StateMachineCallbacks implements StateMachineHost {
         source.get().name(),
         local.state().applied().index());
     return local
-        .checkpoints()
+        .snapshots()
         .fetch(
             () -> group.membership().peer(group.leadership().leader()).orElse(source.get()),
             firstAvailable.index() - 1)

@@ -8,7 +8,7 @@ import java.util.function.LongSupplier;
 /**
  * Recognizes how a member catches up after an interruption, so that the choice is logged once. Raft
  * makes that choice implicitly: the leader sends the missing entries if its log still has them (a
- * partial sync), and asks the member to fetch a checkpoint otherwise (a full sync). The leader and
+ * partial sync), and asks the member to fetch a snapshot otherwise (a full sync). The leader and
  * the member each watch the member's replies to AppendEntries requests. Thread-safe.
  */
 final class SyncDetector {

@@ -129,9 +129,9 @@ public final class WarmupGroup implements AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<Optional<TermIndex>> fetchCheckpoint(
+    public CompletableFuture<Optional<TermIndex>> fetchSnapshot(
         String leader, TermIndex firstAvailable) {
-      return CompletableFuture.failedFuture(new IOException("a warm-up group has no checkpoints"));
+      return CompletableFuture.failedFuture(new IOException("a warm-up group has no snapshots"));
     }
 
     @Override

@@ -7,11 +7,11 @@ import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.engine.Engine;
 import io.quorate.server.backup.restore.RestoreJob;
-import io.quorate.server.peer.CheckpointDownloadClient;
 import io.quorate.server.peer.ChunkStream;
 import io.quorate.server.peer.Manifest;
-import io.quorate.server.replication.snapshot.CheckpointServer;
-import io.quorate.server.replication.snapshot.EngineCheckpointFactory;
+import io.quorate.server.peer.SnapshotDownloadClient;
+import io.quorate.server.replication.snapshot.EngineSnapshotFactory;
+import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.Checkpoint;
@@ -29,15 +29,15 @@ import java.util.concurrent.atomic.AtomicInteger;
  * A fake node for backup tests. It accepts writes, serves snapshots, and records the digest of its
  * data at every log index.
  */
-public final class SourceNode implements CheckpointDownloadClient, AutoCloseable {
+public final class SourceNode implements SnapshotDownloadClient, AutoCloseable {
   public static final String GROUP = "11111111-2222-3333-4444-555555555555";
 
   public final Map<Long, String> digests = new ConcurrentHashMap<>();
-  private final String id = CheckpointServer.idForBackup("job");
+  private final String id = SnapshotServer.idForBackup("job");
   private final String groupId;
   private final long term;
   private final Engine engine;
-  private final CheckpointServer checkpoints;
+  private final SnapshotServer snapshots;
 
   /**
    * The number of snapshot files that the backup may still read before this node simulates a crash
@@ -80,15 +80,14 @@ public final class SourceNode implements CheckpointDownloadClient, AutoCloseable
     this.term = term;
     engine = Engine.open(directory.resolve("state"), options);
     var origin =
-        new CheckpointServer.Origin(
-            new EngineCheckpointFactory(
+        new SnapshotServer.Origin(
+            new EngineSnapshotFactory(
                 (target, member) -> engine.checkpoint(target), (into, member) -> List.of()),
-            new EngineCheckpointFactory(
+            new EngineSnapshotFactory(
                 (target, member) -> engine.compactedCheckpoint(target),
                 (into, member) -> List.of()),
             () -> Long.MIN_VALUE);
-    checkpoints =
-        new CheckpointServer(directory, group -> Optional.of(origin), TransferConfig.DEFAULT);
+    snapshots = new SnapshotServer(directory, group -> Optional.of(origin), TransferConfig.DEFAULT);
   }
 
   public void put(String key, String value) {
@@ -119,26 +118,26 @@ public final class SourceNode implements CheckpointDownloadClient, AutoCloseable
 
   @Override
   public Manifest open(String address, String groupId) throws IOException {
-    return checkpoints.open(groupId, id);
+    return snapshots.open(groupId, id);
   }
 
   @Override
-  public ChunkStream read(String address, String checkpointId, String file, long offset)
+  public ChunkStream read(String address, String snapshotId, String file, long offset)
       throws IOException {
     if (filesLeft.decrementAndGet() < 0) {
       throw new IllegalStateException("killed");
     }
-    return checkpoints.read(checkpointId, file, offset);
+    return snapshots.read(snapshotId, file, offset);
   }
 
   @Override
-  public void close(String address, String checkpointId) {
-    checkpoints.close(checkpointId);
+  public void close(String address, String snapshotId) {
+    snapshots.close(snapshotId);
   }
 
   @Override
   public void close() {
-    checkpoints.close();
+    snapshots.close();
     engine.close();
   }
 }

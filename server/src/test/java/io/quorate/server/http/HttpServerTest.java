@@ -78,9 +78,9 @@ class HttpServerTest {
   void failingProbesReportTheReason() throws Exception {
     assertResponse("/readyz", 200, "{\"ready\":true}");
     assertResponse("/writable", 200, "{\"writable\":true}");
-    health.notReady = Optional.of("fetching a checkpoint");
+    health.notReady = Optional.of("fetching a snapshot");
     health.notWritable = Optional.of("no leader is \"known\"");
-    assertResponse("/readyz", 503, "{\"ready\":false,\"reason\":\"fetching a checkpoint\"}");
+    assertResponse("/readyz", 503, "{\"ready\":false,\"reason\":\"fetching a snapshot\"}");
     assertResponse(
         "/writable", 503, "{\"writable\":false,\"reason\":\"no leader is \\\"known\\\"\"}");
   }

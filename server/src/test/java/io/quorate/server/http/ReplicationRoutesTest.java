@@ -50,7 +50,7 @@ class ReplicationRoutesTest {
           .setCatchUpMs(2100)
           .setLastHeardMs(1_729_612_800_456L)
           .setLogBytesSent(900)
-          .setCheckpointBytes(52_428_800)
+          .setSnapshotBytes(52_428_800)
           .build();
   private static final NodeStatus DISCONNECTED =
       node("n4").setRole("none").setReachable(false).setReplicaState("disconnected").build();

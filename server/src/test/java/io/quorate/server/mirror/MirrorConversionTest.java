@@ -106,7 +106,7 @@ class MirrorConversionTest {
           }
           case STATE_MOVED -> DurableFiles.rename(staged.state(), group.state());
           case MIRROR_PARTLY_DELETED -> {
-            DurableFiles.rename(staged.installedCheckpoint(), group.installedCheckpoint());
+            DurableFiles.rename(staged.installedSnapshot(), group.installedSnapshot());
             DurableFiles.deleteTree(staged.root());
           }
         }

@@ -386,7 +386,7 @@ class MirrorNodeTest {
                 TailResponse.newBuilder()
                     .setBatch(ScriptedUpstream.batchAfter(position).setDigest("00")));
     mirror.awaitState("diverged", "so this mirror keeps its data");
-    assertEquals(0, cutOff.checkpointRequests.get());
+    assertEquals(0, cutOff.snapshotRequests.get());
 
     mirror.close();
     mirror.follow(node("absent")).start();
@@ -520,7 +520,7 @@ class MirrorNodeTest {
     var open = OpenSnapshotRequest.newBuilder().setGroupId(group).setReaderId("a").build();
     assertEquals(
         ErrorCode.UNAUTHENTICATED,
-        failure(() -> LogShippingGrpc.newBlockingStub(replica.channel()).checkpointOpen(open))
+        failure(() -> LogShippingGrpc.newBlockingStub(replica.channel()).snapshotOpen(open))
             .getCode());
   }
 

@@ -123,9 +123,9 @@ class MirrorStateTest {
     var _ = source.apply(term, index, new Entry(index, index, List.of(ProposedCommand.of(put))));
   }
 
-  private Checkpoint checkpoint(long index) {
+  private Checkpoint snapshot(long index) {
     put(1, index, "key");
-    return source.checkpoint(directory.resolve("checkpoint-" + index));
+    return source.checkpoint(directory.resolve("snapshot-" + index));
   }
 
   private static RequestContext context() {
@@ -139,11 +139,11 @@ class MirrorStateTest {
   @Test
   void readsThatArriveWhileTheDataIsReplacedSeeTheNewData() throws IOException {
     assertThrows(CompletionException.class, () -> value(reads.read(GET, context())));
-    state.replace(GROUP, checkpoint(1), () -> {});
+    state.replace(GROUP, snapshot(1), () -> {});
     var during = new ArrayList<CompletableFuture<ReadReply>>();
     state.replace(
         GROUP,
-        checkpoint(2),
+        snapshot(2),
         () -> {
           during.add(reads.read(GET, context()));
           during.addAll(reads.readAll(List.of(GET, GET), context(), Runnable::run));
@@ -157,7 +157,7 @@ class MirrorStateTest {
     var entry = new Entry(1, 1, List.of(ProposedCommand.of(put)));
     source.enableHeaderIndex();
     var _ = source.apply(1, 1, entry);
-    state.replace(GROUP, source.checkpoint(directory.resolve("checkpoint")), () -> {});
+    state.replace(GROUP, source.checkpoint(directory.resolve("snapshot")), () -> {});
 
     Engine mirror = state.local().query(engine -> engine).orElseThrow();
     assertEquals(source.apply(1, 2, entry), mirror.apply(1, 2, entry));
@@ -168,9 +168,9 @@ class MirrorStateTest {
   }
 
   @Test
-  void aCheckpointThatIsDamagedOrOfAnotherClusterChangesNothing() throws IOException {
-    state.replace(GROUP, checkpoint(1), () -> {});
-    Checkpoint next = checkpoint(2);
+  void aSnapshotThatIsDamagedOrOfAnotherClusterChangesNothing() throws IOException {
+    state.replace(GROUP, snapshot(1), () -> {});
+    Checkpoint next = snapshot(2);
     assertThrows(RequestException.class, () -> state.replace("other", next, () -> {}));
     Files.delete(next.directory().resolve(next.files().getFirst().name()));
     assertThrows(CorruptStateException.class, () -> state.replace(GROUP, next, () -> {}));
@@ -179,14 +179,14 @@ class MirrorStateTest {
 
   @Test
   void aConfirmationDoesNotCoverTheSameIndexInAnEarlierTerm() throws IOException {
-    state.replace(GROUP, checkpoint(1), () -> {});
+    state.replace(GROUP, snapshot(1), () -> {});
     state.confirm(new ConfirmedReadIndex(2, 1, System.nanoTime(), false));
     assertNull(state.confirmation());
   }
 
   @Test
   void onlyReadsWithoutOptionsDefaultToEventual() throws IOException {
-    state.replace(GROUP, checkpoint(1), () -> {});
+    state.replace(GROUP, snapshot(1), () -> {});
     var api = new EventualByDefault(reads);
     assertEquals("v1", value(api.read(GET.toBuilder().clearOptions().build(), context())));
     ReadRequest explicit = TestNode.request("key", TestNode.at(Consistency.LINEARIZABLE));

@@ -7,10 +7,10 @@ import io.quorate.proto.internal.v1.TailRequest;
 import io.quorate.proto.internal.v1.TailResponse;
 import io.quorate.proto.internal.v1.UpstreamInfo;
 import io.quorate.proto.internal.v1.UpstreamNode;
-import io.quorate.proto.v1.CheckpointManifest;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.OpenSnapshotRequest;
+import io.quorate.proto.v1.SnapshotManifest;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.server.grpc.GrpcServer;
 import io.quorate.server.rpc.GrpcErrorMapper;
@@ -21,7 +21,7 @@ import java.util.function.Function;
 
 /** An upstream that sends fixed messages on each stream, and by default knows no leader. */
 final class ScriptedUpstream extends LogShippingGrpc.LogShippingImplBase implements AutoCloseable {
-  final AtomicInteger checkpointRequests = new AtomicInteger();
+  final AtomicInteger snapshotRequests = new AtomicInteger();
   final AtomicInteger statusRequests = new AtomicInteger();
   final AtomicInteger streams = new AtomicInteger();
   volatile ClusterStatus status = ClusterStatus.getDefaultInstance();
@@ -80,10 +80,9 @@ final class ScriptedUpstream extends LogShippingGrpc.LogShippingImplBase impleme
   }
 
   @Override
-  public void checkpointOpen(
-      OpenSnapshotRequest request, StreamObserver<CheckpointManifest> reply) {
-    checkpointRequests.incrementAndGet();
-    super.checkpointOpen(request, reply);
+  public void snapshotOpen(OpenSnapshotRequest request, StreamObserver<SnapshotManifest> reply) {
+    snapshotRequests.incrementAndGet();
+    super.snapshotOpen(request, reply);
   }
 
   @Override

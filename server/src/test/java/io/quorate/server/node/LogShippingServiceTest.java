@@ -11,18 +11,15 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.BlockingClientCall;
 import io.quorate.command.Limits;
-import io.quorate.proto.internal.v1.CheckpointOpenRequest;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.NodeGrpc;
+import io.quorate.proto.internal.v1.SnapshotOpenRequest;
 import io.quorate.proto.internal.v1.TailProgress;
 import io.quorate.proto.internal.v1.TailReadIndexReply;
 import io.quorate.proto.internal.v1.TailReadIndexRequest;
 import io.quorate.proto.internal.v1.TailRequest;
 import io.quorate.proto.internal.v1.TailResponse;
 import io.quorate.proto.internal.v1.TailStart;
-import io.quorate.proto.v1.CheckpointCloseRequest;
-import io.quorate.proto.v1.CheckpointManifest;
-import io.quorate.proto.v1.CheckpointReadRequest;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ErrorCode;
@@ -31,6 +28,9 @@ import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.OpenSnapshotRequest;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Put;
+import io.quorate.proto.v1.SnapshotCloseRequest;
+import io.quorate.proto.v1.SnapshotManifest;
+import io.quorate.proto.v1.SnapshotReadRequest;
 import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.TopologyNode;
@@ -187,8 +187,8 @@ class LogShippingServiceTest {
         .build();
   }
 
-  private static CheckpointCloseRequest release(CheckpointManifest manifest) {
-    return CheckpointCloseRequest.newBuilder().setCheckpointId(manifest.getCheckpointId()).build();
+  private static SnapshotCloseRequest release(SnapshotManifest manifest) {
+    return SnapshotCloseRequest.newBuilder().setSnapshotId(manifest.getSnapshotId()).build();
   }
 
   private static RequestException failure(Executable call) {
@@ -197,8 +197,8 @@ class LogShippingServiceTest {
 
   /** Starts to follow a member at the position of a snapshot. */
   private Tail follow(Member member, String name) throws Exception {
-    CheckpointManifest snapshot = member.shipping().checkpointOpen(snapshotFor(name));
-    var _ = member.shipping().checkpointClose(release(snapshot));
+    SnapshotManifest snapshot = member.shipping().snapshotOpen(snapshotFor(name));
+    var _ = member.shipping().snapshotClose(release(snapshot));
     return new Tail(member, name, snapshot.getTerm(), snapshot.getIndex());
   }
 
@@ -280,8 +280,8 @@ class LogShippingServiceTest {
   void mirrorsShareOneSnapshotSlotAndCannotDisturbOtherReaders() {
     var shipping = leader.shipping();
     var backups = SnapshotsGrpc.newBlockingStub(leader.channel);
-    CheckpointManifest first = shipping.checkpointOpen(snapshotFor("first"));
-    var busy = failure(() -> shipping.checkpointOpen(snapshotFor("second"))).error();
+    SnapshotManifest first = shipping.snapshotOpen(snapshotFor("first"));
+    var busy = failure(() -> shipping.snapshotOpen(snapshotFor("second"))).error();
     assertEquals(ErrorCode.OVERLOADED, busy.getCode());
     assertTrue(busy.getRetryAfterMs() > 0);
     assertEquals(ErrorCode.REFUSED, failure(() -> backups.close(release(first))).error().getCode());
@@ -290,32 +290,32 @@ class LogShippingServiceTest {
     for (String member : List.of("a", "b")) {
       others.add(
           NodeGrpc.newBlockingStub(leader.channel)
-              .checkpointOpen(
-                  CheckpointOpenRequest.newBuilder()
+              .snapshotOpen(
+                  SnapshotOpenRequest.newBuilder()
                       .setGroupId(cluster.getGroupId())
                       .setNodeId(member)
                       .build()));
     }
-    for (CheckpointManifest other : others) {
+    for (SnapshotManifest other : others) {
       assertEquals(
           ErrorCode.REFUSED,
-          failure(() -> shipping.checkpointClose(release(other))).error().getCode());
+          failure(() -> shipping.snapshotClose(release(other))).error().getCode());
       assertEquals(ErrorCode.REFUSED, failure(() -> download(other)).error().getCode());
     }
 
     assertEquals(first.getFiles(0).getSizeBytes(), download(first));
-    var _ = shipping.checkpointClose(release(first));
-    var _ = shipping.checkpointClose(release(shipping.checkpointOpen(snapshotFor("second"))));
+    var _ = shipping.snapshotClose(release(first));
+    var _ = shipping.snapshotClose(release(shipping.snapshotOpen(snapshotFor("second"))));
   }
 
   /** Downloads the first file of a snapshot from the leader, and returns its size. */
-  private long download(CheckpointManifest snapshot) {
+  private long download(SnapshotManifest snapshot) {
     var bytes = new AtomicLong();
     leader
         .shipping()
-        .checkpointRead(
-            CheckpointReadRequest.newBuilder()
-                .setCheckpointId(snapshot.getCheckpointId())
+        .snapshotRead(
+            SnapshotReadRequest.newBuilder()
+                .setSnapshotId(snapshot.getSnapshotId())
                 .setFile(snapshot.getFiles(0).getName())
                 .build())
         .forEachRemaining(chunk -> bytes.addAndGet(chunk.getData().size()));
@@ -336,7 +336,7 @@ class LogShippingServiceTest {
       assertTrue(tail.next(TailResponse::hasEnd).getEnd().getMessage().contains("is a witness"));
     }
     assertTrue(
-        failure(() -> witness.shipping().checkpointOpen(snapshotFor("refused")))
+        failure(() -> witness.shipping().snapshotOpen(snapshotFor("refused")))
             .error()
             .getMessage()
             .contains("is a witness"));

@@ -15,7 +15,6 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.TlsChannelCredentials;
-import io.quorate.proto.internal.v1.CheckpointOpenRequest;
 import io.quorate.proto.internal.v1.HelloRequest;
 import io.quorate.proto.internal.v1.Identity;
 import io.quorate.proto.internal.v1.JoinRequest;
@@ -23,6 +22,7 @@ import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PeerHello;
+import io.quorate.proto.internal.v1.SnapshotOpenRequest;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.TlsMode;
 import io.quorate.server.rpc.Dialer;
@@ -236,8 +236,8 @@ class PeerTlsTest {
     assertDenied(denied, call(n3, NodeGrpc.getJoinMethod(), join.build()));
     var link = PeerFrame.newBuilder().setHello(PeerHello.newBuilder().setFrom(id));
     assertDenied(denied, call(n3, NodeGrpc.getLinkMethod(), link.build()));
-    var open = CheckpointOpenRequest.newBuilder().setNodeId("witness-" + id);
-    assertDenied(denied, call(n3, NodeGrpc.getCheckpointOpenMethod(), open.build()));
+    var open = SnapshotOpenRequest.newBuilder().setNodeId("witness-" + id);
+    assertDenied(denied, call(n3, NodeGrpc.getSnapshotOpenMethod(), open.build()));
   }
 
   private Node listen(TlsNodeFiles files, TlsMode mode) throws IOException {

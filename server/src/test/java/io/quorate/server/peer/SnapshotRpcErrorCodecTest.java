@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** A gRPC client closes its connection if a call's trailers are much larger than 8 KiB. */
 class SnapshotRpcErrorCodecTest {
-  private static final String LONG_MESSAGE = "checkpoint " + "a".repeat(20_000) + " does not exist";
+  private static final String LONG_MESSAGE = "snapshot " + "a".repeat(20_000) + " does not exist";
 
   @Test
   void shortensARejectionThatQuotesALongRequestField() {

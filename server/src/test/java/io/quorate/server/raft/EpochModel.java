@@ -37,7 +37,7 @@ import java.util.function.Consumer;
  * is never easier.
  * - A replica loses no relevant state when it restarts.
  *
- * Not modeled: checkpoints and log purging, wiped nodes, and switching between consensus and
+ * Not modeled: snapshots and log purging, wiped nodes, and switching between consensus and
  * primary-replica mode.
  */
 final class EpochModel {

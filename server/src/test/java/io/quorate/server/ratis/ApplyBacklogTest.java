@@ -62,7 +62,7 @@ class ApplyBacklogTest {
             new StateMachineResources(
                 state,
                 () -> Engine.open(directory.resolve("state"), StoreOptions.SMALL),
-                new NoCheckpoints()),
+                new NoSnapshots()),
             new ReplicationTracker(Runnable::run),
             Map::of,
             ticker);

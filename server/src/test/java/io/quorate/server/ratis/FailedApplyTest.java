@@ -79,7 +79,7 @@ class FailedApplyTest {
                   opened.add(Engine.open(directory.resolve("state"), StoreOptions.SMALL));
                   return opened.getLast();
                 },
-                new NoCheckpoints()),
+                new NoSnapshots()),
             new ReplicationTracker(Runnable::run),
             Map::of,
             ticker);

@@ -63,7 +63,7 @@ class FailedStartTest {
                   afterOpening.run();
                   return engine;
                 },
-                new NoCheckpoints()),
+                new NoSnapshots()),
             new ReplicationTracker(Runnable::run),
             Map::of,
             ticker);

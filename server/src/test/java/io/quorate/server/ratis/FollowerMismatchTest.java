@@ -50,7 +50,7 @@ class FollowerMismatchTest {
             new StateMachineResources(
                 new LocalState(Runnable::run),
                 () -> Engine.open(directory.resolve("state"), StoreOptions.SMALL),
-                new NoCheckpoints()),
+                new NoSnapshots()),
             new ReplicationTracker(Runnable::run),
             Map::of,
             ticker);

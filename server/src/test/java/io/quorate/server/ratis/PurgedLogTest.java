@@ -47,7 +47,7 @@ class PurgedLogTest {
             StateMachineHost.class.getClassLoader(),
             new Class<?>[] {StateMachineHost.class},
             (_, method, arguments) -> {
-              if (method.getName().equals("fetchCheckpoint")) {
+              if (method.getName().equals("fetchSnapshot")) {
                 requested.complete((TermIndex) arguments[1]);
               }
               if (Thread.currentThread().getName().endsWith("LogAppenderDaemon")
@@ -65,7 +65,7 @@ class PurgedLogTest {
   }
 
   @Test
-  void memberFetchesACheckpoint() throws Exception {
+  void memberFetchesASnapshot() throws Exception {
     var a = TestRatis.peer("a", TestRatis.freePort());
     var b = TestRatis.peer("b", TestRatis.freePort());
     var member = group.start(b, List.of(a), List.of(b));

@@ -105,7 +105,7 @@ class RaftServerHostTest {
               new StateMachineResources(
                   local,
                   () -> Engine.open(directory.resolve(state), StoreOptions.SMALL),
-                  new NoCheckpoints()),
+                  new NoSnapshots()),
               new ReplicationTracker(Runnable::run),
               Map::of,
               ticker);

@@ -56,7 +56,7 @@ class RatisGroupTest {
                   openings.acquireUninterruptibly();
                   return Engine.open(directory.resolve("state"), StoreOptions.SMALL);
                 },
-                new NoCheckpoints()),
+                new NoSnapshots()),
             new ReplicationTracker(Runnable::run),
             Map::of,
             ticker);

@@ -92,15 +92,15 @@ final class SimulatedLeader implements StreamObserver<AppendEntriesReplyProto>, 
    * Sends an InstallSnapshot notification, which tells the member that it needs a snapshot because
    * the leader's log starts at the given index.
    */
-  InstallSnapshotResult notifyCheckpoint(long first) throws Exception {
-    return notifyCheckpoint(first, InstallSnapshotRequestProto.newBuilder());
+  InstallSnapshotResult notifySnapshot(long first) throws Exception {
+    return notifySnapshot(first, InstallSnapshotRequestProto.newBuilder());
   }
 
   /**
    * Sends an InstallSnapshot notification that also carries the Raft membership. {@code first} is
    * the first index in the leader's log.
    */
-  InstallSnapshotResult notifyCheckpoint(long first, List<RaftPeer> members) throws Exception {
+  InstallSnapshotResult notifySnapshot(long first, List<RaftPeer> members) throws Exception {
     var notification = InstallSnapshotRequestProto.newBuilder();
     notification
         .getLastRaftConfigurationLogEntryProtoBuilder()
@@ -108,10 +108,10 @@ final class SimulatedLeader implements StreamObserver<AppendEntriesReplyProto>, 
         .setIndex(first - 1)
         .getConfigurationEntryBuilder()
         .addAllPeers(members.stream().map(RaftPeer::getRaftPeerProto).toList());
-    return notifyCheckpoint(first, notification);
+    return notifySnapshot(first, notification);
   }
 
-  private InstallSnapshotResult notifyCheckpoint(
+  private InstallSnapshotResult notifySnapshot(
       long first, InstallSnapshotRequestProto.Builder notification) throws Exception {
     var reply = new CompletableFuture<InstallSnapshotReplyProto>();
     var requests =

@@ -51,7 +51,7 @@ class SyncDetectorTest {
   }
 
   @Test
-  void theEntriesAfterACheckpointBelongToTheFullSync() {
+  void theEntriesAfterASnapshotBelongToTheFullSync() {
     assertTrue(detector.onFullSync());
     assertFalse(detector.onFullSync());
     nanos.addAndGet(SyncDetector.INTERRUPTION.toNanos());

@@ -57,7 +57,7 @@ class UnwrittenVoteTest {
                       block(temporaryFile);
                       return Engine.open(directory.resolve("state"), StoreOptions.SMALL);
                     },
-                    new NoCheckpoints()),
+                    new NoSnapshots()),
                 new ReplicationTracker(Runnable::run),
                 Map::of,
                 ticker)) {

@@ -196,8 +196,8 @@ final class AccessCases {
     admin(ClusterGrpc.getScrubMethod(), "", OK);
     admin(ClusterGrpc.getPromoteMirrorMethod(), "dry_run: true", REJECTED);
     admin(SnapshotsGrpc.getOpenMethod(), "group_id: '$GROUP' reader_id: 'test'", OK);
-    admin(SnapshotsGrpc.getReadMethod(), "checkpoint_id: '$SNAPSHOT' file: 'CURRENT'", OK);
-    admin(SnapshotsGrpc.getCloseMethod(), "checkpoint_id: '$SNAPSHOT'", OK);
+    admin(SnapshotsGrpc.getReadMethod(), "snapshot_id: '$SNAPSHOT' file: 'CURRENT'", OK);
+    admin(SnapshotsGrpc.getCloseMethod(), "snapshot_id: '$SNAPSHOT'", OK);
     admin(ClusterGrpc.getStepDownMethod(), "", OK);
   }
 

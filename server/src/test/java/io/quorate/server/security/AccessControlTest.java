@@ -23,7 +23,6 @@ import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.v1.AuthGrpc;
 import io.quorate.proto.v1.ChangePolicyReply;
-import io.quorate.proto.v1.CheckpointManifest;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Compare;
@@ -36,6 +35,7 @@ import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.Request;
 import io.quorate.proto.v1.ServerFrame;
+import io.quorate.proto.v1.SnapshotManifest;
 import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.proto.v1.TransactionOperation;
 import io.quorate.proto.v1.WatchGrpc;
@@ -605,8 +605,8 @@ class AccessControlTest {
                         .call(
                             SnapshotsGrpc.getOpenMethod(),
                             "reader_id: 'test' group_id: '" + group.get() + "'")
-                        .first(CheckpointManifest.class)
-                        .getCheckpointId());
+                        .first(SnapshotManifest.class)
+                        .getSnapshotId());
     String request = test.request();
     for (var value : values.entrySet()) {
       if (request.contains(value.getKey())) {

@@ -213,7 +213,7 @@ public final class RestoreJob {
   }
 
   /**
-   * Builds the plan's state as a checkpoint in a directory, replacing any existing content. The
+   * Builds the plan's state as a snapshot in a directory, replacing any existing content. The
    * directory does not appear until the copy is complete and verified.
    *
    * @param reserveBytes the number of bytes that must remain free on the disk

@@ -9,7 +9,7 @@ import io.quorate.engine.Engine;
 import io.quorate.engine.StateView;
 import io.quorate.server.cluster.MemberCache;
 import io.quorate.server.concurrent.CloseableStack;
-import io.quorate.server.peer.CheckpointClient;
+import io.quorate.server.peer.SnapshotClient;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
@@ -18,10 +18,10 @@ import io.quorate.server.ratis.EpochLogMigration;
 import io.quorate.server.ratis.log.LogSegmentFile;
 import io.quorate.server.ratis.log.OfflineLogEditor;
 import io.quorate.server.replication.promotion.PromotionParticipant;
-import io.quorate.server.replication.snapshot.CheckpointFetcher;
-import io.quorate.server.replication.snapshot.CheckpointInstaller;
-import io.quorate.server.replication.snapshot.CheckpointServer;
-import io.quorate.server.replication.snapshot.StagedCheckpoint;
+import io.quorate.server.replication.snapshot.SnapshotFetcher;
+import io.quorate.server.replication.snapshot.SnapshotInstaller;
+import io.quorate.server.replication.snapshot.SnapshotServer;
+import io.quorate.server.replication.snapshot.StagedSnapshot;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.datadir.GroupDirectory;
 import io.quorate.server.storage.index.SearchIndexes;
@@ -59,7 +59,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class EpochMigration {
   private static final Logger LOG = LoggerFactory.getLogger(EpochMigration.class);
-  private static final Duration CHECKPOINT_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(10);
 
   private EpochMigration() {}
 
@@ -71,7 +71,7 @@ public final class EpochMigration {
    * <p>No migration takes place if the node has no data from an earlier epoch. After a crash or
    * failure, the next call resumes the migration.
    *
-   * @param resources takes ownership of any checkpoint download; closing it cancels the download
+   * @param resources takes ownership of any snapshot download; closing it cancels the download
    */
   static void migrate(NodeContext node, GroupSpec next, CloseableStack resources)
       throws IOException {
@@ -82,7 +82,7 @@ public final class EpochMigration {
     if (history != null && former != null) {
       // Discard any downloaded snapshot that contains rolled-back entries. It would otherwise
       // replace the local data when the Raft group opens.
-      CheckpointFetcher.discard(groupDirectory.root(), end -> !history.containsEntry(end));
+      SnapshotFetcher.discard(groupDirectory.root(), end -> !history.containsEntry(end));
       OfflineLogEditor.repairTail(groupDirectory.log());
       boolean isFirstPrimary = history.founding().primary().equals(directory.nodeId());
       TermIndex end =
@@ -107,9 +107,7 @@ public final class EpochMigration {
     // other cases, avoid opening the state machine here, because writes are unavailable until the
     // promotion finishes.
     TermIndex applied =
-        Files.exists(groupDirectory.installedCheckpoint())
-            ? applied(groupDirectory)
-            : TermIndex.NONE;
+        Files.exists(groupDirectory.installedSnapshot()) ? applied(groupDirectory) : TermIndex.NONE;
     if (TermHistory.epochOf(applied.term()) > TermHistory.epochOf(logged.term())
         || !isInHistory(former, applied)) {
       LogSegmentFile.deleteAll(groupDirectory.log());
@@ -253,33 +251,33 @@ public final class EpochMigration {
       }
     }
     boolean witness = groupDirectory.isWitness(false);
-    CheckpointFetcher fetcher =
+    SnapshotFetcher fetcher =
         resources.add(
-            new CheckpointFetcher(
+            new SnapshotFetcher(
                 groupDirectory.root(),
-                new CheckpointClient(
+                new SnapshotClient(
                     node.members(),
-                    () -> CheckpointServer.readerId(node.directory().nodeId(), witness),
-                    CHECKPOINT_TIMEOUT),
+                    () -> SnapshotServer.readerId(node.directory().nodeId(), witness),
+                    SNAPSHOT_TIMEOUT),
                 node.transfer(),
-                node.checkpointBytesReceived()));
+                node.snapshotBytesReceived()));
     List<String> others =
         next.peers().stream()
             .filter(peer -> !peer.id().equals(node.directory().nodeId()))
             .map(GroupSpec.Member::grpc)
             .toList();
     try {
-      StagedCheckpoint staged =
+      StagedSnapshot staged =
           fetcher
               .fetch(
                   others,
                   next.groupId(),
-                  new CheckpointFetcher.Requirement(acceptable, "a state of epoch " + next.epoch()))
+                  new SnapshotFetcher.Requirement(acceptable, "a state of epoch " + next.epoch()))
               .get();
       TermIndex position = staged.manifest().position();
       groupDirectory.markInstalled(position.index());
       SearchIndexes.receive(staged.directory(), groupDirectory.root());
-      new CheckpointInstaller(new StateDirectory(groupDirectory.state())).install(staged);
+      new SnapshotInstaller(new StateDirectory(groupDirectory.state())).install(staged);
       return position;
     } catch (ExecutionException e) {
       throw new IOException("the new state could not be fetched: " + e.getCause(), e);

@@ -14,9 +14,9 @@ import io.quorate.server.config.IntendedRole;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.TuningConstants;
 import io.quorate.server.metrics.Metrics;
-import io.quorate.server.peer.CheckpointClient;
 import io.quorate.server.peer.PeerConnectionManager;
 import io.quorate.server.peer.PeerRequestDispatcher;
+import io.quorate.server.peer.SnapshotClient;
 import io.quorate.server.raft.AutoFailoverCommitPolicy;
 import io.quorate.server.raft.CommitPolicySelector;
 import io.quorate.server.raft.ElectionPriority;
@@ -27,8 +27,8 @@ import io.quorate.server.raft.Replicator;
 import io.quorate.server.ratis.PeerAddressRegistry;
 import io.quorate.server.ratis.RaftMemberSupervisor;
 import io.quorate.server.ratis.RatisGroup;
-import io.quorate.server.replication.snapshot.CheckpointFetcher;
-import io.quorate.server.replication.snapshot.CheckpointServer;
+import io.quorate.server.replication.snapshot.SnapshotFetcher;
+import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.request.write.EarlyAckPolicy;
 import io.quorate.server.request.write.Proposer;
 import io.quorate.server.rpc.Dialer;
@@ -56,7 +56,7 @@ import org.slf4j.LoggerFactory;
 final class GroupCoreComponents {
   static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(5);
 
-  private static final Duration CHECKPOINT_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(10);
 
   /**
    * How far a new epoch starts above the highest revision that the leader knows. If the leader's
@@ -80,7 +80,7 @@ final class GroupCoreComponents {
 
   final Metrics metrics;
   final LocalState state;
-  final CheckpointFetcher fetcher;
+  final SnapshotFetcher fetcher;
   final ReplicationTracker tracker;
   final PeerAddressRegistry registry;
   final MemberCache memberCache;
@@ -117,13 +117,13 @@ final class GroupCoreComponents {
     resources.add(state.keyCounter().start());
     state.observeWith(engine -> node.policies().onApplied(engine.applied(), engine.authPolicy()));
     this.witness = directory.isWitness(config.node().role() == IntendedRole.WITNESS);
-    CheckpointClient client =
-        new CheckpointClient(
-            node.members(), () -> CheckpointServer.readerId(nodeId, witness), CHECKPOINT_TIMEOUT);
+    SnapshotClient client =
+        new SnapshotClient(
+            node.members(), () -> SnapshotServer.readerId(nodeId, witness), SNAPSHOT_TIMEOUT);
     this.fetcher =
         resources.add(
-            new CheckpointFetcher(
-                directory.root(), client, node.transfer(), node.checkpointBytesReceived()));
+            new SnapshotFetcher(
+                directory.root(), client, node.transfer(), node.snapshotBytesReceived()));
     this.tracker = new ReplicationTracker(newSingleThreadExecutor("quorate-concerns"));
     this.registry =
         new PeerAddressRegistry(group.peers().stream().map(GroupSpec.Member::address).toList());

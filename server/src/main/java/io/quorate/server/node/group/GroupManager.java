@@ -2,7 +2,7 @@ package io.quorate.server.node.group;
 
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.replication.snapshot.CheckpointServer;
+import io.quorate.server.replication.snapshot.SnapshotServer;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
@@ -73,8 +73,8 @@ public final class GroupManager implements AutoCloseable {
    * Returns the source of the snapshots that other members can download for a Raft group, or empty
    * if that group is not open on this node.
    */
-  public Optional<CheckpointServer.Origin> checkpoints(String groupId) {
-    return find(groupId).map(group -> group.storage.checkpoints);
+  public Optional<SnapshotServer.Origin> snapshots(String groupId) {
+    return find(groupId).map(group -> group.storage.snapshots);
   }
 
   @Override

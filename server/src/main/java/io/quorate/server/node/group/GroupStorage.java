@@ -10,11 +10,11 @@ import io.quorate.server.ratis.log.LogRetention;
 import io.quorate.server.ratis.log.LogRetentionByCount;
 import io.quorate.server.ratis.log.RaftLogDiskUsage;
 import io.quorate.server.replication.monitor.MinMatchIndexTracker;
-import io.quorate.server.replication.snapshot.CheckpointInstaller;
-import io.quorate.server.replication.snapshot.CheckpointServer;
 import io.quorate.server.replication.snapshot.FullSyncRetention;
-import io.quorate.server.replication.snapshot.LocalCheckpointProvider;
-import io.quorate.server.replication.snapshot.StagedCheckpoint;
+import io.quorate.server.replication.snapshot.LocalSnapshotProvider;
+import io.quorate.server.replication.snapshot.SnapshotInstaller;
+import io.quorate.server.replication.snapshot.SnapshotServer;
+import io.quorate.server.replication.snapshot.StagedSnapshot;
 import io.quorate.server.storage.index.SearchIndexes;
 import io.quorate.server.storage.state.StateFlusher;
 import java.io.IOException;
@@ -31,7 +31,7 @@ final class GroupStorage {
   private static final Duration PURGE_INTERVAL = Duration.ofSeconds(2);
 
   /** The source of snapshots for members that need entries that have been purged from the log. */
-  final CheckpointServer.Origin checkpoints;
+  final SnapshotServer.Origin snapshots;
 
   private final GroupCoreComponents core;
   private final MinMatchIndexTracker minMatchIndex;
@@ -58,10 +58,9 @@ final class GroupStorage {
             () ->
                 core.isDiskFull() ? retention.forFullDisk() : retention.plusBytes(extraLogBytes()),
             minMatchIndex::index);
-    LocalCheckpointProvider snapshots =
-        new LocalCheckpointProvider(core.state, indexes, core.witness);
-    this.checkpoints =
-        new CheckpointServer.Origin(
+    LocalSnapshotProvider snapshots = new LocalSnapshotProvider(core.state, indexes, core.witness);
+    this.snapshots =
+        new SnapshotServer.Origin(
             snapshots.factory(Engine::checkpoint),
             snapshots.factory(Engine::compactedCheckpoint),
             () -> core.replicator.log().startIndex() - 1,
@@ -77,7 +76,7 @@ final class GroupStorage {
     core.metrics
         .replication()
         .snapshots(
-            core.node.checkpointBytesSent(),
+            core.node.snapshotBytesSent(),
             core.fetcher::downloadedBytes,
             () -> core.fetcher.stats().fullSyncs());
   }
@@ -134,7 +133,7 @@ final class GroupStorage {
    * {@link Group#copyFrom}.
    */
   void copyFrom(String source) throws IOException, InterruptedException {
-    StagedCheckpoint fetched;
+    StagedSnapshot fetched;
     try {
       fetched = core.fetcher.fetch(List.of(source), core.replicator.groupId(), 0).get();
     } catch (ExecutionException e) {
@@ -143,12 +142,12 @@ final class GroupStorage {
     // If this node became the leader during the download, it must keep its own data, because the
     // downloaded snapshot lacks the writes acknowledged since the snapshot was taken.
     if (core.isLeader()) {
-      CheckpointInstaller.delete(fetched);
+      SnapshotInstaller.delete(fetched);
       throw new IOException("this node has become the leader and keeps its data");
     }
     long copied = fetched.manifest().position().index();
     if (copied < core.replicator.log().startIndex() - 1) {
-      CheckpointInstaller.delete(fetched);
+      SnapshotInstaller.delete(fetched);
       throw new IOException(
           "the log entries that follow the downloaded snapshot were purged because of heavy writes"
               + " during the resync; retry when the write load is lower");
@@ -161,7 +160,7 @@ final class GroupStorage {
   private void addStatus(NodeStatus.Builder status) {
     var transfers = core.fetcher.stats();
     if (transfers.bytesTotal() > 0) {
-      status.setCheckpointBytes(transfers.bytesTotal());
+      status.setSnapshotBytes(transfers.bytesTotal());
     }
     status
         .setReplicationLogSize(core.config.replication().logSize())

@@ -26,10 +26,10 @@ import java.util.function.Supplier;
  * The node-wide components that all groups of a node share.
  *
  * @param members the channels to the members of the node's cluster, by address
- * @param checkpointBytesSent the number of checkpoint bytes sent since the node started
+ * @param snapshotBytesSent the number of snapshot bytes sent since the node started
  * @param backups the state of the backup schedule, or empty if there is no schedule
- * @param checkpointBytesReceived the number of checkpoint bytes received since the node started;
- *     kept here because a resync reopens the group
+ * @param snapshotBytesReceived the number of snapshot bytes received since the node started; kept
+ *     here because a resync reopens the group
  * @param onRemoved called once, with the reason, when the cluster reports that it has removed this
  *     node
  */
@@ -48,8 +48,8 @@ public record NodeContext(
     DiscoveryService hello,
     TransferConfig transfer,
     RollbackStore rollbacks,
-    LongSupplier checkpointBytesSent,
+    LongSupplier snapshotBytesSent,
     Supplier<Optional<BackupStatus>> backups,
     Archiver archiver,
-    LongAdder checkpointBytesReceived,
+    LongAdder snapshotBytesReceived,
     Consumer<String> onRemoved) {}

@@ -11,13 +11,13 @@ import io.quorate.server.ratis.log.LogDamagedException;
 import io.quorate.server.ratis.log.LogRecovery;
 import io.quorate.server.ratis.log.LogSegmentFile;
 import io.quorate.server.ratis.log.LogSummary;
-import io.quorate.server.replication.snapshot.CheckpointFetcher;
-import io.quorate.server.replication.snapshot.CheckpointInstaller;
-import io.quorate.server.replication.snapshot.StagedCheckpoint;
+import io.quorate.server.replication.snapshot.SnapshotFetcher;
+import io.quorate.server.replication.snapshot.SnapshotInstaller;
+import io.quorate.server.replication.snapshot.StagedSnapshot;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.datadir.GroupDirectory;
 import io.quorate.server.storage.index.SearchIndexes;
-import io.quorate.server.storage.state.CheckpointTransfer;
+import io.quorate.server.storage.state.SnapshotTransfer;
 import io.quorate.store.RocksLibrary;
 import io.quorate.store.StateDirectory;
 import io.quorate.store.StorageException;
@@ -42,14 +42,14 @@ import org.slf4j.LoggerFactory;
  * the start of the log, because Ratis would wait for them indefinitely.
  */
 public final class StateMachineRecovery
-    implements CheckpointTransfer, Supplier<Engine>, AutoCloseable {
+    implements SnapshotTransfer, Supplier<Engine>, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StateMachineRecovery.class);
 
   private static final Duration SYNC_RETRY_DELAY = Duration.ofSeconds(1);
 
   private final GroupDirectory groupDirectory;
   private final StoreOptions options;
-  private final CheckpointFetcher fetcher;
+  private final SnapshotFetcher fetcher;
   private final String groupId;
   // This storage engine is opened at startup and handed to the first caller of get().
   private @Nullable Engine initialEngine;
@@ -57,7 +57,7 @@ public final class StateMachineRecovery
   private StateMachineRecovery(
       GroupDirectory groupDirectory,
       StoreOptions options,
-      CheckpointFetcher fetcher,
+      SnapshotFetcher fetcher,
       String groupId) {
     this.groupDirectory = groupDirectory;
     this.options = options;
@@ -72,7 +72,7 @@ public final class StateMachineRecovery
    * @throws StartupException if the log's metadata or the state machine's data is damaged
    */
   static StateMachineRecovery prepare(
-      NodeConfig config, DataDirectory directory, GroupSpec group, CheckpointFetcher fetcher)
+      NodeConfig config, DataDirectory directory, GroupSpec group, SnapshotFetcher fetcher)
       throws IOException {
     loadLibrary(directory);
     GroupDirectory groupDirectory = directory.groupDirectory(group.groupId());
@@ -308,7 +308,7 @@ public final class StateMachineRecovery
 
   @Override
   public synchronized void installStaged() throws IOException {
-    Optional<StagedCheckpoint> staged = fetcher.staged();
+    Optional<StagedSnapshot> staged = fetcher.staged();
     if (staged.isEmpty() || !staged.get().groupId().equals(groupId)) {
       return;
     }
@@ -319,7 +319,7 @@ public final class StateMachineRecovery
     }
     groupDirectory.markInstalled(position.index());
     SearchIndexes.receive(staged.get().directory(), groupDirectory.root());
-    new CheckpointInstaller(new StateDirectory(groupDirectory.state())).install(staged.get());
+    new SnapshotInstaller(new StateDirectory(groupDirectory.state())).install(staged.get());
     LOG.info("full sync done: the state is now at {}", position);
   }
 
@@ -327,13 +327,13 @@ public final class StateMachineRecovery
   public synchronized void discardStaged(long index) {
     LOG.info("canceling the full sync: the leader's log has the missing entries");
     try {
-      Optional<StagedCheckpoint> staged = fetcher.staged();
+      Optional<StagedSnapshot> staged = fetcher.staged();
       if (staged.isPresent() && staged.get().manifest().position().index() == index) {
-        CheckpointInstaller.delete(staged.get());
+        SnapshotInstaller.delete(staged.get());
       }
     } catch (IOException e) {
       LOG.warn(
-          "cannot delete the checkpoint of the canceled full sync; it stays on disk until the next"
+          "cannot delete the snapshot of the canceled full sync; it stays on disk until the next"
               + " start",
           e);
     }
@@ -347,7 +347,7 @@ public final class StateMachineRecovery
     if (staged.index() > before.index()) {
       return false;
     }
-    CheckpointInstaller.discardObsolete(fetcher, before);
+    SnapshotInstaller.discardObsolete(fetcher, before);
     return true;
   }
 
@@ -380,7 +380,7 @@ public final class StateMachineRecovery
    * installed.
    */
   private static long installedIndex(GroupDirectory groupDirectory) throws IOException {
-    Path mark = groupDirectory.installedCheckpoint();
+    Path mark = groupDirectory.installedSnapshot();
     return Files.exists(mark) ? Long.parseLong(Files.readString(mark).strip()) : -1;
   }
 

@@ -12,7 +12,7 @@
  *   <li>{@code ConsistencyChecks}: digest comparisons and scrubs
  *   <li>{@code ReplicationMonitor}: progress reports and replica lag
  *   <li>{@code RequestPipeline}: client reads and writes
- *   <li>{@code GroupStorage}: flushing, log purging and checkpoints
+ *   <li>{@code GroupStorage}: flushing, log purging and snapshots
  *   <li>{@code ClusterManager}: membership, election history and status
  * </ol>
  */

@@ -50,8 +50,8 @@ public record LogRetention(long keepBytes, long minKeepBytes, Duration keepTime)
    * #NOTHING}.
    *
    * <p>The result is always below the durable index, because the log is replayed from there after a
-   * power failure, and a checkpoint must cover the first remaining entry. Below that index, a
-   * segment is purged if it is older than {@link #keepTime}, if it ends at or before {@code
+   * power failure, and a snapshot must cover the first remaining entry. Below that index, a segment
+   * is purged if it is older than {@link #keepTime}, if it ends at or before {@code
    * operationLimitIndex}, or if the log from that segment onward exceeds {@link #keepBytes} ({@link
    * #minKeepBytes} if every member has the segment).
    *

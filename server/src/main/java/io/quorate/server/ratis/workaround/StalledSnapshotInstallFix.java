@@ -20,10 +20,10 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prevents a follower from getting stuck while installing a snapshot (a RocksDB checkpoint). In
- * Ratis 3.3.0, a follower that has downloaded a snapshot installs it on the leader's next
- * InstallSnapshot notification, and rejects all entries until then. The follower stalls permanently
- * if no such notification succeeds, which happens in three cases:
+ * Prevents a follower from getting stuck while installing a snapshot. In Ratis 3.3.0, a follower
+ * that has downloaded a snapshot installs it on the leader's next InstallSnapshot notification, and
+ * rejects all entries until then. The follower stalls permanently if no such notification succeeds,
+ * which happens in three cases:
  *
  * <ul>
  *   <li>A new leader still has the entries and sends no notification. This class then discards the
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A follower cannot install the snapshot on its own, because only the notification carries the
  * membership changes that the snapshot covers.
  *
- * <p>No upstream issue is known. Tested by {@code PendingCheckpointTest}.
+ * <p>No upstream issue is known. Tested by {@code PendingSnapshotTest}.
  */
 public final class StalledSnapshotInstallFix implements ServerInterceptor {
   private static final long NONE = RaftLog.INVALID_LOG_INDEX;
@@ -53,7 +53,7 @@ public final class StalledSnapshotInstallFix implements ServerInterceptor {
    *
    * @param division a supplier of the local Raft member, which returns null while the member is not
    *     running
-   * @param discard the action that deletes the fetched checkpoint ending at the given index; it may
+   * @param discard the action that deletes the fetched snapshot ending at the given index; it may
    *     block
    */
   public StalledSnapshotInstallFix(

@@ -8,7 +8,7 @@
  * org.apache.ratis.server.impl.CaughtUpMarker}, {@link
  * org.apache.ratis.server.impl.TransientTransactions}, {@link
  * org.apache.ratis.server.impl.PromotedLearner}, {@link org.apache.ratis.server.impl.VoteFile},
- * {@link org.apache.ratis.server.leader.CheckpointNotice}, {@link
+ * {@link org.apache.ratis.server.leader.SnapshotNotice}, {@link
  * org.apache.ratis.server.raftlog.segmented.BoundedLogCache}, {@link
  * org.apache.ratis.server.raftlog.segmented.LogBarrier}, {@link
  * org.apache.ratis.grpc.server.PeerConnections} and {@link org.apache.ratis.util.AwaitForSignal}.

@@ -90,7 +90,7 @@ final class PromotionRpcClient {
    * reports.
    *
    * @param busyTimeout how long to wait for members that are busy entering an epoch, which may
-   *     involve copying a checkpoint
+   *     involve copying a snapshot
    */
   MemberStates queryStates(Duration busyTimeout) {
     return queryStates(busyTimeout, QUERY_TIMEOUT);

@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.function.IntConsumer;
 
 /**
- * The sender's side of a {@link ChunkStream}. Reads a checkpoint file from disk on demand, one
- * chunk at a time.
+ * The sender's side of a {@link ChunkStream}. Reads a snapshot file from disk on demand, one chunk
+ * at a time.
  */
 final class ChunkReader implements ChunkStream {
   private final FileChannel channel;

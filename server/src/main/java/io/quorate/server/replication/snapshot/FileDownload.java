@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.function.IntConsumer;
 import java.util.zip.CRC32C;
 
-/** Downloads one file of a checkpoint, resuming where an earlier attempt stopped. */
+/** Downloads one file of a snapshot, resuming where an earlier attempt stopped. */
 final class FileDownload {
   private static final int BUFFER_BYTES = 64 << 10;
 

@@ -9,22 +9,22 @@ import java.util.function.LongSupplier;
  * Otherwise, a member whose download takes longer than the log lasts would need one full sync after
  * another for as long as the load continues.
  *
- * <p>The log may exceed its limit by the size of the checkpoint, because a longer backlog costs
- * more than a new checkpoint. Thread-safe.
+ * <p>The log may exceed its limit by the size of the snapshot, because a longer backlog costs more
+ * than a new snapshot. Thread-safe.
  */
 public final class FullSyncRetention {
-  /** How long a member has to install a checkpoint and to catch up after its download. */
+  /** How long a member has to install a snapshot and to catch up after its download. */
   static final Duration EXPIRY = Duration.ofMinutes(10);
 
   private final LongSupplier nanoTime;
 
-  /** The lowest index of the recent checkpoints, or {@link Long#MAX_VALUE} if there are none. */
+  /** The lowest index of the recent snapshots, or {@link Long#MAX_VALUE} if there are none. */
   @GuardedBy("this")
   private long index = Long.MAX_VALUE;
 
-  /** The size of the largest recent checkpoint. */
+  /** The size of the largest recent snapshot. */
   @GuardedBy("this")
-  private long checkpointBytes;
+  private long snapshotBytes;
 
   @GuardedBy("this")
   private long lastProgressNanos;
@@ -33,11 +33,11 @@ public final class FullSyncRetention {
     this.nanoTime = nanoTime;
   }
 
-  /** Records that a member is downloading the checkpoint at the given log index. */
-  public synchronized void onProgress(long checkpointIndex, long sizeBytes) {
+  /** Records that a member is downloading the snapshot at the given log index. */
+  public synchronized void onProgress(long snapshotIndex, long sizeBytes) {
     expire();
-    index = Math.min(index, checkpointIndex);
-    checkpointBytes = Math.max(checkpointBytes, sizeBytes);
+    index = Math.min(index, snapshotIndex);
+    snapshotBytes = Math.max(snapshotBytes, sizeBytes);
     lastProgressNanos = nanoTime.getAsLong();
   }
 
@@ -58,14 +58,14 @@ public final class FullSyncRetention {
    */
   public synchronized long extraBytes(long freeBytes) {
     expire();
-    return Math.clamp(freeBytes / 2, 0, checkpointBytes);
+    return Math.clamp(freeBytes / 2, 0, snapshotBytes);
   }
 
   @GuardedBy("this")
   private void expire() {
     if (nanoTime.getAsLong() - lastProgressNanos >= EXPIRY.toNanos()) {
       index = Long.MAX_VALUE;
-      checkpointBytes = 0;
+      snapshotBytes = 0;
     }
   }
 }

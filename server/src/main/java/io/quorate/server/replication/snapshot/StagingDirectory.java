@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * The directory {@code <data>/transfer/<checkpoint id>/} into which a checkpoint is downloaded. It
+ * The directory {@code <data>/transfer/<snapshot id>/} into which a snapshot is downloaded. It
  * contains {@code manifest.json}, which is written first, and {@code files/}.
  *
  * <p>A file is named {@code <name>.part} until it has been verified and fsynced. A file with its
@@ -24,8 +24,8 @@ final class StagingDirectory {
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
   /**
-   * The content of {@code manifest.json}. The group ID prevents a checkpoint from being installed
-   * in the wrong group.
+   * The content of {@code manifest.json}. The group ID prevents a snapshot from being installed in
+   * the wrong group.
    */
   private record Header(String groupId, Manifest manifest) {}
 
@@ -149,7 +149,7 @@ final class StagingDirectory {
 
   /**
    * Moves matching files, complete or partial, from an older staging directory into this one.
-   * Consecutive checkpoints of a node share most of their RocksDB SST files.
+   * Consecutive snapshots of a node share most of their RocksDB SST files.
    */
   void adopt(StagingDirectory older) throws IOException {
     Predicate<ManifestFile> wanted =
@@ -168,11 +168,11 @@ final class StagingDirectory {
   }
 
   /**
-   * Fsyncs the directory so that the renames are durable, and returns the staged checkpoint. All
+   * Fsyncs the directory so that the renames are durable, and returns the staged snapshot. All
    * files must be complete.
    */
-  StagedCheckpoint complete() throws IOException {
+  StagedSnapshot complete() throws IOException {
     DurableFiles.sync(root.resolve("files"));
-    return new StagedCheckpoint(root.resolve("files"), header.groupId(), manifest);
+    return new StagedSnapshot(root.resolve("files"), header.groupId(), manifest);
   }
 }

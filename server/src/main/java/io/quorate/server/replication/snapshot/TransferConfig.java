@@ -5,24 +5,24 @@ import io.quorate.server.config.TuningConstants;
 import java.time.Duration;
 
 /**
- * Settings for the sender and the receiver of a checkpoint transfer.
+ * Settings for the sender and the receiver of a snapshot transfer.
  *
  * @param chunkBytes the chunk size, from 1 KiB to 4 MiB
  * @param bytesPerSecond the maximum send rate across all transfers; 0 means no limit
- * @param checkpoints the maximum number of checkpoints retained for other nodes; further requests
- *     fail with {@code OVERLOADED}
- * @param idleTimeout the idle time after which a checkpoint is deleted
+ * @param snapshots the maximum number of snapshots retained for other nodes; further requests fail
+ *     with {@code OVERLOADED}
+ * @param idleTimeout the idle time after which a snapshot is deleted
  * @param attempts the number of consecutive attempts without progress after which a fetch fails
  * @param minBackoff the delay after the first failed attempt, which then doubles, with jitter
  * @param maxBackoff the maximum delay between attempts
- * @param spareBytes the disk space that must remain free after a checkpoint has been received
+ * @param spareBytes the disk space that must remain free after a snapshot has been received
  * @param memoryBytes the total memory for chunks being sent, which limits the number of concurrent
  *     streams
  */
 public record TransferConfig(
     int chunkBytes,
     long bytesPerSecond,
-    int checkpoints,
+    int snapshots,
     Duration idleTimeout,
     int attempts,
     Duration minBackoff,
@@ -49,9 +49,9 @@ public record TransferConfig(
     if (chunkBytes < 1 << 10 || chunkBytes > MAX_CHUNK_BYTES) {
       throw new IllegalArgumentException("chunkBytes must be 1 KiB to 4 MiB, but is " + chunkBytes);
     }
-    if (bytesPerSecond < 0 || spareBytes < 0 || checkpoints < 1 || attempts < 1) {
+    if (bytesPerSecond < 0 || spareBytes < 0 || snapshots < 1 || attempts < 1) {
       throw new IllegalArgumentException(
-          "bytesPerSecond and spareBytes must be at least 0, checkpoints and attempts at least 1");
+          "bytesPerSecond and spareBytes must be at least 0, snapshots and attempts at least 1");
     }
   }
 
@@ -63,7 +63,7 @@ public record TransferConfig(
     return new TransferConfig(
         DEFAULT.chunkBytes(),
         config.snapshot().rateBytesPerSecond(),
-        DEFAULT.checkpoints(),
+        DEFAULT.snapshots(),
         DEFAULT.idleTimeout(),
         DEFAULT.attempts(),
         DEFAULT.minBackoff(),
@@ -77,7 +77,7 @@ public record TransferConfig(
     return new TransferConfig(
         chunkBytes,
         bytesPerSecond,
-        checkpoints,
+        snapshots,
         idleTimeout,
         limit,
         minBackoff,

@@ -2,16 +2,16 @@
  * Full sync, which copies a node's state to another node when the log entries that it needs have
  * been purged.
  *
- * <p>{@link io.quorate.server.replication.snapshot.CheckpointFetcher} requests a checkpoint through
- * a {@link io.quorate.server.peer.CheckpointDownloadClient}. On the sender, {@link
- * io.quorate.server.replication.snapshot.CheckpointServer} creates the checkpoint from hard links,
+ * <p>{@link io.quorate.server.replication.snapshot.SnapshotFetcher} requests a snapshot through a
+ * {@link io.quorate.server.peer.SnapshotDownloadClient}. On the sender, {@link
+ * io.quorate.server.replication.snapshot.SnapshotServer} creates the snapshot from hard links,
  * which use no extra space until compaction, and returns its manifest. The fetcher downloads the
  * files one by one into a {@link io.quorate.server.replication.snapshot.StagingDirectory}, and
  * resumes after broken connections and restarts. {@link
- * io.quorate.server.replication.snapshot.CheckpointInstaller} then switches to the new state.
+ * io.quorate.server.replication.snapshot.SnapshotInstaller} then switches to the new state.
  *
  * <p>Every chunk carries a CRC32C, and every file is verified against the manifest before it gets
- * its final name. File names received from the network cannot refer to paths outside the checkpoint
+ * its final name. File names received from the network cannot refer to paths outside the snapshot
  * directory.
  *
  * <p>A file is never held in memory as a whole. The sender buffers one chunk per stream, and the
@@ -19,7 +19,7 @@
  *
  * <p>One fetch runs at a time, on a dedicated daemon thread. The sender's methods block and must be
  * called on threads that are allowed to block. This package does not depend on gRPC; {@code
- * CheckpointClient} and {@code CheckpointEndpoints} adapt it to the network.
+ * SnapshotClient} and {@code SnapshotEndpoints} adapt it to the network.
  */
 @NullMarked
 package io.quorate.server.replication.snapshot;

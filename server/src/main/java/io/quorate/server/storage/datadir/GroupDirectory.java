@@ -34,8 +34,8 @@ public record GroupDirectory(Path root) {
   /**
    * Returns the file that records the log index of the last snapshot installed from another member.
    */
-  public Path installedCheckpoint() {
-    return root.resolve("installed-checkpoint");
+  public Path installedSnapshot() {
+    return root.resolve("installed-snapshot");
   }
 
   /**
@@ -44,7 +44,7 @@ public record GroupDirectory(Path root) {
    */
   public void markInstalled(long index) throws IOException {
     DurableFiles.replace(
-        installedCheckpoint(), Long.toString(index).getBytes(StandardCharsets.UTF_8));
+        installedSnapshot(), Long.toString(index).getBytes(StandardCharsets.UTF_8));
   }
 
   /** Returns the highest revision that a rollback or a restore has discarded here, or 0. */

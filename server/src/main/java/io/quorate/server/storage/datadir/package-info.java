@@ -9,9 +9,9 @@
  *     current/         the Ratis log and raft-meta
  *     damaged-log/     damaged segments, kept for the operator
  *     state/           the state machine's data
- *     transfer/        a checkpoint that is being received
- *     installed-checkpoint   the index of the last installed checkpoint
- * DIR/checkpoints/     checkpoints that are being sent
+ *     transfer/        a snapshot that is being received
+ *     installed-snapshot   the index of the last installed snapshot
+ * DIR/snapshots/       snapshots that are being sent
  * DIR/native           the RocksDB native library, extracted from its jar
  * DIR/ballast          reserved space, released when the disk is full
  * DIR/old-ID/          data of a retired identity; startup keeps only the newest
@@ -23,7 +23,7 @@
  * node.json} records the group, and a recorded group with neither {@code raft-meta} nor segments
  * must have been wiped. In that case the identity is retired, and the node rejoins as a learner
  * with a new UUID. Losing only the state does not affect the identity, because the state is rebuilt
- * from the log or from a checkpoint.
+ * from the log or from a snapshot.
  */
 @NullMarked
 package io.quorate.server.storage.datadir;

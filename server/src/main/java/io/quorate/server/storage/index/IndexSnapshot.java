@@ -7,7 +7,7 @@ import org.apache.lucene.index.DirectoryReader;
 /**
  * A point-in-time view of an index for searches. Thread-safe.
  *
- * @param generation the generation of the indexed data, which increases whenever a checkpoint
+ * @param generation the generation of the indexed data, which increases whenever a snapshot
  *     replaces the node's data
  * @param position the version of the data that the index reflects; a view older than {@link
  *     IndexPosition#asOf} may have content that the index lacks

@@ -67,7 +67,7 @@ public final class LocalState implements StateAccess {
    * Sets the indexes that searches use.
    *
    * @param forGeneration a function that returns the indexes for a value of {@link #generation},
-   *     which increases whenever a checkpoint replaces the data
+   *     which increases whenever a snapshot replaces the data
    */
   public void indexes(LongFunction<SearchIndex> forGeneration) {
     indexes = forGeneration;

@@ -42,7 +42,7 @@ public interface StateAccess {
 
   /**
    * Returns the search indexes for the given value of {@link #generation}, which increases whenever
-   * a checkpoint replaces the data.
+   * a snapshot replaces the data.
    */
   default SearchIndex indexes(long forGeneration) {
     return SearchIndex.NONE;

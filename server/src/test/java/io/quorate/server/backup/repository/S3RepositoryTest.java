@@ -354,8 +354,8 @@ class S3RepositoryTest {
       Path scratch = repository.scratch();
       assertThrows(IOException.class, () -> new BackupJob(backups, node).run(node.asSource()));
       assertFalse(Files.exists(scratch));
-      try (var checkpoints = Files.list(temp.resolve("n2/checkpoints"))) {
-        assertEquals(List.of(), checkpoints.toList());
+      try (var snapshots = Files.list(temp.resolve("n2/snapshots"))) {
+        assertEquals(List.of(), snapshots.toList());
       }
       assertEquals(List.of(), backups.list());
     }

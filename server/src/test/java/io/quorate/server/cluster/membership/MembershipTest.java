@@ -815,7 +815,7 @@ class MembershipTest {
 
   /**
    * A learner's match index is not enough to make it a voter. The learner may have been wiped after
-   * acknowledging all entries, or may still be installing a checkpoint.
+   * acknowledging all entries, or may still be installing a snapshot.
    */
   @Test
   void doesNotPromoteALearnerUntilItConfirmsItsAppliedIndex() {

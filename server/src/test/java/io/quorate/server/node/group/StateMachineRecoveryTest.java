@@ -59,7 +59,7 @@ class StateMachineRecoveryTest {
   }
 
   @Test
-  void anInstalledCheckpointNeedsNoLog() throws IOException {
+  void anInstalledSnapshotNeedsNoLog() throws IOException {
     applyUpTo(5);
     files.markInstalled(5);
 

@@ -50,7 +50,7 @@ class LogRetentionTest {
     "349,  -1, 10000, 150,  99, too old",
     "349,  -1, 10000,  30, 299, all too old",
     "300,  -1,     0,   0, 299, durable beyond the end of a segment",
-    "299,  -1,     0,   0, 199, a checkpoint would lack the first remaining entry",
+    "299,  -1,     0,   0, 199, a snapshot would lack the first remaining entry",
     " 50,  -1,     0,   0,  -1, no segment is entirely durable",
     " -1,  -1,     0,   0,  -1, nothing is durable",
     "349, 349, 10000, 600, 199, fully replicated: 2000 bytes are retained",

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class NextIndexBackoffFixTest {
   @Test
-  void doesNotRequestEntriesCoveredByTheCheckpoint() {
+  void doesNotRequestEntriesCoveredByTheSnapshot() {
     assertEquals(547, requestedIndex(545, 546));
     assertEquals(547, requestedIndex(546, 546));
   }

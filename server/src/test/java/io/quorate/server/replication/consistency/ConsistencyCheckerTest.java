@@ -70,7 +70,7 @@ class ConsistencyCheckerTest {
       engine.close();
       Path stateDirectory = directory.resolve("copy");
       new StateDirectory(stateDirectory)
-          .install(other.engine.checkpoint(directory.resolve("checkpoint")));
+          .install(other.engine.checkpoint(directory.resolve("snapshot")));
       engine = Engine.open(stateDirectory, StoreOptions.SMALL);
       state.onOpened(engine);
     }

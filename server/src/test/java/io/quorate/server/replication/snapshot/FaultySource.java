@@ -1,9 +1,9 @@
 package io.quorate.server.replication.snapshot;
 
-import io.quorate.server.peer.CheckpointDownloadClient;
 import io.quorate.server.peer.Chunk;
 import io.quorate.server.peer.ChunkStream;
 import io.quorate.server.peer.Manifest;
+import io.quorate.server.peer.SnapshotDownloadClient;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -13,10 +13,10 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Wraps a checkpoint source to inject a fault after a given number of bytes. Also records the
- * offset at which each read started.
+ * Wraps a snapshot source to inject a fault after a given number of bytes. Also records the offset
+ * at which each read started.
  */
-final class FaultySource implements CheckpointDownloadClient {
+final class FaultySource implements SnapshotDownloadClient {
   /**
    * Intercepts the chunk that crosses the byte threshold, and returns the chunk to deliver instead.
    */
@@ -25,7 +25,7 @@ final class FaultySource implements CheckpointDownloadClient {
     Chunk apply(Chunk chunk) throws IOException;
   }
 
-  private final CheckpointDownloadClient source;
+  private final SnapshotDownloadClient source;
   private final AtomicLong bytes = new AtomicLong();
   private volatile long threshold = Long.MAX_VALUE;
   private volatile Fault fault = chunk -> chunk;
@@ -33,7 +33,7 @@ final class FaultySource implements CheckpointDownloadClient {
   /** All reads so far, each formatted as {@code file@offset}. */
   final List<String> reads = Collections.synchronizedList(new ArrayList<>());
 
-  FaultySource(CheckpointDownloadClient source) {
+  FaultySource(SnapshotDownloadClient source) {
     this.source = source;
   }
 
@@ -59,10 +59,10 @@ final class FaultySource implements CheckpointDownloadClient {
   }
 
   @Override
-  public ChunkStream read(String address, String checkpointId, String file, long offset)
+  public ChunkStream read(String address, String snapshotId, String file, long offset)
       throws IOException {
     reads.add(file + "@" + offset);
-    ChunkStream stream = source.read(address, checkpointId, file, offset);
+    ChunkStream stream = source.read(address, snapshotId, file, offset);
     return new ChunkStream() {
       @Override
       public Optional<Chunk> next() throws IOException {
@@ -84,7 +84,7 @@ final class FaultySource implements CheckpointDownloadClient {
   }
 
   @Override
-  public void close(String address, String checkpointId) {
-    source.close(address, checkpointId);
+  public void close(String address, String snapshotId) {
+    source.close(address, snapshotId);
   }
 }

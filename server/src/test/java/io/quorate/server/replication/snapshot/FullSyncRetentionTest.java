@@ -18,7 +18,7 @@ class FullSyncRetentionTest {
   }
 
   @Test
-  void holdsTheEntriesAfterTheOldestCheckpointUntilEveryMemberHasThem() {
+  void holdsTheEntriesAfterTheOldestSnapshotUntilEveryMemberHasThem() {
     retention.onProgress(100, 1_000);
     retention.onProgress(200, 2_000);
     assertEquals(100, retention.heldIndex(-1));
@@ -26,7 +26,7 @@ class FullSyncRetentionTest {
   }
 
   @Test
-  void theExtraSizeIsLimitedByTheCheckpointAndTheFreeSpace() {
+  void theExtraSizeIsLimitedByTheSnapshotAndTheFreeSpace() {
     retention.onProgress(100, 1_000);
     assertEquals(1_000, retention.extraBytes(PLENTY));
     assertEquals(300, retention.extraBytes(600));

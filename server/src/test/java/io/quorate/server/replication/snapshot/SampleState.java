@@ -15,9 +15,9 @@ import java.util.zip.CRC32C;
 
 /**
  * A fake state with three files of random content and one empty file. Like RocksDB's SST files,
- * they are identical in every checkpoint.
+ * they are identical in every snapshot.
  */
-final class SampleState implements CheckpointFactory {
+final class SampleState implements SnapshotFactory {
   static final int LARGE_BYTES = 3_000_000;
 
   private final long seed;

@@ -5,15 +5,15 @@ import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
-import io.quorate.proto.internal.v1.CheckpointOpenRequest;
 import io.quorate.proto.internal.v1.NodeGrpc;
-import io.quorate.proto.v1.CheckpointChunk;
-import io.quorate.proto.v1.CheckpointCloseReply;
-import io.quorate.proto.v1.CheckpointCloseRequest;
-import io.quorate.proto.v1.CheckpointManifest;
-import io.quorate.proto.v1.CheckpointReadRequest;
-import io.quorate.server.grpc.CheckpointEndpoints;
-import io.quorate.server.peer.CheckpointClient;
+import io.quorate.proto.internal.v1.SnapshotOpenRequest;
+import io.quorate.proto.v1.SnapshotChunk;
+import io.quorate.proto.v1.SnapshotCloseReply;
+import io.quorate.proto.v1.SnapshotCloseRequest;
+import io.quorate.proto.v1.SnapshotManifest;
+import io.quorate.proto.v1.SnapshotReadRequest;
+import io.quorate.server.grpc.SnapshotEndpoints;
+import io.quorate.server.peer.SnapshotClient;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -26,34 +26,34 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A test node that serves checkpoints over gRPC on loopback. Tests can break its connections and
+ * A test node that serves snapshots over gRPC on loopback. Tests can break its connections and
  * restart it.
  */
 final class SendingNode implements AutoCloseable {
   static final String GROUP = "group-1";
 
   private final Path data;
-  private final CheckpointFactory factory;
+  private final SnapshotFactory factory;
   private final TransferConfig config;
   private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
   final AtomicLong minimumIndex = new AtomicLong();
-  private CheckpointServer checkpoints;
-  private CheckpointEndpoints endpoints;
+  private SnapshotServer snapshots;
+  private SnapshotEndpoints endpoints;
   private Server server;
   private int port;
 
-  SendingNode(Path data, CheckpointFactory factory, TransferConfig config) throws IOException {
+  SendingNode(Path data, SnapshotFactory factory, TransferConfig config) throws IOException {
     this.data = data;
     this.factory = factory;
     this.config = config;
-    this.checkpoints = newCheckpoints();
-    this.endpoints = new CheckpointEndpoints(checkpoints);
+    this.snapshots = newSnapshots();
+    this.endpoints = new SnapshotEndpoints(snapshots);
     this.server = listen();
   }
 
-  private CheckpointServer newCheckpoints() throws IOException {
-    var origin = new CheckpointServer.Origin(factory, minimumIndex::get);
-    return new CheckpointServer(
+  private SnapshotServer newSnapshots() throws IOException {
+    var origin = new SnapshotServer.Origin(factory, minimumIndex::get);
+    return new SnapshotServer(
         data, group -> Optional.of(origin).filter(own -> group.equals(GROUP)), config);
   }
 
@@ -67,16 +67,16 @@ final class SendingNode implements AutoCloseable {
     return listening;
   }
 
-  CheckpointServer checkpoints() {
-    return checkpoints;
+  SnapshotServer snapshots() {
+    return snapshots;
   }
 
   String address() {
     return "127.0.0.1:" + port;
   }
 
-  CheckpointClient client(String nodeId) {
-    return new CheckpointClient(
+  SnapshotClient client(String nodeId) {
+    return new SnapshotClient(
         address ->
             channels.computeIfAbsent(
                 address + nodeId,
@@ -100,9 +100,9 @@ final class SendingNode implements AutoCloseable {
     server.shutdownNow();
     await();
     endpoints.close();
-    checkpoints.close();
-    checkpoints = newCheckpoints();
-    endpoints = new CheckpointEndpoints(checkpoints);
+    snapshots.close();
+    snapshots = newSnapshots();
+    endpoints = new SnapshotEndpoints(snapshots);
     server = listen();
   }
 
@@ -122,31 +122,29 @@ final class SendingNode implements AutoCloseable {
     server.shutdownNow();
     await();
     endpoints.close();
-    checkpoints.close();
+    snapshots.close();
   }
 
   private static final class Service extends NodeGrpc.NodeImplBase {
-    private final CheckpointEndpoints endpoints;
+    private final SnapshotEndpoints endpoints;
 
-    Service(CheckpointEndpoints endpoints) {
+    Service(SnapshotEndpoints endpoints) {
       this.endpoints = endpoints;
     }
 
     @Override
-    public void checkpointOpen(
-        CheckpointOpenRequest request, StreamObserver<CheckpointManifest> reply) {
+    public void snapshotOpen(SnapshotOpenRequest request, StreamObserver<SnapshotManifest> reply) {
       endpoints.open(request, reply);
     }
 
     @Override
-    public void checkpointRead(
-        CheckpointReadRequest request, StreamObserver<CheckpointChunk> reply) {
+    public void snapshotRead(SnapshotReadRequest request, StreamObserver<SnapshotChunk> reply) {
       endpoints.read(request, reply);
     }
 
     @Override
-    public void checkpointClose(
-        CheckpointCloseRequest request, StreamObserver<CheckpointCloseReply> reply) {
+    public void snapshotClose(
+        SnapshotCloseRequest request, StreamObserver<SnapshotCloseReply> reply) {
       endpoints.close(request, reply);
     }
   }

@@ -29,16 +29,16 @@ class SnapshotServiceTest {
   @TempDir Path data;
   private final BackupSnapshotDownloader downloader =
       new BackupSnapshotDownloader(Dialer.plaintext());
-  private CheckpointServer checkpoints;
+  private SnapshotServer snapshots;
   private SnapshotService service;
   private Server server;
   private String address;
 
   @BeforeEach
   void start() throws IOException {
-    var origin = new CheckpointServer.Origin(new SampleState(1), () -> 0);
-    checkpoints = new CheckpointServer(data, _ -> Optional.of(origin), TransferConfig.DEFAULT);
-    service = new SnapshotService(checkpoints);
+    var origin = new SnapshotServer.Origin(new SampleState(1), () -> 0);
+    snapshots = new SnapshotServer(data, _ -> Optional.of(origin), TransferConfig.DEFAULT);
+    service = new SnapshotService(snapshots);
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .addService(service)
@@ -52,7 +52,7 @@ class SnapshotServiceTest {
     downloader.close();
     server.shutdownNow();
     service.close();
-    checkpoints.close();
+    snapshots.close();
   }
 
   @Test
@@ -63,28 +63,28 @@ class SnapshotServiceTest {
       assertTrue(chunks.next().isPresent());
     }
     downloader.close(address, manifest.id());
-    assertEquals(0, checkpoints.retainedCount());
+    assertEquals(0, snapshots.retainedCount());
   }
 
   @Test
-  void aCallerCannotReadOrCloseAMembersCheckpoint() throws IOException {
-    String id = checkpoints.open(GROUP, "member").id();
+  void aCallerCannotReadOrCloseAMembersSnapshot() throws IOException {
+    String id = snapshots.open(GROUP, "member").id();
     try (ChunkStream chunks = downloader.read(address, id, "CURRENT", 0)) {
       assertEquals(
           ErrorCode.REFUSED, assertThrows(RequestException.class, chunks::next).error().getCode());
     }
     downloader.close(address, id);
-    assertEquals(1, checkpoints.retainedCount());
+    assertEquals(1, snapshots.retainedCount());
   }
 
   @Test
   void backupsHaveTheirOwnStreamLimit() throws IOException {
-    String backup = checkpoints.open(GROUP, CheckpointServer.idForBackup("job")).id();
-    String member = checkpoints.open(GROUP, "member").id();
-    try (var _ = checkpoints.read(backup, "CURRENT", 0);
-        var _ = checkpoints.read(backup, "CURRENT", 0)) {
-      assertThrows(RequestException.class, () -> checkpoints.read(backup, "CURRENT", 0));
-      checkpoints.read(member, "CURRENT", 0).close();
+    String backup = snapshots.open(GROUP, SnapshotServer.idForBackup("job")).id();
+    String member = snapshots.open(GROUP, "member").id();
+    try (var _ = snapshots.read(backup, "CURRENT", 0);
+        var _ = snapshots.read(backup, "CURRENT", 0)) {
+      assertThrows(RequestException.class, () -> snapshots.read(backup, "CURRENT", 0));
+      snapshots.read(member, "CURRENT", 0).close();
     }
   }
 }

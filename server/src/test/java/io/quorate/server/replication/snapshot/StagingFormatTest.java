@@ -21,7 +21,7 @@ class StagingFormatTest {
         {
           "groupId": "group",
           "manifest": {
-            "id": "checkpoint-1", "format": 4, "position": {"term": 7, "index": 30},
+            "id": "snapshot-1", "format": 4, "position": {"term": 7, "index": 30},
             "files": [{"name": "CURRENT", "sizeBytes": 16, "crc32c": -6}]
           }
         }

@@ -16,8 +16,8 @@ import org.apache.ratis.server.protocol.TermIndex;
  *
  * <p>No upstream issue is known. Tested by {@code PurgedLogTest}.
  */
-public final class CheckpointNotice {
-  private CheckpointNotice() {}
+public final class SnapshotNotice {
+  private SnapshotNotice() {}
 
   /**
    * Builds the InstallSnapshot notification without taking the local Raft member's lock.

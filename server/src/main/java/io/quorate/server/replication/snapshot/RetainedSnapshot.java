@@ -3,22 +3,22 @@ package io.quorate.server.replication.snapshot;
 import io.quorate.server.peer.Manifest;
 import java.nio.file.Path;
 
-/** A checkpoint that the sender retains on disk for the node that requested it. */
-final class RetainedCheckpoint {
+/** A snapshot that the sender retains on disk for the node that requested it. */
+final class RetainedSnapshot {
   final String groupId;
   final String nodeId;
   final Manifest manifest;
   final Path directory;
-  private final CheckpointServer.Origin origin;
+  private final SnapshotServer.Origin origin;
   private final long totalBytes;
   private volatile long usedAt;
 
-  RetainedCheckpoint(
+  RetainedSnapshot(
       String groupId,
       String nodeId,
       Manifest manifest,
       Path directory,
-      CheckpointServer.Origin origin,
+      SnapshotServer.Origin origin,
       long now) {
     this.groupId = groupId;
     this.nodeId = nodeId;
@@ -34,16 +34,16 @@ final class RetainedCheckpoint {
   }
 
   /**
-   * Returns whether this checkpoint can still be offered. This requires that the Raft group has not
-   * been reopened since the checkpoint was created, and that the log still contains all entries
-   * after it.
+   * Returns whether this snapshot can still be offered. This requires that the Raft group has not
+   * been reopened since the snapshot was created, and that the log still contains all entries after
+   * it.
    */
-  boolean isValidFor(CheckpointServer.Origin current) {
+  boolean isValidFor(SnapshotServer.Origin current) {
     return origin.equals(current)
         && manifest.position().index() >= current.minimumIndex().getAsLong();
   }
 
-  /** Keeps the log entries that follow this checkpoint from being purged. */
+  /** Keeps the log entries that follow this snapshot from being purged. */
   void retainLog() {
     origin.fullSyncs().onProgress(manifest.position().index(), totalBytes);
   }

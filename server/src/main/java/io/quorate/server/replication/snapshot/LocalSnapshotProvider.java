@@ -11,10 +11,10 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 
 /**
- * Creates checkpoints (snapshots) of this node's state for other nodes to download. A checkpoint
- * that is sent to or from a witness (a voter that stores only the log) contains no user data.
+ * Creates snapshots of this node's state for other nodes to download. A snapshot that is sent to or
+ * from a witness (a voter that stores only the log) contains no user data.
  */
-public final class LocalCheckpointProvider {
+public final class LocalSnapshotProvider {
   private final LocalState state;
   private final SearchIndexes indexes;
   private final boolean witness;
@@ -24,24 +24,24 @@ public final class LocalCheckpointProvider {
    *
    * @param witness whether this node is a witness and therefore has no data
    */
-  public LocalCheckpointProvider(LocalState state, SearchIndexes indexes, boolean witness) {
+  public LocalSnapshotProvider(LocalState state, SearchIndexes indexes, boolean witness) {
     this.state = state;
     this.indexes = indexes;
     this.witness = witness;
   }
 
   /**
-   * Returns a factory that creates checkpoints with the given function, or without data if the
+   * Returns a factory that creates snapshots with the given function, or without data if the
    * recipient is a witness.
    *
-   * @param checkpointer the function that creates a checkpoint with data in the given directory
+   * @param checkpointer the function that creates a snapshot with data in the given directory
    */
-  public CheckpointFactory factory(BiFunction<Engine, Path, Checkpoint> checkpointer) {
-    return new EngineCheckpointFactory(
+  public SnapshotFactory factory(BiFunction<Engine, Path, Checkpoint> checkpointer) {
+    return new EngineSnapshotFactory(
         (target, reader) ->
-            createCheckpoint(target, CheckpointServer.isForWitness(reader), checkpointer),
+            createCheckpoint(target, SnapshotServer.isForWitness(reader), checkpointer),
         (directory, reader) ->
-            CheckpointServer.isForWitness(reader) ? List.of() : indexes.link(directory));
+            SnapshotServer.isForWitness(reader) ? List.of() : indexes.link(directory));
   }
 
   private Checkpoint createCheckpoint(
@@ -55,7 +55,6 @@ public final class LocalCheckpointProvider {
                         withoutData
                             ? engine.checkpointWithoutData(target)
                             : checkpointer.apply(engine, target)))
-        .orElseThrow(
-            () -> RequestException.unavailable("this node cannot provide a checkpoint now"));
+        .orElseThrow(() -> RequestException.unavailable("this node cannot provide a snapshot now"));
   }
 }

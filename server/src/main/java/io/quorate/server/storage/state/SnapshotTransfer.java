@@ -6,14 +6,11 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/**
- * Downloads and installs snapshots (RocksDB checkpoints) for a node that cannot catch up from the
- * leader's log.
- */
-public interface CheckpointTransfer {
+/** Downloads and installs snapshots for a node that cannot catch up from the leader's log. */
+public interface SnapshotTransfer {
   /**
-   * Downloads the leader's checkpoint into the staging directory. The future completes with the
-   * checkpoint's log position once it is verified and fsynced.
+   * Downloads the leader's snapshot into the staging directory. The future completes with the
+   * snapshot's log position once it is verified and fsynced.
    *
    * @param leader the supplier of the leader's address, called for each attempt on an arbitrary
    *     thread

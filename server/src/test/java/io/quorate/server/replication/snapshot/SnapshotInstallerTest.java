@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Transfers a real state over gRPC and installs it in another node's state directory, simulating a
  * crash at every step of the installation.
  */
-class CheckpointInstallerTest {
+class SnapshotInstallerTest {
   private static final Bytes KEY = Bytes.utf8("who");
   private static final TermIndex OLD = new TermIndex(1, 10);
   private static final TermIndex NEW = new TermIndex(2, 500);
@@ -46,10 +46,10 @@ class CheckpointInstallerTest {
   @TempDir Path temp;
   private SendingNode sender;
   private RocksStore senderStore;
-  private CheckpointFetcher fetcher;
+  private SnapshotFetcher fetcher;
   private Path stateDir;
   private StateDirectory state;
-  private StagedCheckpoint staged;
+  private StagedSnapshot staged;
 
   @BeforeEach
   void fetchNewStateWhileOldStateExists() throws Exception {
@@ -57,7 +57,7 @@ class CheckpointInstallerTest {
     sender =
         new SendingNode(
             temp.resolve("sender"),
-            new EngineCheckpointFactory(
+            new EngineSnapshotFactory(
                 (directory, member) -> Checkpoint.create(senderStore, directory),
                 (directory, member) -> List.of()),
             TransferConfig.DEFAULT);
@@ -65,7 +65,7 @@ class CheckpointInstallerTest {
     state = new StateDirectory(stateDir);
     createStore(state, "old", OLD).close();
     fetcher =
-        new CheckpointFetcher(
+        new SnapshotFetcher(
             temp.resolve("receiver"), sender.client("b"), TransferConfig.DEFAULT, new LongAdder());
     staged =
         fetcher
@@ -113,7 +113,7 @@ class CheckpointInstallerTest {
     Path good = Files.writeString(temp.resolve("words-7-_0.cfs"), "index");
     Path lost = temp.resolve("vectors-7-_0.cfs");
     var factory =
-        new EngineCheckpointFactory(
+        new EngineSnapshotFactory(
             (directory, member) -> Checkpoint.create(senderStore, directory),
             (into, member) -> List.of(List.of(good, lost), List.of(good)));
     assertEquals(
@@ -124,7 +124,7 @@ class CheckpointInstallerTest {
   @Test
   void installsTheNewStateAndDeletesTheStagingDirectory() throws IOException {
     assertEquals(NEW, staged.manifest().position());
-    assertEquals(NEW, new CheckpointInstaller(state).install(staged));
+    assertEquals(NEW, new SnapshotInstaller(state).install(staged));
     assertTrue(fetcher.staged().isEmpty());
     assertEquals("new", recover());
     assertEquals("new", recover());
@@ -171,11 +171,11 @@ class CheckpointInstallerTest {
     boolean switched = crash == Crash.POINTER_RENAMED;
 
     assertEquals(switched ? "new" : "old", recover());
-    CheckpointInstaller.discardObsolete(fetcher, switched ? NEW : OLD);
+    SnapshotInstaller.discardObsolete(fetcher, switched ? NEW : OLD);
     assertEquals(switched, fetcher.staged().isEmpty());
     if (!switched) {
-      // The checkpoint is still staged, so it does not have to be downloaded again.
-      new CheckpointInstaller(state).install(fetcher.staged().orElseThrow());
+      // The snapshot is still staged, so it does not have to be downloaded again.
+      new SnapshotInstaller(state).install(fetcher.staged().orElseThrow());
       assertEquals("new", recover());
     }
   }
@@ -203,7 +203,7 @@ class CheckpointInstallerTest {
   }
 
   @Test
-  void discardsACorruptStagedCheckpointAndKeepsTheOldState() throws IOException {
+  void discardsACorruptStagedSnapshotAndKeepsTheOldState() throws IOException {
     ManifestFile table =
         staged.manifest().files().stream()
             .filter(file -> file.name().endsWith(".sst"))
@@ -214,7 +214,7 @@ class CheckpointInstallerTest {
     content[content.length / 2] ^= 1;
     Files.write(file, content);
 
-    CheckpointInstaller installer = new CheckpointInstaller(state);
+    SnapshotInstaller installer = new SnapshotInstaller(state);
     assertThrows(CorruptStateException.class, () -> installer.install(staged));
 
     assertTrue(fetcher.staged().isEmpty());
@@ -222,14 +222,13 @@ class CheckpointInstallerTest {
   }
 
   @Test
-  void rejectsACheckpointWhosePositionDiffersFromItsManifest() throws IOException {
+  void rejectsASnapshotWhosePositionDiffersFromItsManifest() throws IOException {
     Manifest other =
         new Manifest(staged.manifest().id(), 1, new TermIndex(2, 499), staged.manifest().files());
-    CheckpointInstaller installer = new CheckpointInstaller(state);
+    SnapshotInstaller installer = new SnapshotInstaller(state);
     assertThrows(
         CorruptStateException.class,
-        () ->
-            installer.install(new StagedCheckpoint(staged.directory(), SendingNode.GROUP, other)));
+        () -> installer.install(new StagedSnapshot(staged.directory(), SendingNode.GROUP, other)));
     assertEquals("old", recover());
     assertFalse(Files.exists(staged.directory()));
   }

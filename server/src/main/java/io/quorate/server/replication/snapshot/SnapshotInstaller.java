@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Replaces the node's state with a downloaded checkpoint. Each copy of the state is in its own
+ * Replaces the node's state with a downloaded snapshot. Each copy of the state is in its own
  * directory, called a generation. A single rename switches from the old generation to the new one,
  * so a crash at any step leaves one of them intact:
  *
@@ -25,30 +25,30 @@ import java.nio.file.Path;
  * <p>The next {@link StateDirectory#open} removes unused generations. After a failed installation,
  * the state directory must be reopened before the next attempt.
  */
-public final class CheckpointInstaller {
+public final class SnapshotInstaller {
   private final StateDirectory state;
 
-  public CheckpointInstaller(StateDirectory state) {
+  public SnapshotInstaller(StateDirectory state) {
     this.state = state;
   }
 
   /**
-   * Installs the checkpoint and returns its log position. The new state takes effect when the state
+   * Installs the snapshot and returns its log position. The new state takes effect when the state
    * directory is next opened, so the caller must reopen the engine, which may be closed before or
    * after this call.
    *
    * @throws CorruptStateException if the staged files were corrupted after they were received; the
    *     staging directory is deleted and the state is unchanged
    */
-  public TermIndex install(StagedCheckpoint staged) throws IOException {
+  public TermIndex install(StagedSnapshot staged) throws IOException {
     try {
-      Checkpoint checkpoint = Checkpoint.read(staged.directory());
-      if (!checkpoint.applied().equals(staged.manifest().position())) {
+      Checkpoint snapshot = Checkpoint.read(staged.directory());
+      if (!snapshot.applied().equals(staged.manifest().position())) {
         throw new CorruptStateException(
-            "the checkpoint's manifest specifies position %s, but its data is at %s"
-                .formatted(staged.manifest().position(), checkpoint.applied()));
+            "the snapshot's manifest specifies position %s, but its data is at %s"
+                .formatted(staged.manifest().position(), snapshot.applied()));
       }
-      state.install(checkpoint);
+      state.install(snapshot);
     } catch (CorruptStateException e) {
       delete(staged);
       throw e;
@@ -58,10 +58,10 @@ public final class CheckpointInstaller {
   }
 
   /**
-   * Deletes a downloaded checkpoint whose log position the local state has already reached. Such a
-   * checkpoint is left behind by a crash right after its installation. Called at startup.
+   * Deletes a downloaded snapshot whose log position the local state has already reached. Such a
+   * snapshot is left behind by a crash right after its installation. Called at startup.
    */
-  public static void discardObsolete(CheckpointFetcher fetcher, TermIndex durable)
+  public static void discardObsolete(SnapshotFetcher fetcher, TermIndex durable)
       throws IOException {
     var staged = fetcher.staged();
     if (staged.isPresent() && staged.get().manifest().position().index() <= durable.index()) {
@@ -69,8 +69,8 @@ public final class CheckpointInstaller {
     }
   }
 
-  /** Deletes a staged checkpoint along with its staging directory. */
-  public static void delete(StagedCheckpoint staged) throws IOException {
+  /** Deletes a staged snapshot along with its staging directory. */
+  public static void delete(StagedSnapshot staged) throws IOException {
     Path staging = staged.directory().getParent();
     if (staging != null) {
       DurableFiles.deleteTree(staging);

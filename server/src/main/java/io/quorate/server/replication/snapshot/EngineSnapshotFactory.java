@@ -13,12 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Prepares the storage engine's checkpoints (on-disk snapshots) for transfer to another node. The
- * transferred files include the engine's own manifest, so that the receiver can open the directory
- * as an ordinary checkpoint.
+ * Prepares the storage engine's snapshots for transfer to another node. The transferred files
+ * include the engine's own manifest, so that the receiver can open the directory as an ordinary
+ * snapshot.
  */
-public final class EngineCheckpointFactory implements CheckpointFactory {
-  private static final Logger LOG = LoggerFactory.getLogger(EngineCheckpointFactory.class);
+public final class EngineSnapshotFactory implements SnapshotFactory {
+  private static final Logger LOG = LoggerFactory.getLogger(EngineSnapshotFactory.class);
 
   private final BiFunction<Path, String, Checkpoint> createCheckpoint;
   private final BiFunction<Path, String, List<List<Path>>> indexes;
@@ -26,12 +26,12 @@ public final class EngineCheckpointFactory implements CheckpointFactory {
   /**
    * Creates a factory.
    *
-   * @param createCheckpoint creates a checkpoint of the current state in a new directory, for the
-   *     node with the given ID; typically {@code Engine::checkpoint}
+   * @param createCheckpoint creates a snapshot of the current state in a new directory, for the
+   *     node with the given ID; typically {@code Engine::snapshot}
    * @param indexes links the search index files that the node needs into the same directory, and
    *     returns the links grouped by index
    */
-  public EngineCheckpointFactory(
+  public EngineSnapshotFactory(
       BiFunction<Path, String, Checkpoint> createCheckpoint,
       BiFunction<Path, String, List<List<Path>>> indexes) {
     this.createCheckpoint = createCheckpoint;
@@ -40,15 +40,15 @@ public final class EngineCheckpointFactory implements CheckpointFactory {
 
   @Override
   public Contents create(Path directory, String member) throws IOException {
-    Checkpoint checkpoint = createCheckpoint.apply(directory, member);
+    Checkpoint snapshot = createCheckpoint.apply(directory, member);
     List<ManifestFile> files = new ArrayList<>();
     // Send the storage engine's manifest first, so that the receiver learns early whether it can
     // use the remaining files.
     files.add(describe(directory.resolve(Checkpoint.MANIFEST)));
-    for (Checkpoint.CheckpointFile file : checkpoint.files()) {
+    for (Checkpoint.CheckpointFile file : snapshot.files()) {
       files.add(new ManifestFile(file.name(), file.sizeBytes(), file.crc32c()));
     }
-    return new Contents(Keyspace.FORMAT, checkpoint.applied(), files);
+    return new Contents(Keyspace.FORMAT, snapshot.applied(), files);
   }
 
   @Override
@@ -58,7 +58,7 @@ public final class EngineCheckpointFactory implements CheckpointFactory {
       try {
         files.addAll(describeAll(index));
       } catch (IOException e) {
-        LOG.warn("omitting an unreadable search index from the checkpoint", e);
+        LOG.warn("omitting an unreadable search index from the snapshot", e);
       }
     }
     return files;

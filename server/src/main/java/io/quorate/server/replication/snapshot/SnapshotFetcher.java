@@ -8,9 +8,9 @@ import io.quorate.retry.Backoff;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.FatalErrorHandler;
 import io.quorate.server.concurrent.NodeThreads;
-import io.quorate.server.peer.CheckpointDownloadClient;
 import io.quorate.server.peer.Manifest;
 import io.quorate.server.peer.ManifestFile;
+import io.quorate.server.peer.SnapshotDownloadClient;
 import io.quorate.server.storage.disk.UsableSpace;
 import io.quorate.server.storage.index.SearchIndexes;
 import io.quorate.store.DurableFiles;
@@ -35,21 +35,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Downloads a checkpoint from another node into the group's {@code transfer} directory, ready to be
+ * Downloads a snapshot from another node into the group's {@code transfer} directory, ready to be
  * installed.
  *
  * <p>A download resumes at the last byte received after a broken connection or a restart of this
- * process. If the sender restarts and offers a new checkpoint, matching files are reused. Corrupted
+ * process. If the sender restarts and offers a new snapshot, matching files are reused. Corrupted
  * data is downloaded again.
  *
  * <p>One fetch runs at a time, on a dedicated daemon thread. The methods may be called from any
  * thread and do not wait for the download.
  */
-public final class CheckpointFetcher implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(CheckpointFetcher.class);
+public final class SnapshotFetcher implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotFetcher.class);
 
   private final Path root;
-  private final CheckpointDownloadClient source;
+  private final SnapshotDownloadClient source;
   private final TransferConfig config;
   private final LocalFiles localFiles;
   private final UsableSpace usableSpace;
@@ -76,7 +76,7 @@ public final class CheckpointFetcher implements AutoCloseable {
   private String corruptId = "";
 
   @GuardedBy("this")
-  private @Nullable CompletableFuture<StagedCheckpoint> current;
+  private @Nullable CompletableFuture<StagedSnapshot> current;
 
   @GuardedBy("this")
   private @Nullable Thread thread;
@@ -92,10 +92,10 @@ public final class CheckpointFetcher implements AutoCloseable {
   }
 
   /**
-   * Specifies which checkpoints the receiver can use.
+   * Specifies which snapshots the receiver can use.
    *
-   * @param accepts tests the position of a checkpoint's last log entry
-   * @param description describes the oldest acceptable checkpoint in error messages
+   * @param accepts tests the position of a snapshot's last log entry
+   * @param description describes the oldest acceptable snapshot in error messages
    */
   public record Requirement(Predicate<TermIndex> accepts, String description) {}
 
@@ -103,9 +103,9 @@ public final class CheckpointFetcher implements AutoCloseable {
    * Creates a fetcher that adds every byte it downloads to {@code downloadedBytes}. Creates the
    * {@code transfer} subdirectory if it does not exist.
    */
-  public CheckpointFetcher(
+  public SnapshotFetcher(
       Path directory,
-      CheckpointDownloadClient source,
+      SnapshotDownloadClient source,
       TransferConfig config,
       LongAdder downloadedBytes)
       throws IOException {
@@ -118,9 +118,9 @@ public final class CheckpointFetcher implements AutoCloseable {
         downloadedBytes);
   }
 
-  public CheckpointFetcher(
+  public SnapshotFetcher(
       Path groupDirectory,
-      CheckpointDownloadClient source,
+      SnapshotDownloadClient source,
       TransferConfig config,
       LocalFiles localFiles)
       throws IOException {
@@ -133,9 +133,9 @@ public final class CheckpointFetcher implements AutoCloseable {
         new LongAdder());
   }
 
-  CheckpointFetcher(
+  SnapshotFetcher(
       Path groupDirectory,
-      CheckpointDownloadClient source,
+      SnapshotDownloadClient source,
       TransferConfig config,
       LocalFiles localFiles,
       UsableSpace usableSpace,
@@ -152,10 +152,10 @@ public final class CheckpointFetcher implements AutoCloseable {
   }
 
   /**
-   * Downloads a checkpoint (state snapshot) at or above a log index from one of the given nodes. If
-   * a suitable checkpoint has already been downloaded, it is returned without contacting any node.
-   * If a download is in progress, its future is returned regardless of the arguments, because Ratis
-   * repeats its install-snapshot notification.
+   * Downloads a snapshot at or above a log index from one of the given nodes. If a suitable
+   * snapshot has already been downloaded, it is returned without contacting any node. If a download
+   * is in progress, its future is returned regardless of the arguments, because Ratis repeats its
+   * install-snapshot notification.
    *
    * @param addresses the {@code host:port} addresses of the nodes in order of preference; the next
    *     is tried after an attempt that makes no progress
@@ -164,18 +164,18 @@ public final class CheckpointFetcher implements AutoCloseable {
    *     consecutive attempts without progress, or immediately with {@code DISK_FULL} if space is
    *     insufficient; data already received is kept for the next fetch
    */
-  public CompletableFuture<StagedCheckpoint> fetch(
+  public CompletableFuture<StagedSnapshot> fetch(
       List<String> addresses, String groupId, long minimumIndex) {
     return fetch(addresses, groupId, atLeast(minimumIndex));
   }
 
   /**
-   * Fetches a checkpoint like {@link #fetch(List, String, long)}, but looks up the sender's address
+   * Fetches a snapshot like {@link #fetch(List, String, long)}, but looks up the sender's address
    * before each attempt.
    *
    * @param address supplies the sender's address; called on the fetch thread
    */
-  public CompletableFuture<StagedCheckpoint> fetch(
+  public CompletableFuture<StagedSnapshot> fetch(
       Supplier<String> address, String groupId, long minimumIndex) {
     return begin(_ -> address.get(), groupId, atLeast(minimumIndex));
   }
@@ -188,11 +188,11 @@ public final class CheckpointFetcher implements AutoCloseable {
    * Downloads a snapshot like {@link #fetch(List, String, long)}, but uses a predicate instead of a
    * minimum log index to decide which snapshots are acceptable.
    */
-  public CompletableFuture<StagedCheckpoint> fetch(
+  public CompletableFuture<StagedSnapshot> fetch(
       List<String> addresses, String groupId, Requirement requirement) {
     if (addresses.isEmpty()) {
       return CompletableFuture.failedFuture(
-          RequestException.unavailable("no node to fetch a checkpoint from"));
+          RequestException.unavailable("no node to fetch a snapshot from"));
     }
     List<String> nodes = List.copyOf(addresses);
     return begin(attempt -> nodes.get(attempt % nodes.size()), groupId, requirement);
@@ -203,7 +203,7 @@ public final class CheckpointFetcher implements AutoCloseable {
    *
    * @param nodes maps the number of attempts without progress to the address to try next
    */
-  private synchronized CompletableFuture<StagedCheckpoint> begin(
+  private synchronized CompletableFuture<StagedSnapshot> begin(
       IntFunction<String> nodes, String groupId, Requirement requirement) {
     if (closed) {
       return CompletableFuture.failedFuture(RequestException.unavailable("shutting down"));
@@ -211,17 +211,17 @@ public final class CheckpointFetcher implements AutoCloseable {
     if (current != null && isFetching()) {
       return current.copy();
     }
-    CompletableFuture<StagedCheckpoint> result = new CompletableFuture<>();
+    CompletableFuture<StagedSnapshot> result = new CompletableFuture<>();
     current = result;
     thread =
         NodeThreads.platform()
-            .name("checkpoint-fetch")
+            .name("snapshot-fetch")
             .start(() -> complete(result, nodes, groupId, requirement));
     return result.copy();
   }
 
   private void complete(
-      CompletableFuture<StagedCheckpoint> result,
+      CompletableFuture<StagedSnapshot> result,
       IntFunction<String> nodes,
       String groupId,
       Requirement requirement) {
@@ -237,10 +237,10 @@ public final class CheckpointFetcher implements AutoCloseable {
     }
   }
 
-  private StagedCheckpoint fetchWithRetries(
+  private StagedSnapshot fetchWithRetries(
       IntFunction<String> nodes, String groupId, Requirement requirement)
       throws IOException, InterruptedException {
-    Optional<StagedCheckpoint> existing =
+    Optional<StagedSnapshot> existing =
         staged()
             .filter(staged -> staged.groupId().equals(groupId))
             .filter(staged -> requirement.accepts().test(staged.manifest().position()));
@@ -253,7 +253,7 @@ public final class CheckpointFetcher implements AutoCloseable {
       String address = nodes.apply(node);
       long before = bytesFromNetwork;
       try {
-        StagedCheckpoint staged = fetchFrom(address, groupId, requirement);
+        StagedSnapshot staged = fetchFrom(address, groupId, requirement);
         fullSyncs.incrementAndGet();
         return staged;
       } catch (NoSpaceException e) {
@@ -270,10 +270,7 @@ public final class CheckpointFetcher implements AutoCloseable {
         boolean progress = bytesFromNetwork > before && !(e instanceof CorruptFileException);
         failures = progress ? 1 : failures + 1;
         LOG.info(
-            "fetching a checkpoint from {} failed (consecutive failures: {})",
-            address,
-            failures,
-            e);
+            "fetching a snapshot from {} failed (consecutive failures: {})", address, failures, e);
         // A denial is retried once, in case the node had not applied a new grant or token yet.
         boolean denied = isDenial(e) && failures > 1 && nodes.apply(node + 1).equals(address);
         if (denied || failures >= config.attempts()) {
@@ -291,7 +288,7 @@ public final class CheckpointFetcher implements AutoCloseable {
             || e.error().getCode() == ErrorCode.PERMISSION_DENIED);
   }
 
-  private StagedCheckpoint fetchFrom(String address, String groupId, Requirement requirement)
+  private StagedSnapshot fetchFrom(String address, String groupId, Requirement requirement)
       throws IOException {
     Manifest offered = source.open(address, groupId);
     check(address, offered, requirement);
@@ -308,7 +305,7 @@ public final class CheckpointFetcher implements AutoCloseable {
     bytesTotal.set(manifest.totalBytes());
     bytesReceived.set(present);
     LOG.info(
-        "fetching checkpoint {} at {} from {}: {} of {} bytes are already present",
+        "fetching snapshot {} at {} from {}: {} of {} bytes are already present",
         manifest.id(),
         manifest.position(),
         address,
@@ -319,7 +316,7 @@ public final class CheckpointFetcher implements AutoCloseable {
         download(address, staging, file);
       }
     }
-    StagedCheckpoint staged = staging.complete();
+    StagedSnapshot staged = staging.complete();
     source.close(address, manifest.id());
     return staged;
   }
@@ -329,13 +326,13 @@ public final class CheckpointFetcher implements AutoCloseable {
     if (!requirement.accepts().test(manifest.position())) {
       source.close(address, manifest.id());
       throw new IOException(
-          "the sender offered a checkpoint at %s, but %s or later is required"
+          "the sender offered a snapshot at %s, but %s or later is required"
               .formatted(manifest.position(), requirement.description()));
     }
     if (manifest.format() != Keyspace.FORMAT) {
       source.close(address, manifest.id());
       throw new IOException(
-          "the sender offered a checkpoint in format %d, but this version supports only format %d"
+          "the sender offered a snapshot in format %d, but this version supports only format %d"
               .formatted(manifest.format(), Keyspace.FORMAT));
     }
   }
@@ -348,7 +345,7 @@ public final class CheckpointFetcher implements AutoCloseable {
           .run(offset -> source.read(address, id, file.name(), offset));
     } catch (CorruptFileException e) {
       // A first checksum mismatch may come from a partial download that a local crash damaged. A
-      // second one means that the sender's copy is corrupt, so release that checkpoint to make the
+      // second one means that the sender's copy is corrupt, so release that snapshot to make the
       // sender create a new one.
       if (id.equals(corruptId)) {
         source.close(address, id);
@@ -389,7 +386,7 @@ public final class CheckpointFetcher implements AutoCloseable {
     return missing + config.spareBytes() <= usable
         ? Optional.empty()
         : Optional.of(
-            "the checkpoint needs %d more bytes plus a reserve of %d, but the disk of %s has only %d available"
+            "the snapshot needs %d more bytes plus a reserve of %d, but the disk of %s has only %d available"
                 .formatted(missing, config.spareBytes(), root, usable));
   }
 
@@ -397,7 +394,7 @@ public final class CheckpointFetcher implements AutoCloseable {
    * Returns the newest snapshot that has been fully downloaded but not installed, even if it was
    * downloaded before a restart.
    */
-  public Optional<StagedCheckpoint> staged() throws IOException {
+  public Optional<StagedSnapshot> staged() throws IOException {
     Optional<StagingDirectory> newest =
         stagings().stream()
             .filter(StagingDirectory::isComplete)

@@ -2,27 +2,27 @@ package io.quorate.server.peer;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.command.TermIndex;
-import io.quorate.proto.v1.CheckpointChunk;
-import io.quorate.proto.v1.CheckpointFile;
-import io.quorate.proto.v1.CheckpointManifest;
+import io.quorate.proto.v1.SnapshotChunk;
+import io.quorate.proto.v1.SnapshotFile;
+import io.quorate.proto.v1.SnapshotManifest;
 
 /**
  * Converts the manifest and the data chunks of a snapshot transfer to and from their protobuf
  * messages.
  */
-public final class CheckpointCodec {
-  private CheckpointCodec() {}
+public final class SnapshotCodec {
+  private SnapshotCodec() {}
 
-  public static CheckpointManifest toWire(Manifest manifest) {
-    CheckpointManifest.Builder wire =
-        CheckpointManifest.newBuilder()
-            .setCheckpointId(manifest.id())
+  public static SnapshotManifest toWire(Manifest manifest) {
+    SnapshotManifest.Builder wire =
+        SnapshotManifest.newBuilder()
+            .setSnapshotId(manifest.id())
             .setFormat(manifest.format())
             .setTerm(manifest.position().term())
             .setIndex(manifest.position().index());
     for (ManifestFile file : manifest.files()) {
       wire.addFiles(
-          CheckpointFile.newBuilder()
+          SnapshotFile.newBuilder()
               .setName(file.name())
               .setSizeBytes(file.sizeBytes())
               .setCrc32C(file.crc32c()));
@@ -35,9 +35,9 @@ public final class CheckpointCodec {
    *
    * @throws IllegalArgumentException if a file name, an ID or a size is invalid
    */
-  static Manifest fromWire(CheckpointManifest wire) {
+  static Manifest fromWire(SnapshotManifest wire) {
     return new Manifest(
-        wire.getCheckpointId(),
+        wire.getSnapshotId(),
         wire.getFormat(),
         new TermIndex(wire.getTerm(), wire.getIndex()),
         wire.getFilesList().stream()
@@ -49,15 +49,15 @@ public final class CheckpointCodec {
    * Converts a chunk of a snapshot file to a protobuf message without copying the data. The message
    * takes ownership of the chunk's buffer.
    */
-  public static CheckpointChunk toWire(Chunk chunk) {
-    return CheckpointChunk.newBuilder()
+  public static SnapshotChunk toWire(Chunk chunk) {
+    return SnapshotChunk.newBuilder()
         .setOffset(chunk.offset())
         .setData(UnsafeByteOperations.unsafeWrap(chunk.data()))
         .setCrc32C(chunk.crc32c())
         .build();
   }
 
-  static Chunk fromWire(CheckpointChunk wire) {
+  static Chunk fromWire(SnapshotChunk wire) {
     return new Chunk(wire.getOffset(), wire.getData().asReadOnlyByteBuffer(), wire.getCrc32C());
   }
 }

@@ -13,8 +13,8 @@ import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.ReplicationTracker;
-import io.quorate.server.storage.state.CheckpointTransfer;
 import io.quorate.server.storage.state.LocalState;
+import io.quorate.server.storage.state.SnapshotTransfer;
 import io.quorate.server.storage.state.StateMachineResources;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests elections and promotions that happen after a member has started to download a snapshot and
  * before it has installed the snapshot.
  */
-class PendingCheckpointTest implements CheckpointTransfer {
+class PendingSnapshotTest implements SnapshotTransfer {
   private static final long FIRST = 100;
   private static final TermIndex FETCHED = new TermIndex(1, 120);
 
@@ -61,7 +61,7 @@ class PendingCheckpointTest implements CheckpointTransfer {
   private volatile Supplier<String> source = () -> "nobody";
   private volatile CompletableFuture<Boolean> mayInstall = CompletableFuture.completedFuture(true);
 
-  PendingCheckpointTest(@TempDir Path directory) throws IOException {
+  PendingSnapshotTest(@TempDir Path directory) throws IOException {
     var settings = TestRatis.settings(directory.resolve("raft"), port, Duration.ofMinutes(5));
     group =
         GroupSpec.bootstrap(
@@ -107,7 +107,7 @@ class PendingCheckpointTest implements CheckpointTransfer {
   }
 
   private void assertInstalls(long firstIndex) throws Exception {
-    assertEquals(InstallSnapshotResult.SNAPSHOT_INSTALLED, second.notifyCheckpoint(firstIndex));
+    assertEquals(InstallSnapshotResult.SNAPSHOT_INSTALLED, second.notifySnapshot(firstIndex));
     Awaitility.await().until(() -> state.applied().equals(FETCHED));
   }
 
@@ -128,9 +128,9 @@ class PendingCheckpointTest implements CheckpointTransfer {
   }
 
   private CompletableFuture<TermIndex> beginFetch() throws Exception {
-    assertEquals(InstallSnapshotResult.IN_PROGRESS, first.notifyCheckpoint(FIRST));
+    assertEquals(InstallSnapshotResult.IN_PROGRESS, first.notifySnapshot(FIRST));
     var fetch = fetches.poll(10, TimeUnit.SECONDS);
-    assertNotNull(fetch, "the member did not start fetching a checkpoint");
+    assertNotNull(fetch, "the member did not start fetching a snapshot");
     return fetch;
   }
 
@@ -140,7 +140,7 @@ class PendingCheckpointTest implements CheckpointTransfer {
   }
 
   @Test
-  void discardsTheCheckpointWhenALaterLeaderSendsEntries() throws Exception {
+  void discardsTheSnapshotWhenALaterLeaderSendsEntries() throws Exception {
     var fetch = beginFetch();
     assertEquals(AppendResult.INCONSISTENCY, append(second, 3));
     fetch.complete(FETCHED);
@@ -162,7 +162,7 @@ class PendingCheckpointTest implements CheckpointTransfer {
   @Test
   void installsForALaterLeaderWhoseLogStartsEarlier() throws Exception {
     var fetch = beginFetch();
-    assertEquals(InstallSnapshotResult.IN_PROGRESS, second.notifyCheckpoint(FIRST - 10));
+    assertEquals(InstallSnapshotResult.IN_PROGRESS, second.notifySnapshot(FIRST - 10));
     fetch.complete(FETCHED);
 
     assertInstalls(FIRST - 10);
@@ -179,7 +179,7 @@ class PendingCheckpointTest implements CheckpointTransfer {
   }
 
   @Test
-  void keepsTheCheckpointOnAHeartbeatOrAnAppendFromAFormerLeader() throws Exception {
+  void keepsTheSnapshotOnAHeartbeatOrAnAppendFromAFormerLeader() throws Exception {
     beginFetch().complete(FETCHED);
     second.append(List.of());
     assertEquals(AppendResult.INCONSISTENCY, second.reply().getResult());
@@ -196,8 +196,8 @@ class PendingCheckpointTest implements CheckpointTransfer {
             List.of(TestRatis.peer("joined", 3), TestRatis.peer("member", port)), List.of());
     try (var joined = new SimulatedLeader("joined", 2, "member", port)) {
       assertEquals(
-          InstallSnapshotResult.SNAPSHOT_UNAVAILABLE, joined.notifyCheckpoint(FIRST, members));
-      assertEquals(InstallSnapshotResult.IN_PROGRESS, joined.notifyCheckpoint(FIRST, members));
+          InstallSnapshotResult.SNAPSHOT_UNAVAILABLE, joined.notifySnapshot(FIRST, members));
+      assertEquals(InstallSnapshotResult.IN_PROGRESS, joined.notifySnapshot(FIRST, members));
     }
   }
 
@@ -225,7 +225,7 @@ class PendingCheckpointTest implements CheckpointTransfer {
     beginFetch().complete(FETCHED);
     mayInstall = new CompletableFuture<>();
     try {
-      assertEquals(InstallSnapshotResult.SNAPSHOT_INSTALLED, first.notifyCheckpoint(FIRST));
+      assertEquals(InstallSnapshotResult.SNAPSHOT_INSTALLED, first.notifySnapshot(FIRST));
 
       assertFalse(
           member.epochs().seal()

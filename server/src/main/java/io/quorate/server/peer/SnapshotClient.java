@@ -3,11 +3,11 @@ package io.quorate.server.peer;
 import io.grpc.Channel;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
-import io.quorate.proto.internal.v1.CheckpointOpenRequest;
 import io.quorate.proto.internal.v1.NodeGrpc;
-import io.quorate.proto.v1.CheckpointChunk;
-import io.quorate.proto.v1.CheckpointCloseRequest;
-import io.quorate.proto.v1.CheckpointReadRequest;
+import io.quorate.proto.internal.v1.SnapshotOpenRequest;
+import io.quorate.proto.v1.SnapshotChunk;
+import io.quorate.proto.v1.SnapshotCloseRequest;
+import io.quorate.proto.v1.SnapshotReadRequest;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -20,12 +20,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Downloads snapshots (checkpoints) of another node's data over gRPC. The next chunk is requested
- * only after the previous one has been consumed, so at most one HTTP/2 flow-control window is
- * buffered in memory.
+ * Downloads snapshots of another node's data over gRPC. The next chunk is requested only after the
+ * previous one has been consumed, so at most one HTTP/2 flow-control window is buffered in memory.
  */
-public final class CheckpointClient implements CheckpointDownloadClient {
-  private static final Logger LOG = LoggerFactory.getLogger(CheckpointClient.class);
+public final class SnapshotClient implements SnapshotDownloadClient {
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotClient.class);
 
   /**
    * How long to wait for another node to prepare a snapshot for download. The timeout is long
@@ -47,7 +46,7 @@ public final class CheckpointClient implements CheckpointDownloadClient {
    * @param nodeId the supplier of this node's ID
    * @param chunkTimeout how long to wait for the next chunk before the stream is considered broken
    */
-  public CheckpointClient(
+  public SnapshotClient(
       Function<String, ? extends Channel> channels,
       Supplier<String> nodeId,
       Duration chunkTimeout) {
@@ -58,42 +57,42 @@ public final class CheckpointClient implements CheckpointDownloadClient {
 
   @Override
   public Manifest open(String address, String groupId) throws IOException {
-    CheckpointOpenRequest request =
-        CheckpointOpenRequest.newBuilder().setGroupId(groupId).setNodeId(nodeId.get()).build();
+    SnapshotOpenRequest request =
+        SnapshotOpenRequest.newBuilder().setGroupId(groupId).setNodeId(nodeId.get()).build();
     try {
-      return CheckpointCodec.fromWire(
+      return SnapshotCodec.fromWire(
           stub(address)
               .withDeadlineAfter(OPEN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-              .checkpointOpen(request));
+              .snapshotOpen(request));
     } catch (StatusException e) {
       throw SnapshotRpcErrorCodec.fromWire(e);
     } catch (IllegalArgumentException e) {
-      throw new IOException("invalid checkpoint manifest from " + address, e);
+      throw new IOException("invalid snapshot manifest from " + address, e);
     }
   }
 
   @Override
-  public ChunkStream read(String address, String checkpointId, String file, long offset) {
-    CheckpointReadRequest request =
-        CheckpointReadRequest.newBuilder()
-            .setCheckpointId(checkpointId)
+  public ChunkStream read(String address, String snapshotId, String file, long offset) {
+    SnapshotReadRequest request =
+        SnapshotReadRequest.newBuilder()
+            .setSnapshotId(snapshotId)
             .setFile(file)
             .setOffset(offset)
             .build();
-    return new Stream(stub(address).checkpointRead(request), chunkTimeout);
+    return new Stream(stub(address).snapshotRead(request), chunkTimeout);
   }
 
   @Override
-  public void close(String address, String checkpointId) {
-    CheckpointCloseRequest request =
-        CheckpointCloseRequest.newBuilder().setCheckpointId(checkpointId).build();
+  public void close(String address, String snapshotId) {
+    SnapshotCloseRequest request =
+        SnapshotCloseRequest.newBuilder().setSnapshotId(snapshotId).build();
     try {
       var _ =
           stub(address)
               .withDeadlineAfter(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-              .checkpointClose(request);
+              .snapshotClose(request);
     } catch (StatusException e) {
-      LOG.debug("could not close checkpoint {} at {}", checkpointId, address, e);
+      LOG.debug("could not close snapshot {} at {}", snapshotId, address, e);
     }
   }
 
@@ -102,17 +101,17 @@ public final class CheckpointClient implements CheckpointDownloadClient {
   }
 
   /** Reads the chunks of one file from a gRPC call. */
-  record Stream(BlockingClientCall<?, CheckpointChunk> call, Duration chunkTimeout)
+  record Stream(BlockingClientCall<?, SnapshotChunk> call, Duration chunkTimeout)
       implements ChunkStream {
     @Override
     public Optional<Chunk> next() throws IOException {
       try {
         return Optional.ofNullable(call.read(chunkTimeout.toMillis(), TimeUnit.MILLISECONDS))
-            .map(CheckpointCodec::fromWire);
+            .map(SnapshotCodec::fromWire);
       } catch (StatusException e) {
         throw SnapshotRpcErrorCodec.fromWire(e);
       } catch (TimeoutException e) {
-        throw new IOException("no checkpoint chunk received within " + chunkTimeout, e);
+        throw new IOException("no snapshot chunk received within " + chunkTimeout, e);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException("interrupted");

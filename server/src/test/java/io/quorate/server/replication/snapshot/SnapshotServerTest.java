@@ -29,20 +29,16 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests which snapshots (checkpoints) a node keeps on disk for others to download, and for how
- * long.
- */
-class CheckpointServerTest {
+/** Tests which snapshots a node keeps on disk for others to download, and for how long. */
+class SnapshotServerTest {
   private static final String GROUP = "group-1";
 
   @TempDir Path data;
   private final SampleState state = new SampleState(1);
   private final AtomicLong now = new AtomicLong();
   private final AtomicLong minimumIndex = new AtomicLong();
-  private CheckpointServer.Origin opened =
-      new CheckpointServer.Origin(state, () -> minimumIndex.get());
-  private CheckpointServer server;
+  private SnapshotServer.Origin opened = new SnapshotServer.Origin(state, () -> minimumIndex.get());
+  private SnapshotServer server;
 
   @BeforeEach
   void start() throws IOException {
@@ -54,22 +50,22 @@ class CheckpointServerTest {
     server.close();
   }
 
-  private CheckpointServer newServer() throws IOException {
-    return new CheckpointServer(
+  private SnapshotServer newServer() throws IOException {
+    return new SnapshotServer(
         data,
         group -> group.equals(GROUP) ? Optional.of(opened) : Optional.empty(),
         TransferConfig.DEFAULT,
         now::get);
   }
 
-  private Optional<CheckpointServer.Origin> origin(String group, CheckpointFactory factory) {
+  private Optional<SnapshotServer.Origin> origin(String group, SnapshotFactory factory) {
     return group.equals(GROUP)
-        ? Optional.of(new CheckpointServer.Origin(factory, minimumIndex::get))
+        ? Optional.of(new SnapshotServer.Origin(factory, minimumIndex::get))
         : Optional.empty();
   }
 
   private long directories() throws IOException {
-    try (Stream<Path> all = Files.list(data.resolve("checkpoints"))) {
+    try (Stream<Path> all = Files.list(data.resolve("snapshots"))) {
       return all.count();
     }
   }
@@ -79,7 +75,7 @@ class CheckpointServerTest {
   }
 
   @Test
-  void reusesACheckpointWhileTheLogContinuesFromIt() throws IOException {
+  void reusesASnapshotWhileTheLogContinuesFromIt() throws IOException {
     Manifest first = server.open(GROUP, "b");
     minimumIndex.set(100);
     assertEquals(first, server.open(GROUP, "b"));
@@ -97,9 +93,9 @@ class CheckpointServerTest {
    * snapshot may have been rolled back.
    */
   @Test
-  void createsANewCheckpointAfterTheGroupIsReopened() throws IOException {
+  void createsANewSnapshotAfterTheGroupIsReopened() throws IOException {
     Manifest first = server.open(GROUP, "b");
-    opened = new CheckpointServer.Origin(state, () -> minimumIndex.get());
+    opened = new SnapshotServer.Origin(state, () -> minimumIndex.get());
     assertNotEquals(first.id(), server.open(GROUP, "b").id());
     assertEquals(1, directories());
   }
@@ -118,10 +114,10 @@ class CheckpointServerTest {
 
   @Test
   void aBackupDoesNotCountTowardTheMemberLimit() throws IOException {
-    Manifest backup = server.open(GROUP, CheckpointServer.idForBackup("job"));
+    Manifest backup = server.open(GROUP, SnapshotServer.idForBackup("job"));
     server.open(GROUP, "b");
     server.open(GROUP, "c");
-    String next = CheckpointServer.idForBackup("next");
+    String next = SnapshotServer.idForBackup("next");
     assertEquals(
         ErrorCode.OVERLOADED,
         code(assertThrows(RequestException.class, () -> server.open(GROUP, next))));
@@ -133,18 +129,18 @@ class CheckpointServerTest {
 
   @Test
   void aMirrorThatRetriesWithoutReadingLosesItsSlot() throws IOException {
-    String stuck = CheckpointServer.idForMirror("stuck");
+    String stuck = SnapshotServer.idForMirror("stuck");
     Manifest first = server.open(GROUP, stuck);
     now.addAndGet(Duration.ofSeconds(30).toNanos());
     assertEquals(first, server.open(GROUP, stuck));
-    assertNotEquals(first.id(), server.open(GROUP, CheckpointServer.idForMirror("next")).id());
+    assertNotEquals(first.id(), server.open(GROUP, SnapshotServer.idForMirror("next")).id());
   }
 
   @Test
   void includesIndexesForMembersButNotForBackups() throws IOException {
     var index = new ManifestFile("vectors-7-_0.cfs", 1, 2);
     var factory =
-        new CheckpointFactory() {
+        new SnapshotFactory() {
           @Override
           public Contents create(Path directory, String member) throws IOException {
             return state.create(directory, member);
@@ -156,33 +152,33 @@ class CheckpointServerTest {
           }
         };
     try (var other =
-        new CheckpointServer(
+        new SnapshotServer(
             data.resolve("other"),
             group -> origin(group, factory),
             TransferConfig.DEFAULT,
             now::get)) {
       assertTrue(other.open(GROUP, "b").files().contains(index));
-      assertFalse(other.open(GROUP, CheckpointServer.idForBackup("job")).files().contains(index));
+      assertFalse(other.open(GROUP, SnapshotServer.idForBackup("job")).files().contains(index));
     }
   }
 
   @Test
-  void creatingABackupCheckpointDoesNotBlockMembers() throws Exception {
+  void creatingABackupSnapshotDoesNotBlockMembers() throws Exception {
     var started = new CountDownLatch(1);
     var served = new CompletableFuture<Void>();
-    CheckpointFactory slow =
+    SnapshotFactory slow =
         (directory, member) -> {
           started.countDown();
           var _ = served.join();
           return state.create(directory, member);
         };
     try (var both =
-            new CheckpointServer(
+            new SnapshotServer(
                 data,
-                group -> Optional.of(new CheckpointServer.Origin(state, slow, minimumIndex::get)),
+                group -> Optional.of(new SnapshotServer.Origin(state, slow, minimumIndex::get)),
                 TransferConfig.DEFAULT);
         var threads = Executors.newSingleThreadExecutor()) {
-      var backup = threads.submit(() -> both.open(GROUP, CheckpointServer.idForBackup("job")));
+      var backup = threads.submit(() -> both.open(GROUP, SnapshotServer.idForBackup("job")));
       started.await();
       assertTimeoutPreemptively(Duration.ofSeconds(20), () -> both.open(GROUP, "b"));
       served.complete(null);
@@ -199,7 +195,7 @@ class CheckpointServerTest {
   }
 
   @Test
-  void deletesACheckpointTenMinutesAfterItsLastRead() throws IOException {
+  void deletesASnapshotTenMinutesAfterItsLastRead() throws IOException {
     Manifest manifest = server.open(GROUP, "b");
     Duration almost = Duration.ofMinutes(10).minusNanos(1);
     try (ChunkStream stream = server.read(manifest.id(), "000001.sst", 0)) {
@@ -216,18 +212,18 @@ class CheckpointServerTest {
   }
 
   @Test
-  void deletesLeftoverCheckpointsAtStartup() throws IOException {
+  void deletesLeftoverSnapshotsAtStartup() throws IOException {
     server.open(GROUP, "b");
-    try (CheckpointServer next = newServer()) {
+    try (SnapshotServer next = newServer()) {
       assertEquals(0, directories());
       assertEquals(0, next.retainedCount());
     }
   }
 
   @Test
-  void aFailedCheckpointLeavesNoFiles() throws IOException {
-    try (CheckpointServer failing =
-        new CheckpointServer(
+  void aFailedSnapshotLeavesNoFiles() throws IOException {
+    try (SnapshotServer failing =
+        new SnapshotServer(
             data,
             group ->
                 origin(
@@ -244,7 +240,7 @@ class CheckpointServerTest {
   }
 
   @Test
-  void createsNoCheckpointsAfterClose() throws IOException {
+  void createsNoSnapshotsAfterClose() throws IOException {
     server.open(GROUP, "b");
     server.close();
     assertEquals(0, directories());

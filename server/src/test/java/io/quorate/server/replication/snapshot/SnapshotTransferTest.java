@@ -11,11 +11,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.peer.CheckpointDownloadClient;
 import io.quorate.server.peer.Chunk;
 import io.quorate.server.peer.ChunkStream;
 import io.quorate.server.peer.Manifest;
 import io.quorate.server.peer.ManifestFile;
+import io.quorate.server.peer.SnapshotDownloadClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Tests complete transfers over gRPC on loopback, with injected network, disk and process faults.
  */
-class CheckpointTransferTest {
+class SnapshotTransferTest {
   private static final int CHUNK_BYTES = 16 << 10;
   private static final TransferConfig CONFIG =
       new TransferConfig(
@@ -54,7 +54,7 @@ class CheckpointTransferTest {
 
   private final long seed = System.nanoTime();
   private final SampleState state = new SampleState(seed);
-  private final List<CheckpointFetcher> fetchers = new ArrayList<>();
+  private final List<SnapshotFetcher> fetchers = new ArrayList<>();
 
   @TempDir Path temp;
   private SendingNode sender;
@@ -68,26 +68,26 @@ class CheckpointTransferTest {
 
   @AfterEach
   void stop() {
-    fetchers.forEach(CheckpointFetcher::close);
+    fetchers.forEach(SnapshotFetcher::close);
     sender.close();
   }
 
-  private CheckpointFetcher fetcher() throws IOException {
-    CheckpointFetcher fetcher =
-        new CheckpointFetcher(temp.resolve("receiver"), source, CONFIG, new LongAdder());
+  private SnapshotFetcher fetcher() throws IOException {
+    SnapshotFetcher fetcher =
+        new SnapshotFetcher(temp.resolve("receiver"), source, CONFIG, new LongAdder());
     fetchers.add(fetcher);
     return fetcher;
   }
 
-  private CompletableFuture<StagedCheckpoint> fetch(CheckpointFetcher fetcher) {
+  private CompletableFuture<StagedSnapshot> fetch(SnapshotFetcher fetcher) {
     return fetcher.fetch(List.of(sender.address()), SendingNode.GROUP, 0);
   }
 
-  private StagedCheckpoint fetched(CheckpointFetcher fetcher) throws Exception {
+  private StagedSnapshot fetched(SnapshotFetcher fetcher) throws Exception {
     return fetch(fetcher).get(30, TimeUnit.SECONDS);
   }
 
-  private void assertComplete(StagedCheckpoint staged) throws IOException {
+  private void assertComplete(StagedSnapshot staged) throws IOException {
     Path expected = temp.resolve("expected");
     state.damaged = "";
     List<ManifestFile> files = state.create(expected, "a").files();
@@ -110,35 +110,35 @@ class CheckpointTransferTest {
   }
 
   /**
-   * Simulates a cluster that has rolled back entries contained in a checkpoint that was downloaded
+   * Simulates a cluster that has rolled back entries contained in a snapshot that was downloaded
    * but not yet installed.
    */
   @Test
-  void rejectsAndDiscardsACheckpointFromADivergedHistory() throws Exception {
+  void rejectsAndDiscardsASnapshotFromADivergedHistory() throws Exception {
     fetched(fetcher());
-    CheckpointFetcher.discard(temp.resolve("receiver"), end -> end.term() == 2);
+    SnapshotFetcher.discard(temp.resolve("receiver"), end -> end.term() == 2);
     assertTrue(fetcher().staged().isPresent());
-    var later = new CheckpointFetcher.Requirement(end -> end.term() > 3, "term 4");
+    var later = new SnapshotFetcher.Requirement(end -> end.term() > 3, "term 4");
     assertThrows(
         ExecutionException.class,
         () ->
             fetcher()
                 .fetch(List.of(sender.address()), SendingNode.GROUP, later)
                 .get(30, TimeUnit.SECONDS));
-    CheckpointFetcher.discard(temp.resolve("receiver"), end -> end.term() == 3);
+    SnapshotFetcher.discard(temp.resolve("receiver"), end -> end.term() == 3);
     assertEquals(Optional.empty(), fetcher().staged());
   }
 
   @Test
-  void transfersACheckpointAndDeletesItOnTheSender() throws Exception {
-    CheckpointFetcher fetcher = fetcher();
-    StagedCheckpoint staged = fetched(fetcher);
+  void transfersASnapshotAndDeletesItOnTheSender() throws Exception {
+    SnapshotFetcher fetcher = fetcher();
+    StagedSnapshot staged = fetched(fetcher);
     assertComplete(staged);
     assertEquals(new TermIndex(3, 100), staged.manifest().position());
-    assertEquals(0, sender.checkpoints().retainedCount());
+    assertEquals(0, sender.snapshots().retainedCount());
     long total = staged.manifest().totalBytes();
     assertEquals(new TransferStats(total, total, 1, 0, Optional.empty()), fetcher.stats());
-    assertEquals(total, sender.checkpoints().bytesSent());
+    assertEquals(total, sender.snapshots().bytesSent());
   }
 
   @Test
@@ -149,18 +149,18 @@ class CheckpointTransferTest {
           sender.breakConnections();
           return chunk;
         });
-    CheckpointFetcher fetcher = fetcher();
-    StagedCheckpoint staged = fetched(fetcher);
+    SnapshotFetcher fetcher = fetcher();
+    StagedSnapshot staged = fetched(fetcher);
     assertComplete(staged);
     assertTrue(fetcher.stats().retries() >= 1);
     assertEquals(2, reads("000001.sst"), source.reads.toString());
     // The receiver gets each byte exactly once, and the sender resends only the bytes that were in
     // flight.
     assertEquals(staged.manifest().totalBytes(), source.bytes());
-    long sentTwice = sender.checkpoints().bytesSent() - staged.manifest().totalBytes();
+    long sentTwice = sender.snapshots().bytesSent() - staged.manifest().totalBytes();
     assertTrue(sentTwice < SampleState.LARGE_BYTES, "sent twice: " + sentTwice);
     assertEquals(
-        2, state.created.get(), "one checkpoint for the transfer and one for the comparison");
+        2, state.created.get(), "one snapshot for the transfer and one for the comparison");
   }
 
   /**
@@ -184,19 +184,19 @@ class CheckpointTransferTest {
   @Test
   void aFlippedBitIsDetectedAndTheChunkFetchedAgain() throws Exception {
     source.after(SampleState.LARGE_BYTES / 2, FaultySource::flipped);
-    CheckpointFetcher fetcher = fetcher();
-    StagedCheckpoint staged = fetched(fetcher);
+    SnapshotFetcher fetcher = fetcher();
+    StagedSnapshot staged = fetched(fetcher);
     assertComplete(staged);
     assertTrue(fetcher.stats().lastError().orElseThrow().contains("CRC32C"));
     assertTrue(source.bytes() <= staged.manifest().totalBytes() + CHUNK_BYTES);
   }
 
   @Test
-  void requestsANewCheckpointAfterAFileChecksumMismatch() throws Exception {
+  void requestsANewSnapshotAfterAFileChecksumMismatch() throws Exception {
     state.damaged = "000002.sst";
     state.timesDamaged = 1;
     source.after(SampleState.LARGE_BYTES / 2, chunk -> chunk);
-    CheckpointFetcher fetcher = fetcher();
+    SnapshotFetcher fetcher = fetcher();
     assertComplete(fetched(fetcher));
     assertTrue(fetcher.stats().retries() >= 1);
     assertTrue(state.created.get() >= 2, "made: " + state.created);
@@ -206,7 +206,7 @@ class CheckpointTransferTest {
   @Test
   void failsIfTheSenderAlwaysSendsCorruptFiles() throws Exception {
     state.damaged = "CURRENT";
-    CompletableFuture<StagedCheckpoint> future = fetch(fetcher());
+    CompletableFuture<StagedSnapshot> future = fetch(fetcher());
     ExecutionException e =
         assertThrows(ExecutionException.class, () -> future.get(30, TimeUnit.SECONDS));
     assertInstanceOf(CorruptFileException.class, e.getCause());
@@ -220,7 +220,7 @@ class CheckpointTransferTest {
           sender.restart();
           return chunk;
         });
-    StagedCheckpoint staged = fetched(fetcher());
+    StagedSnapshot staged = fetched(fetcher());
     assertComplete(staged);
     assertEquals(1, reads("000001.sst"), source.reads.toString());
     assertEquals(staged.manifest().totalBytes(), source.bytes());
@@ -233,12 +233,12 @@ class CheckpointTransferTest {
   void resumesAfterTheReceiverRestarts() throws Exception {
     CountDownLatch halfway = new CountDownLatch(1);
     source.after(SampleState.LARGE_BYTES / 2, chunk -> hang(halfway));
-    CheckpointFetcher first = fetcher();
-    CompletableFuture<StagedCheckpoint> abandoned = fetch(first);
+    SnapshotFetcher first = fetcher();
+    CompletableFuture<StagedSnapshot> abandoned = fetch(first);
     assertTrue(halfway.await(30, TimeUnit.SECONDS));
     first.close();
     assertTrue(abandoned.isCompletedExceptionally());
-    StagedCheckpoint staged = fetched(fetcher());
+    StagedSnapshot staged = fetched(fetcher());
     assertComplete(staged);
     assertTrue(source.bytes() <= staged.manifest().totalBytes() + CHUNK_BYTES);
     assertTrue(source.reads.stream().anyMatch(read -> read.matches("000001.sst@[1-9].*")));
@@ -259,12 +259,12 @@ class CheckpointTransferTest {
   }
 
   @Test
-  void reusesAStagedCheckpointUnlessItIsTooOld() throws Exception {
-    StagedCheckpoint staged = fetched(fetcher());
+  void reusesAStagedSnapshotUnlessItIsTooOld() throws Exception {
+    StagedSnapshot staged = fetched(fetcher());
     assertEquals(Optional.of(staged), fetcher().staged());
     assertEquals(staged, fetched(fetcher()));
     state.position = new TermIndex(4, 200);
-    StagedCheckpoint newer =
+    StagedSnapshot newer =
         fetcher()
             .fetch(List.of(sender.address()), SendingNode.GROUP, 150)
             .get(30, TimeUnit.SECONDS);
@@ -273,7 +273,7 @@ class CheckpointTransferTest {
   }
 
   @Test
-  void doesNotReuseAStagedCheckpointOfAnotherGroup() throws Exception {
+  void doesNotReuseAStagedSnapshotOfAnotherGroup() throws Exception {
     fetched(fetcher());
     RequestException e = failure(fetcher().fetch(List.of(sender.address()), "another-group", 0));
     assertEquals(ErrorCode.REFUSED, e.error().getCode());
@@ -309,9 +309,9 @@ class CheckpointTransferTest {
           }
           return chunk;
         });
-    CheckpointFetcher fetcher = fetcher();
-    CompletableFuture<StagedCheckpoint> one = fetch(fetcher);
-    CompletableFuture<StagedCheckpoint> two = fetch(fetcher);
+    SnapshotFetcher fetcher = fetcher();
+    CompletableFuture<StagedSnapshot> one = fetch(fetcher);
+    CompletableFuture<StagedSnapshot> two = fetch(fetcher);
     second.countDown();
     assertSame(one.get(30, TimeUnit.SECONDS), two.get(30, TimeUnit.SECONDS));
     assertEquals(1, fetcher.stats().fullSyncs());
@@ -319,7 +319,7 @@ class CheckpointTransferTest {
 
   @Test
   void triesTheNextNodeIfOneIsUnreachable() throws Exception {
-    StagedCheckpoint staged =
+    StagedSnapshot staged =
         fetcher()
             .fetch(List.of("127.0.0.1:1", sender.address()), SendingNode.GROUP, 0)
             .get(30, TimeUnit.SECONDS);
@@ -340,8 +340,8 @@ class CheckpointTransferTest {
 
   @Test
   void downloadsNothingWithoutEnoughSpace() throws Exception {
-    CheckpointFetcher fetcher =
-        new CheckpointFetcher(
+    SnapshotFetcher fetcher =
+        new SnapshotFetcher(
             temp.resolve("receiver"),
             source,
             CONFIG,
@@ -364,8 +364,8 @@ class CheckpointTransferTest {
           sender.breakConnections();
           return chunk;
         });
-    CheckpointFetcher fetcher =
-        new CheckpointFetcher(
+    SnapshotFetcher fetcher =
+        new SnapshotFetcher(
             temp.resolve("receiver"),
             source,
             CONFIG,
@@ -373,7 +373,7 @@ class CheckpointTransferTest {
             () -> 3_200_000 - source.bytes(),
             new LongAdder());
     fetchers.add(fetcher);
-    StagedCheckpoint staged = fetched(fetcher);
+    StagedSnapshot staged = fetched(fetcher);
     assertComplete(staged);
     assertEquals(
         staged.manifest().totalBytes(),
@@ -385,8 +385,8 @@ class CheckpointTransferTest {
   void closeStopsAFetchInProgress() throws Exception {
     CountDownLatch reading = new CountDownLatch(1);
     source.after(1000, chunk -> hang(reading));
-    CheckpointFetcher fetcher = fetcher();
-    CompletableFuture<StagedCheckpoint> future = fetch(fetcher);
+    SnapshotFetcher fetcher = fetcher();
+    CompletableFuture<StagedSnapshot> future = fetch(fetcher);
     assertTrue(reading.await(30, TimeUnit.SECONDS));
     fetcher.close();
     assertEquals(ErrorCode.UNAVAILABLE, failure(future).error().getCode());
@@ -395,17 +395,17 @@ class CheckpointTransferTest {
 
   @Test
   void aStalledReaderAppliesBackpressure() throws Exception {
-    CheckpointFactory huge =
+    SnapshotFactory huge =
         (directory, member) -> {
           Files.createDirectories(directory);
           try (var file = new java.io.RandomAccessFile(directory.resolve("huge").toFile(), "rw")) {
             file.setLength(1L << 30);
           }
-          return new CheckpointFactory.Contents(
+          return new SnapshotFactory.Contents(
               1, TermIndex.NONE, List.of(new ManifestFile("huge", 1L << 30, 0)));
         };
     try (SendingNode node = new SendingNode(temp.resolve("huge"), huge, CONFIG)) {
-      CheckpointDownloadClient client = node.client("c");
+      SnapshotDownloadClient client = node.client("c");
       Manifest manifest = client.open(node.address(), SendingNode.GROUP);
       try (ChunkStream stream = client.read(node.address(), manifest.id(), "huge", 0)) {
         assertTrue(stream.next().isPresent());
@@ -414,7 +414,7 @@ class CheckpointTransferTest {
         Awaitility.await()
             .during(Duration.ofMillis(300))
             .atMost(Duration.ofSeconds(20))
-            .until(() -> node.checkpoints().bytesSent(), sent -> sent > 0 && sent < window);
+            .until(() -> node.snapshots().bytesSent(), sent -> sent > 0 && sent < window);
         assertTrue(stream.next().isPresent());
       }
     }
@@ -422,7 +422,7 @@ class CheckpointTransferTest {
 
   @Test
   void rejectsPathTraversalInFileNames() throws Exception {
-    CheckpointDownloadClient client = sender.client("b");
+    SnapshotDownloadClient client = sender.client("b");
     Manifest manifest = client.open(sender.address(), SendingNode.GROUP);
     Files.writeString(temp.resolve("sender/secret"), "secret");
     for (String name :

@@ -7,15 +7,15 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Creates checkpoints (on-disk snapshots) of this node's state for other nodes to download. */
+/** Creates snapshots of this node's state for other nodes to download. */
 @FunctionalInterface
-public interface CheckpointFactory {
+public interface SnapshotFactory {
   /**
-   * Creates the directory and writes a checkpoint of immutable files into it. Blocks while the
-   * state is flushed and read once in full. Throws a {@code RequestException} if the node has no
-   * state to send.
+   * Creates the directory and writes a snapshot of immutable files into it. Blocks while the state
+   * is flushed and read once in full. Throws a {@code RequestException} if the node has no state to
+   * send.
    *
-   * @param member the ID of the node that requested the checkpoint
+   * @param member the ID of the node that requested the snapshot
    */
   Contents create(Path directory, String member) throws IOException;
 
@@ -28,8 +28,6 @@ public interface CheckpointFactory {
     return List.of();
   }
 
-  /**
-   * The format, log position and files of a checkpoint, from which its {@link Manifest} is built.
-   */
+  /** The format, log position and files of a snapshot, from which its {@link Manifest} is built. */
   record Contents(int format, TermIndex position, List<ManifestFile> files) {}
 }

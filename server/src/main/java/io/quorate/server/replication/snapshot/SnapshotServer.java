@@ -26,14 +26,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves checkpoints of this node's state to other nodes, from {@code <data>/checkpoints/<id>}.
+ * Serves snapshots of this node's state to other nodes, from {@code <data>/snapshots/<id>}.
  *
- * <p>A checkpoint is retained until its reader closes it, the same node needs a newer one, it has
- * been idle for {@link TransferConfig#idleTimeout}, or the process exits. Checkpoints left by an
+ * <p>A snapshot is retained until its reader closes it, the same node needs a newer one, it has
+ * been idle for {@link TransferConfig#idleTimeout}, or the process exits. Snapshots left by an
  * earlier process are deleted at startup. Thread-safe; the methods block.
  */
-public final class CheckpointServer implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(CheckpointServer.class);
+public final class SnapshotServer implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotServer.class);
   private static final int RETRY_AFTER_MS = 5_000;
 
   /**
@@ -79,7 +79,7 @@ public final class CheckpointServer implements AutoCloseable {
     }
   }
 
-  /** A mirror's download of the checkpoint at a log index. */
+  /** A mirror's download of the snapshot at a log index. */
   public record MirrorDownload(String nodeId, long index) {}
 
   private final Path root;
@@ -96,59 +96,59 @@ public final class CheckpointServer implements AutoCloseable {
    * The snapshots that are kept on disk for download, keyed by ID. Only {@link #open} adds entries,
    * while holding a lock. Any thread may remove entries.
    */
-  private final Map<String, RetainedCheckpoint> retained = new ConcurrentHashMap<>();
+  private final Map<String, RetainedSnapshot> retained = new ConcurrentHashMap<>();
 
-  private final ScheduledExecutorService expiry = NodeThreads.scheduler("checkpoint-expiry");
+  private final ScheduledExecutorService expiry = NodeThreads.scheduler("snapshot-expiry");
 
   /** Whether the server has been closed. No snapshot is created afterward. */
   private volatile boolean closed;
 
   /**
-   * The source of checkpoints for an open group. Reopening the group creates a new instance,
-   * because the tail of its log may have been rolled back.
+   * The source of snapshots for an open group. Reopening the group creates a new instance, because
+   * the tail of its log may have been rolled back.
    *
-   * @param backupFactory the factory for backups, whose successive checkpoints share most of their
+   * @param backupFactory the factory for backups, whose successive snapshots share most of their
    *     files
-   * @param minimumIndex supplies the lowest checkpoint index from which this node's log can
-   *     continue, which is the first log index minus 1
+   * @param minimumIndex supplies the lowest snapshot index from which this node's log can continue,
+   *     which is the first log index minus 1
    * @param fullSyncs receives the progress of downloads by members
    */
   public record Origin(
-      CheckpointFactory factory,
-      CheckpointFactory backupFactory,
+      SnapshotFactory factory,
+      SnapshotFactory backupFactory,
       LongSupplier minimumIndex,
       FullSyncRetention fullSyncs) {
     /** Creates an origin whose log is not retained for full syncs. */
     public Origin(
-        CheckpointFactory factory, CheckpointFactory backupFactory, LongSupplier minimumIndex) {
+        SnapshotFactory factory, SnapshotFactory backupFactory, LongSupplier minimumIndex) {
       this(factory, backupFactory, minimumIndex, new FullSyncRetention(System::nanoTime));
     }
 
-    Origin(CheckpointFactory factory, LongSupplier minimumIndex) {
+    Origin(SnapshotFactory factory, LongSupplier minimumIndex) {
       this(factory, factory, minimumIndex);
     }
   }
 
   /**
-   * Creates a server, and deletes any checkpoints left by an earlier process.
+   * Creates a server, and deletes any snapshots left by an earlier process.
    *
    * @param dataDir the node's data directory, which must be on the same file system as the state
-   *     because checkpoints use hard links
+   *     because snapshots use hard links
    * @param groups looks up a group by ID, and returns empty if this node has no state for it
    */
-  public CheckpointServer(
+  public SnapshotServer(
       Path dataDir, Function<String, Optional<Origin>> groups, TransferConfig config)
       throws IOException {
     this(dataDir, groups, config, System::nanoTime);
   }
 
-  CheckpointServer(
+  SnapshotServer(
       Path dataDir,
       Function<String, Optional<Origin>> groups,
       TransferConfig config,
       LongSupplier nanoTime)
       throws IOException {
-    this.root = dataDir.resolve("checkpoints");
+    this.root = dataDir.resolve("snapshots");
     this.groups = groups;
     this.config = config;
     this.nanoTime = nanoTime;
@@ -174,30 +174,28 @@ public final class CheckpointServer implements AutoCloseable {
     return MIRROR_ID_PREFIX + nodeId;
   }
 
-  /**
-   * Returns whether a checkpoint is retained for a member or a mirror, rather than for a backup.
-   */
+  /** Returns whether a snapshot is retained for a member or a mirror, rather than for a backup. */
   public boolean isRetainedForFullSync(String id) {
-    RetainedCheckpoint checkpoint = retained.get(id);
-    return checkpoint != null && !isForBackup(checkpoint.nodeId);
+    RetainedSnapshot snapshot = retained.get(id);
+    return snapshot != null && !isForBackup(snapshot.nodeId);
   }
 
   /**
-   * Returns the mirror for which a checkpoint is retained, or empty if the checkpoint does not
-   * exist. Throws {@code REFUSED} if it belongs to a member or a backup.
+   * Returns the mirror for which a snapshot is retained, or empty if the snapshot does not exist.
+   * Throws {@code REFUSED} if it belongs to a member or a backup.
    */
   public Optional<MirrorDownload> findForMirror(String id) {
-    RetainedCheckpoint checkpoint = retained.get(id);
-    if (checkpoint == null) {
+    RetainedSnapshot snapshot = retained.get(id);
+    if (snapshot == null) {
       return Optional.empty();
     }
-    if (!checkpoint.nodeId.startsWith(MIRROR_ID_PREFIX)) {
-      throw RequestException.refused("checkpoint " + id + " does not belong to a mirror");
+    if (!snapshot.nodeId.startsWith(MIRROR_ID_PREFIX)) {
+      throw RequestException.refused("snapshot " + id + " does not belong to a mirror");
     }
     return Optional.of(
         new MirrorDownload(
-            checkpoint.nodeId.substring(MIRROR_ID_PREFIX.length()),
-            checkpoint.manifest.position().index()));
+            snapshot.nodeId.substring(MIRROR_ID_PREFIX.length()),
+            snapshot.manifest.position().index()));
   }
 
   /**
@@ -220,10 +218,10 @@ public final class CheckpointServer implements AutoCloseable {
   }
 
   /**
-   * Returns the manifest of a checkpoint (state snapshot) for the given node. The node's previous
-   * checkpoint is reused if the log still contains all entries after it; otherwise a new one is
-   * created. Throws {@code OVERLOADED} if too many checkpoints are retained, and {@code REFUSED} if
-   * the Raft group is not open on this node.
+   * Returns the manifest of a snapshot for the given node. The node's previous snapshot is reused
+   * if the log still contains all entries after it; otherwise a new one is created. Throws {@code
+   * OVERLOADED} if too many snapshots are retained, and {@code REFUSED} if the Raft group is not
+   * open on this node.
    */
   public Manifest open(String group, String nodeId) throws IOException {
     synchronized (slotsOf(nodeId)) {
@@ -245,28 +243,26 @@ public final class CheckpointServer implements AutoCloseable {
             .orElseThrow(
                 () ->
                     RequestException.refused(
-                        "cannot create a checkpoint of group "
+                        "cannot create a snapshot of group "
                             + group
                             + ", which is not open on this node"));
-    Optional<RetainedCheckpoint> previous =
-        retained.values().stream()
-            .filter(checkpoint -> checkpoint.isFor(group, nodeId))
-            .findFirst();
+    Optional<RetainedSnapshot> previous =
+        retained.values().stream().filter(snapshot -> snapshot.isFor(group, nodeId)).findFirst();
     if (previous.isPresent()) {
-      RetainedCheckpoint checkpoint = previous.get();
-      if (checkpoint.isValidFor(origin)) {
+      RetainedSnapshot snapshot = previous.get();
+      if (snapshot.isValidFor(origin)) {
         // A mirror that keeps retrying without reading, such as one whose disk is too small, must
         // not keep the only slot from the other mirrors.
         if (!nodeId.startsWith(MIRROR_ID_PREFIX)) {
-          checkpoint.markUsed(nanoTime.getAsLong());
+          snapshot.markUsed(nanoTime.getAsLong());
         }
-        return checkpoint.manifest;
+        return snapshot.manifest;
       }
-      close(checkpoint.manifest.id());
+      close(snapshot.manifest.id());
     }
     // Delete the requester's previous snapshot, because a node downloads only one at a time. Also
     // delete the snapshots of Raft groups that have been closed.
-    for (RetainedCheckpoint other : List.copyOf(retained.values())) {
+    for (RetainedSnapshot other : List.copyOf(retained.values())) {
       if (other.nodeId.equals(nodeId) || groups.apply(other.groupId).isEmpty()) {
         close(other.manifest.id());
       }
@@ -280,9 +276,9 @@ public final class CheckpointServer implements AutoCloseable {
       return create(group, origin, origin.factory(), nodeId);
     }
     int transfers = retainedFor(members).size();
-    if (transfers >= config.checkpoints()) {
+    if (transfers >= config.snapshots()) {
       throw RequestException.overloaded(
-          RETRY_AFTER_MS, "%d checkpoint transfers are already in progress".formatted(transfers));
+          RETRY_AFTER_MS, "%d snapshot transfers are already in progress".formatted(transfers));
     }
     return create(group, origin, origin.factory(), nodeId);
   }
@@ -291,14 +287,14 @@ public final class CheckpointServer implements AutoCloseable {
     return isForBackup(nodeId) ? backups : nodeId.startsWith(MIRROR_ID_PREFIX) ? mirrors : members;
   }
 
-  private List<RetainedCheckpoint> retainedFor(Slots slots) {
+  private List<RetainedSnapshot> retainedFor(Slots slots) {
     return retained.values().stream()
-        .filter(checkpoint -> slotsOf(checkpoint.nodeId).equals(slots))
+        .filter(snapshot -> slotsOf(snapshot.nodeId).equals(slots))
         .toList();
   }
 
   private void requireUnused(Slots slots, String message) {
-    for (RetainedCheckpoint other : retainedFor(slots)) {
+    for (RetainedSnapshot other : retainedFor(slots)) {
       if (other.idleNanos(nanoTime.getAsLong()) < ABANDONED_AFTER.toNanos()) {
         throw RequestException.overloaded(RETRY_AFTER_MS, message);
       }
@@ -306,12 +302,12 @@ public final class CheckpointServer implements AutoCloseable {
     }
   }
 
-  private Manifest create(String group, Origin origin, CheckpointFactory factory, String nodeId)
+  private Manifest create(String group, Origin origin, SnapshotFactory factory, String nodeId)
       throws IOException {
     String id = UUID.randomUUID().toString();
     Path directory = root.resolve(id);
     try {
-      CheckpointFactory.Contents contents = factory.create(directory, nodeId);
+      SnapshotFactory.Contents contents = factory.create(directory, nodeId);
       var files = new ArrayList<>(contents.files());
       if (!isForBackup(nodeId)) {
         files.addAll(factory.addIndexes(directory, nodeId));
@@ -319,9 +315,9 @@ public final class CheckpointServer implements AutoCloseable {
       Manifest manifest = new Manifest(id, contents.format(), contents.position(), files);
       retained.put(
           id,
-          new RetainedCheckpoint(group, nodeId, manifest, directory, origin, nanoTime.getAsLong()));
+          new RetainedSnapshot(group, nodeId, manifest, directory, origin, nanoTime.getAsLong()));
       LOG.info(
-          "created checkpoint {} at {} for node {}: {} files, {} bytes",
+          "created snapshot {} at {} for node {}: {} files, {} bytes",
           id,
           manifest.position(),
           nodeId,
@@ -335,46 +331,46 @@ public final class CheckpointServer implements AutoCloseable {
   }
 
   /**
-   * Opens a stream of a checkpoint file from the given offset. The caller must close it. Throws
-   * {@code NOT_FOUND} if the checkpoint or the file does not exist, and {@code OVERLOADED} if the
+   * Opens a stream of a snapshot file from the given offset. The caller must close it. Throws
+   * {@code NOT_FOUND} if the snapshot or the file does not exist, and {@code OVERLOADED} if the
    * memory limit allows no more streams.
    */
   public ChunkStream read(String id, String file, long offset) throws IOException {
-    RetainedCheckpoint checkpoint = retained.get(id);
-    if (checkpoint == null) {
+    RetainedSnapshot snapshot = retained.get(id);
+    if (snapshot == null) {
       throw RequestException.notFound(
-          "checkpoint " + id + " does not exist on this node; open a new one");
+          "snapshot " + id + " does not exist on this node; open a new one");
     }
     // Accept only file names that the snapshot's manifest lists, so that a request cannot read any
     // other file on this node.
     ManifestFile found =
-        checkpoint
+        snapshot
             .manifest
             .file(file)
             .orElseThrow(
-                () -> RequestException.notFound("checkpoint " + id + " has no file " + file));
+                () -> RequestException.notFound("snapshot " + id + " has no file " + file));
     if (offset < 0 || offset > found.sizeBytes()) {
       throw RequestException.invalid(
           "%s has %d bytes, but offset %d was requested"
               .formatted(file, found.sizeBytes(), offset));
     }
-    Slots slots = slotsOf(checkpoint.nodeId);
+    Slots slots = slotsOf(snapshot.nodeId);
     Semaphore permits = slots.streams;
     if (!permits.tryAcquire()) {
       throw RequestException.overloaded(
-          RETRY_AFTER_MS, "%d checkpoint files are already being sent".formatted(slots.maxStreams));
+          RETRY_AFTER_MS, "%d snapshot files are already being sent".formatted(slots.maxStreams));
     }
     try {
       return new ChunkReader(
-          checkpoint.directory.resolve(found.name()),
+          snapshot.directory.resolve(found.name()),
           found,
           offset,
           config.sentChunkBytes(),
           rateLimiter,
           sent -> {
-            checkpoint.markUsed(nanoTime.getAsLong());
+            snapshot.markUsed(nanoTime.getAsLong());
             if (slots.equals(members)) {
-              checkpoint.retainLog();
+              snapshot.retainLog();
             }
             bytesSent.addAndGet(sent);
           },
@@ -385,54 +381,52 @@ public final class CheckpointServer implements AutoCloseable {
     }
   }
 
-  /** Deletes a checkpoint if it still exists. Streams that are already open are not affected. */
+  /** Deletes a snapshot if it still exists. Streams that are already open are not affected. */
   public void close(String id) {
-    RetainedCheckpoint checkpoint = retained.remove(id);
-    if (checkpoint != null) {
-      delete(checkpoint.directory);
+    RetainedSnapshot snapshot = retained.remove(id);
+    if (snapshot != null) {
+      delete(snapshot.directory);
     }
   }
 
-  /** Deletes the checkpoints that have been idle for longer than the configured timeout. */
+  /** Deletes the snapshots that have been idle for longer than the configured timeout. */
   void expire() {
     long now = nanoTime.getAsLong();
-    for (RetainedCheckpoint checkpoint : List.copyOf(retained.values())) {
-      if (checkpoint.idleNanos(now) >= config.idleTimeout().toNanos()) {
+    for (RetainedSnapshot snapshot : List.copyOf(retained.values())) {
+      if (snapshot.idleNanos(now) >= config.idleTimeout().toNanos()) {
         LOG.info(
-            "deleting checkpoint {} of node {}: not read for {}",
-            checkpoint.manifest.id(),
-            checkpoint.nodeId,
+            "deleting snapshot {} of node {}: not read for {}",
+            snapshot.manifest.id(),
+            snapshot.nodeId,
             config.idleTimeout());
-        close(checkpoint.manifest.id());
+        close(snapshot.manifest.id());
       }
     }
   }
 
-  /** Returns the number of checkpoints that are currently retained. */
+  /** Returns the number of snapshots that are currently retained. */
   public int retainedCount() {
     return retained.size();
   }
 
-  /** Returns the number of checkpoint bytes sent since this server was created. */
+  /** Returns the number of snapshot bytes sent since this server was created. */
   public long bytesSent() {
     return bytesSent.get();
   }
 
-  /** Waits for checkpoints that are being created, and then deletes all checkpoints. */
+  /** Waits for snapshots that are being created, and then deletes all snapshots. */
   @Override
   public void close() {
     closed = true;
     for (Slots slots : List.of(members, backups, mirrors)) {
       synchronized (slots) {
-        retainedFor(slots).forEach(checkpoint -> close(checkpoint.manifest.id()));
+        retainedFor(slots).forEach(snapshot -> close(snapshot.manifest.id()));
       }
     }
     expiry.shutdownNow();
   }
 
-  /**
-   * Deletes a checkpoint directory. A failure is only logged, because the next startup cleans up.
-   */
+  /** Deletes a snapshot directory. A failure is only logged, because the next startup cleans up. */
   private static void delete(Path directory) {
     try {
       DurableFiles.deleteTree(directory);

@@ -2,19 +2,19 @@ package io.quorate.server.grpc;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.quorate.proto.internal.v1.CheckpointOpenRequest;
-import io.quorate.proto.v1.CheckpointChunk;
-import io.quorate.proto.v1.CheckpointCloseReply;
-import io.quorate.proto.v1.CheckpointCloseRequest;
-import io.quorate.proto.v1.CheckpointManifest;
-import io.quorate.proto.v1.CheckpointReadRequest;
+import io.quorate.proto.internal.v1.SnapshotOpenRequest;
+import io.quorate.proto.v1.SnapshotChunk;
+import io.quorate.proto.v1.SnapshotCloseReply;
+import io.quorate.proto.v1.SnapshotCloseRequest;
+import io.quorate.proto.v1.SnapshotManifest;
+import io.quorate.proto.v1.SnapshotReadRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
-import io.quorate.server.peer.CheckpointCodec;
 import io.quorate.server.peer.Chunk;
 import io.quorate.server.peer.ChunkStream;
+import io.quorate.server.peer.SnapshotCodec;
 import io.quorate.server.peer.SnapshotRpcErrorCodec;
-import io.quorate.server.replication.snapshot.CheckpointServer;
+import io.quorate.server.replication.snapshot.SnapshotServer;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
@@ -26,12 +26,12 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Implements the RPCs with which other nodes open, download and close a snapshot (checkpoint) of
- * this node's data. The calls block on the disk and on slow receivers, so they run on a dedicated
- * pool of {@link #MAX_CALLS} threads. Further calls fail with OVERLOADED. Each download holds one
- * chunk in memory, in addition to gRPC's buffers.
+ * Implements the RPCs with which other nodes open, download and close a snapshot of this node's
+ * data. The calls block on the disk and on slow receivers, so they run on a dedicated pool of
+ * {@link #MAX_CALLS} threads. Further calls fail with OVERLOADED. Each download holds one chunk in
+ * memory, in addition to gRPC's buffers.
  */
-public final class CheckpointEndpoints implements Closeable {
+public final class SnapshotEndpoints implements Closeable {
   /**
    * The maximum number of concurrent snapshot transfer RPCs. A receiving node uses only one stream
    * at a time. The limit leaves room for streams whose receiver has disappeared, and for calls that
@@ -47,11 +47,11 @@ public final class CheckpointEndpoints implements Closeable {
 
   private static final int RETRY_AFTER_MS = 1_000;
 
-  private final CheckpointServer checkpoints;
+  private final SnapshotServer snapshots;
   private final ExecutorService executor;
 
-  public CheckpointEndpoints(CheckpointServer checkpoints) {
-    this.checkpoints = checkpoints;
+  public SnapshotEndpoints(SnapshotServer snapshots) {
+    this.snapshots = snapshots;
     this.executor =
         new ThreadPoolExecutor(
             0,
@@ -59,46 +59,45 @@ public final class CheckpointEndpoints implements Closeable {
             10,
             TimeUnit.SECONDS,
             new SynchronousQueue<>(),
-            NodeThreads.platform().name("checkpoint-send-", 0).factory());
+            NodeThreads.platform().name("snapshot-send-", 0).factory());
   }
 
-  public void open(CheckpointOpenRequest request, StreamObserver<CheckpointManifest> reply) {
+  public void open(SnapshotOpenRequest request, StreamObserver<SnapshotManifest> reply) {
     run(
         reply,
         () -> {
           reply.onNext(
-              CheckpointCodec.toWire(checkpoints.open(request.getGroupId(), request.getNodeId())));
+              SnapshotCodec.toWire(snapshots.open(request.getGroupId(), request.getNodeId())));
           reply.onCompleted();
         });
   }
 
-  public void read(CheckpointReadRequest request, StreamObserver<CheckpointChunk> reply) {
-    ServerCallStreamObserver<CheckpointChunk> call =
-        (ServerCallStreamObserver<CheckpointChunk>) reply;
+  public void read(SnapshotReadRequest request, StreamObserver<SnapshotChunk> reply) {
+    ServerCallStreamObserver<SnapshotChunk> call = (ServerCallStreamObserver<SnapshotChunk>) reply;
     Readiness readiness = new Readiness(call);
     run(
         reply,
         () -> {
           try (ChunkStream chunks =
-              checkpoints.read(request.getCheckpointId(), request.getFile(), request.getOffset())) {
+              snapshots.read(request.getSnapshotId(), request.getFile(), request.getOffset())) {
             while (readiness.await()) {
               Optional<Chunk> chunk = chunks.next();
               if (chunk.isEmpty()) {
                 call.onCompleted();
                 return;
               }
-              call.onNext(CheckpointCodec.toWire(chunk.get()));
+              call.onNext(SnapshotCodec.toWire(chunk.get()));
             }
           }
         });
   }
 
-  public void close(CheckpointCloseRequest request, StreamObserver<CheckpointCloseReply> reply) {
+  public void close(SnapshotCloseRequest request, StreamObserver<SnapshotCloseReply> reply) {
     run(
         reply,
         () -> {
-          checkpoints.close(request.getCheckpointId());
-          reply.onNext(CheckpointCloseReply.getDefaultInstance());
+          snapshots.close(request.getSnapshotId());
+          reply.onNext(SnapshotCloseReply.getDefaultInstance());
           reply.onCompleted();
         });
   }
@@ -131,7 +130,7 @@ public final class CheckpointEndpoints implements Closeable {
       reply.onError(
           SnapshotRpcErrorCodec.toWire(
               RequestException.overloaded(
-                  RETRY_AFTER_MS, "too many concurrent checkpoint calls; retry later")));
+                  RETRY_AFTER_MS, "too many concurrent snapshot calls; retry later")));
     }
   }
 
@@ -165,7 +164,7 @@ public final class CheckpointEndpoints implements Closeable {
           call.onError(
               SnapshotRpcErrorCodec.toWire(
                   RequestException.unavailable(
-                      "the checkpoint receiver read nothing for " + STALL_TIMEOUT)));
+                      "the snapshot receiver read nothing for " + STALL_TIMEOUT)));
           return false;
         }
         TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
