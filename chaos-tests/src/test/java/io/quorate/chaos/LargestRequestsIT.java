@@ -359,12 +359,6 @@ class LargestRequestsIT {
                     .setPageBytes(4 << 20)
                     .build();
             grpc("scan from " + start, OK, read(read -> read.setScan(scan)));
-            run(
-                "streamed scan from " + start,
-                Set.of(OK),
-                client ->
-                    scan(
-                        client, scan.toBuilder().setLimit(start.equals("k") ? 8 : 50_000).build()));
           }
           grpc("list leases", OK, read(read -> read.getLeaseListBuilder()));
           String set = "{\"key\":\"h\",\"value\":\"%s\"}".formatted("\\u0001".repeat(690_000));
@@ -420,15 +414,6 @@ class LargestRequestsIT {
         return outcome(stub.write(request.getWrite()));
       }
       stub.read(request.getRead());
-      return OK;
-    } catch (RuntimeException e) {
-      return outcome(e);
-    }
-  }
-
-  private String scan(int client, ScanRequest request) {
-    try {
-      KvGrpc.newBlockingStub(channels.get(client)).scan(request).forEachRemaining(_ -> {});
       return OK;
     } catch (RuntimeException e) {
       return outcome(e);

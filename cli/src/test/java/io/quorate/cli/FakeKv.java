@@ -177,23 +177,12 @@ final class FakeKv extends KvGrpc.KvImplBase {
     reply.onCompleted();
   }
 
-  @Override
-  public void scan(ScanRequest request, StreamObserver<ScanPage> pages) {
-    var page = page(request);
-    pages.onNext(page);
-    while (!page.getNextPage().isEmpty()) {
-      page = page(request.toBuilder().setPage(page.getNextPage()).build());
-      pages.onNext(page);
-    }
-    pages.onCompleted();
-  }
-
   // The page token is the first key of the next page.
   private ScanPage page(ScanRequest request) {
     var start = request.getPage().isEmpty() ? request.getStart() : request.getPage();
     var all = cluster.store().range(start, request.getEnd());
     var limit = request.getLimit() == 0 ? PAGE_SIZE : Math.min(PAGE_SIZE, request.getLimit());
-    var page = ScanPage.newBuilder().setHeader(responseHeader());
+    var page = ScanPage.newBuilder();
     all.stream()
         .limit(limit)
         .map(kv -> request.getKeysOnly() ? kv.toBuilder().clearValue().build() : kv)

@@ -453,7 +453,7 @@ final class FakeCluster implements AutoCloseable {
         request.getMultiGet().getKeysList().forEach(key -> results.addResults(get(key)));
         reply.setMultiGet(results);
       }
-      case SCAN -> reply.setScan(page(node, request.getScan()));
+      case SCAN -> reply.setScan(page(request.getScan()));
       case LEASE_LIST -> reply.setLeases(leases(request.getLeaseList().getFrom()));
       default -> reply.setGet(get(request.getGet().getKey()));
     }
@@ -490,9 +490,9 @@ final class FakeCluster implements AutoCloseable {
   }
 
   /** Returns a scan page of at most two key-value pairs. The page token is the next key. */
-  private ScanPage page(FakeNode node, ScanRequest scan) {
+  private ScanPage page(ScanRequest scan) {
     var from = scan.getPage().isEmpty() ? scan.getStart() : scan.getPage();
-    var page = ScanPage.newBuilder().setHeader(header(node));
+    var page = ScanPage.newBuilder();
     for (var kv : keys.tailMap(from, true).values()) {
       if (!scan.getEnd().isEmpty()
           && keys.comparator() != null

@@ -128,7 +128,6 @@ final class GrpcSeeds {
     seeds.put(KvGrpc.getStreamMethod(), frames);
     seeds.put(KvGrpc.getWriteMethod(), writes);
     seeds.put(KvGrpc.getReadMethod(), expand("%s", READS));
-    seeds.put(KvGrpc.getScanMethod(), expand("%s", SCAN));
     seeds.put(AuthGrpc.getWhoAmIMethod(), List.of(""));
     seeds.put(AuthGrpc.getGetPolicyMethod(), List.of("timeout_ms: 200"));
     seeds.put(AuthGrpc.getChangePolicyMethod(), expand("change {%s}", POLICY_CHANGES));

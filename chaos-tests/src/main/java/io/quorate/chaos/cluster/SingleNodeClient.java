@@ -8,7 +8,6 @@ import io.quorate.client.Bytes;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.Get;
-import io.quorate.proto.v1.KeyValue;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.Operation;
@@ -16,7 +15,6 @@ import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ResponseHeader;
-import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
@@ -97,18 +95,20 @@ public final class SingleNodeClient implements AutoCloseable {
    */
   public void scan(String prefix, Duration timeout, BiConsumer<String, String> consumer) {
     var start = Bytes.utf8(prefix);
-    stub(timeout)
-        .scan(
-            ScanRequest.newBuilder()
-                .setStart(ByteString.copyFrom(start.toByteArray()))
-                .setEnd(ByteString.copyFrom(start.prefixEnd().toByteArray()))
-                .setOptions(options(Consistency.EVENTUAL, timeout))
-                .build())
-        .forEachRemaining(page -> page.getKvsList().forEach(kv -> emit(kv, consumer)));
-  }
-
-  private static void emit(KeyValue kv, BiConsumer<String, String> consumer) {
-    consumer.accept(kv.getKey().toStringUtf8(), kv.getValue().toStringUtf8());
+    var request = ReadRequest.newBuilder().setOptions(options(Consistency.EVENTUAL, timeout));
+    var scan =
+        request
+            .getScanBuilder()
+            .setStart(ByteString.copyFrom(start.toByteArray()))
+            .setEnd(ByteString.copyFrom(start.prefixEnd().toByteArray()))
+            .setPin(true);
+    var stub = stub(timeout);
+    do {
+      var page = stub.read(request.build()).getScan();
+      page.getKvsList()
+          .forEach(kv -> consumer.accept(kv.getKey().toStringUtf8(), kv.getValue().toStringUtf8()));
+      scan.setPage(page.getNextPage());
+    } while (!scan.getPage().isEmpty());
   }
 
   private static ReadOptions options(Consistency consistency, Duration timeout) {

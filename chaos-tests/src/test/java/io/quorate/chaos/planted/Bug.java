@@ -3,7 +3,6 @@ package io.quorate.chaos.planted;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.ScanRequest;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
@@ -81,11 +80,6 @@ public enum Bug {
     private static ReadReply fresh(ReadReply reply) {
       var header = reply.getHeader().toBuilder().setStalenessMs(0);
       return reply.toBuilder().setHeader(header).build();
-    }
-
-    @Override
-    public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
-      return delegate.scan(request, context);
     }
   }
 }

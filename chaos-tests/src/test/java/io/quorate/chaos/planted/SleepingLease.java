@@ -3,7 +3,6 @@ package io.quorate.chaos.planted;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.ScanRequest;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import java.util.concurrent.CompletableFuture;
@@ -60,10 +59,5 @@ final class SleepingLease implements ReadApi {
               }
               return confirmed;
             });
-  }
-
-  @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
-    return delegate.scan(request, context);
   }
 }

@@ -3,7 +3,6 @@ package io.quorate.chaos.planted;
 import io.quorate.proto.v1.GetResult;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.ScanRequest;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import java.util.concurrent.CompletableFuture;
@@ -35,10 +34,5 @@ final class TornReads implements ReadApi {
     return old == null
         ? reply
         : reply.toBuilder().setMultiGet(results.setResults(last, old)).build();
-  }
-
-  @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
-    return delegate.scan(request, context);
   }
 }

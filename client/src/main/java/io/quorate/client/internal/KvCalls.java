@@ -321,11 +321,10 @@ class KvCalls {
             response -> {
               var reply = response.reply().getRead();
               var found = reply.getScan();
-              var header = reply.hasHeader() ? reply.getHeader() : found.getHeader();
               return new ScanPage(
                   ProtoDecoder.keyValues(found.getKvsList()),
                   PageToken.next(response.connection().node().idOrAddress(), found.getNextPage()),
-                  ProtoDecoder.header(header));
+                  ProtoDecoder.header(reply.getHeader()));
             })
         .whenComplete(
             (found, failure) -> {

@@ -84,8 +84,7 @@ final class SessionTokenTracker {
 
   /** Returns the position of the state that a read saw. */
   static ConsistencyToken position(ReadReply read) {
-    var header = read.hasHeader() ? read.getHeader() : read.getScan().getHeader();
-    return ProtoDecoder.token(header.getToken());
+    return ProtoDecoder.token(read.getHeader().getToken());
   }
 
   private void observeRead(ConsistencyToken token) {

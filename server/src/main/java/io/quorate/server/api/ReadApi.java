@@ -2,8 +2,6 @@ package io.quorate.server.api;
 
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.ScanPage;
-import io.quorate.proto.v1.ScanRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -26,23 +24,5 @@ public interface ReadApi {
   default List<CompletableFuture<ReadReply>> readAll(
       List<ReadRequest> gets, RequestContext context, Executor replyExecutor) {
     return gets.stream().map(get -> read(get, context)).toList();
-  }
-
-  /**
-   * Opens a scan that reads all pages from the same snapshot. The caller fetches the pages one at a
-   * time and must close the scan.
-   */
-  CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context);
-
-  /** A range scan over one pinned snapshot. Not thread-safe. */
-  interface PinnedScan extends AutoCloseable {
-    /**
-     * Returns the next page of scan results. On the last page, the {@code next_page} field is
-     * empty.
-     */
-    ScanPage next();
-
-    @Override
-    void close();
   }
 }

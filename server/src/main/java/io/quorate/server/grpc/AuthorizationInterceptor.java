@@ -57,7 +57,6 @@ record AuthorizationInterceptor(Authorizer authorizer, GrpcErrorMapper errors)
                   KvGrpc.getStreamMethod(),
                   KvGrpc.getWriteMethod(),
                   KvGrpc.getReadMethod(),
-                  KvGrpc.getScanMethod(),
                   WatchGrpc.getWatchMethod()))
           .putAll(
               rule(

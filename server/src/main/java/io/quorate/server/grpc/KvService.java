@@ -12,8 +12,6 @@ import io.grpc.stub.StreamObserver;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.ScanPage;
-import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.ServerFrame;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
@@ -43,28 +41,15 @@ public final class KvService implements NonBlockingService, AutoCloseable {
   private final TopologySource topology;
   private final GrpcErrorMapper errors;
 
-  private final Duration scanIdleTimeout;
   private final Set<KvStream> streams = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
-  /**
-   * Creates the service.
-   *
-   * @param scanIdleTimeout how long a client may stop reading a scan before the scan fails and
-   *     releases its snapshot
-   */
   public KvService(
-      WriteApi writes,
-      ReadApi reads,
-      TopologySource topology,
-      GrpcErrorMapper errors,
-      Duration scanIdleTimeout) {
+      WriteApi writes, ReadApi reads, TopologySource topology, GrpcErrorMapper errors) {
     this.writes = new IdempotencyKeyBinder(writes);
     this.reads = reads;
     this.topology = topology;
     this.errors = errors;
-
-    this.scanIdleTimeout = scanIdleTimeout;
   }
 
   /**
@@ -81,10 +66,7 @@ public final class KvService implements NonBlockingService, AutoCloseable {
                 reply -> new SingleRequestCall<>(reply, errors, this::write)),
             bind(
                 KvGrpc.getReadMethod(),
-                reply -> new SingleRequestCall<>(reply, errors, this::read)),
-            bind(
-                KvGrpc.getScanMethod(),
-                pages -> new SingleRequestCall<>(pages, errors, this::scan)));
+                reply -> new SingleRequestCall<>(reply, errors, this::read)));
     var descriptor =
         ServiceDescriptor.newBuilder(KvGrpc.SERVICE_NAME)
             .setSchemaDescriptor(KvGrpc.getServiceDescriptor().getSchemaDescriptor());
@@ -135,13 +117,6 @@ public final class KvService implements NonBlockingService, AutoCloseable {
     exchange.reply(
         reads.read(
             request, requestContext(request.getOptions().getTimeoutMs(), exchange.memory())));
-  }
-
-  private void scan(ByteString encoded, SingleRequestCall<ScanPage> exchange) {
-    var request =
-        RequestDecoder.decode(encoded, ScanRequest.getDefaultInstance(), exchange.memory());
-    RequestContext context = requestContext(request.getOptions().getTimeoutMs(), exchange.memory());
-    new ScanStream(exchange, errors, scanIdleTimeout).start(() -> reads.scan(request, context));
   }
 
   /**

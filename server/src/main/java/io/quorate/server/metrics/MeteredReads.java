@@ -6,7 +6,6 @@ import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.ScanRequest;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import java.util.ArrayList;
@@ -17,10 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 
-/**
- * Decorates a {@link ReadApi} with one timer for each operation, consistency level and outcome. A
- * streaming scan is timed only until it has been opened.
- */
+/** Decorates a {@link ReadApi} with one timer for each operation, consistency level and outcome. */
 final class MeteredReads implements ReadApi {
   private record Kind(ReadRequest.KindCase operation, Consistency consistency) {}
 
@@ -53,12 +49,6 @@ final class MeteredReads implements ReadApi {
       replies.add(common.time(start, reply));
     }
     return replies;
-  }
-
-  @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
-    return outcomes(ReadRequest.KindCase.SCAN, request.getOptions())
-        .time(() -> reads.scan(request, context));
   }
 
   private OutcomeTimers outcomes(ReadRequest.KindCase operation, ReadOptions options) {

@@ -4,7 +4,6 @@ import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.ScanRequest;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import java.util.List;
@@ -29,12 +28,6 @@ record EventualByDefault(ReadApi reads) implements ReadApi {
       List<ReadRequest> gets, RequestContext context, Executor replyExecutor) {
     return reads.readAll(
         gets.stream().map(EventualByDefault::withOptions).toList(), context, replyExecutor);
-  }
-
-  @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
-    return reads.scan(
-        request.hasOptions() ? request : request.toBuilder().setOptions(EVENTUAL).build(), context);
   }
 
   private static ReadRequest withOptions(ReadRequest request) {

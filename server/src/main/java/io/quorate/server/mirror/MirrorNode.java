@@ -371,8 +371,7 @@ public final class MirrorNode implements ServerNode {
                 decorated.watches()));
     var overGrpc = new AuthorizedKv(authorizer, api, true);
     var overHttp = new AuthorizedKv(authorizer, api, false);
-    var service =
-        new KvService(overGrpc, overGrpc, reporter, errors, config.reads().cursorTimeout());
+    var service = new KvService(overGrpc, overGrpc, reporter, errors);
     grpc.add(service);
     grpc.add(new WatchService(overHttp, errors));
     var locks =

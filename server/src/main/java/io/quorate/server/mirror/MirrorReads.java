@@ -3,7 +3,6 @@ package io.quorate.server.mirror;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.ScanRequest;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
@@ -49,11 +48,6 @@ final class MirrorReads implements ReadApi {
           repeatAfterSwitch(replies.get(i), generation, context, () -> reads.read(get, context)));
     }
     return results;
-  }
-
-  @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
-    return serve(context, () -> reads.scan(request, context));
   }
 
   /** Runs a read unless the mirror has no usable data. */

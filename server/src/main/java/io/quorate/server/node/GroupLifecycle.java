@@ -108,9 +108,7 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
     KvApi api = context.tracing().decorate(group.metered(kvDecorator.apply(group.kv())));
     var overGrpc = new AuthorizedKv(context.authorizer(), api, true);
     var overHttp = new AuthorizedKv(context.authorizer(), api, false);
-    KvService service =
-        new KvService(
-            overGrpc, overGrpc, group.topology(), errors, context.config().reads().cursorTimeout());
+    KvService service = new KvService(overGrpc, overGrpc, group.topology(), errors);
     kvService = service;
     grpc.add(service);
     // The interceptor counts a watch toward the rate limit, like any other call.

@@ -7,8 +7,6 @@ import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.ScanPage;
-import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.WatchRequest;
 import io.quorate.proto.v1.WatchResponse;
 import io.quorate.proto.v1.WriteReply;
@@ -53,7 +51,6 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
           write -> action(write.getOperation().getKindCase()));
   private static final Kind<ReadRequest> READ =
       new Kind<>(PermissionCheck::read, read -> action(read.getKindCase()));
-  private static final Kind<ScanRequest> SCAN = new Kind<>(PermissionCheck::scan, _ -> "scan");
   private static final Kind<WatchRequest> WATCH = new Kind<>(PermissionCheck::watch, _ -> "watch");
 
   /** How often an open watch is checked for an expired token while the policy is unchanged. */
@@ -202,35 +199,6 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
           }
           return checked;
         });
-  }
-
-  @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
-    return this.<ScanRequest, PinnedScan>dispatch(
-            SCAN,
-            List.of(request),
-            context,
-            (_, access) ->
-                List.of(
-                    api.reads()
-                        .scan(request, access.context)
-                        .thenApply(scan -> checkEachPage(scan, request, access))))
-        .getFirst();
-  }
-
-  private PinnedScan checkEachPage(PinnedScan scan, ScanRequest request, Access access) {
-    return new PinnedScan() {
-      @Override
-      public ScanPage next() {
-        recheck(SCAN, request, access);
-        return scan.next();
-      }
-
-      @Override
-      public void close() {
-        scan.close();
-      }
-    };
   }
 
   @Override

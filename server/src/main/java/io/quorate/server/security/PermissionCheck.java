@@ -95,7 +95,7 @@ record PermissionCheck(Identity caller) {
    * Checks a scan. Its page token needs no check, because the read path rejects a token whose
    * position is outside the requested range.
    */
-  boolean scan(ScanRequest scan) {
+  private boolean scan(ScanRequest scan) {
     return range(READ, scan.getStart(), scan.getEnd());
   }
 

@@ -8,7 +8,6 @@ import io.opentelemetry.context.Context;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.TraceContext;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
@@ -105,11 +104,6 @@ record TracedKv(KvApi api, Tracer tracer, boolean startsTraces) implements Write
   public List<CompletableFuture<ReadReply>> readAll(
       List<ReadRequest> gets, RequestContext context, Executor replyExecutor) {
     return traceReads(gets, context, traced -> api.reads().readAll(gets, traced, replyExecutor));
-  }
-
-  @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
-    return api.reads().scan(request, context);
   }
 
   private List<CompletableFuture<ReadReply>> traceReads(

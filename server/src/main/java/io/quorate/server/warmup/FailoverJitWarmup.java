@@ -3,7 +3,6 @@ package io.quorate.server.warmup;
 import io.quorate.command.Entry;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.Topology;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
@@ -279,11 +278,6 @@ public final class FailoverJitWarmup implements AutoCloseable {
 
     @Override
     public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext call) {
-      return none();
-    }
-
-    @Override
-    public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext call) {
       return none();
     }
   }

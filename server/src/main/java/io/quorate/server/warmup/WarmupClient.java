@@ -53,7 +53,7 @@ public final class WarmupClient {
       throws IOException, InterruptedException {
     GrpcErrorMapper errors = new GrpcErrorMapper("warmup");
     GrpcServer server = new GrpcServer("127.0.0.1", 0, MESSAGE_BYTES, errors);
-    KvService kv = new KvService(writes, reads, topology, errors, Duration.ofMinutes(1));
+    KvService kv = new KvService(writes, reads, topology, errors);
     server.add(kv);
     server.start();
     ManagedChannel channel = Dialer.plaintext().dial("127.0.0.1:" + server.port());

@@ -5,11 +5,8 @@ import io.quorate.proto.v1.GetResult;
 import io.quorate.proto.v1.KeyValue;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.ScanPage;
-import io.quorate.proto.v1.ScanRequest;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
-import io.quorate.server.api.RequestException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -17,9 +14,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A fake read API. Every key has a value of {@code valueBytes} bytes, and every scan returns {@code
- * pages} pages of that size. Reads do not complete until the test completes the future {@code
- * gate}.
+ * A fake read API. Every key has a value of {@code valueBytes} bytes. Reads do not complete until
+ * the test completes the future {@code gate}.
  */
 final class FakeReads implements ReadApi {
   final AtomicInteger served = new AtomicInteger();
@@ -27,12 +23,7 @@ final class FakeReads implements ReadApi {
   /** The number of get requests in each batch that this fake has received, in order of arrival. */
   final List<Integer> batchSizes = new CopyOnWriteArrayList<>();
 
-  final AtomicInteger pagesRead = new AtomicInteger();
-  final AtomicInteger pinned = new AtomicInteger();
-  final AtomicInteger unpinned = new AtomicInteger();
   volatile int valueBytes = 10;
-  volatile int pages = 3;
-  volatile int failAtPage = -1;
   volatile CompletableFuture<Void> gate = CompletableFuture.completedFuture(null);
 
   @Override
@@ -52,39 +43,7 @@ final class FakeReads implements ReadApi {
     return ReadApi.super.readAll(gets, context, replyExecutor);
   }
 
-  @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
-    if (request.getLimit() == 7) {
-      throw RequestException.unavailable("no view");
-    }
-    pinned.incrementAndGet();
-    return CompletableFuture.completedFuture(new Pages());
-  }
-
   private ByteString value() {
     return ByteString.copyFrom(new byte[valueBytes]);
-  }
-
-  private final class Pages implements PinnedScan {
-    private int page;
-
-    @Override
-    public ScanPage next() {
-      if (page == failAtPage) {
-        throw RequestException.corrupt("page " + page);
-      }
-      page++;
-      pagesRead.incrementAndGet();
-      return ScanPage.newBuilder()
-          .addKvs(KeyValue.newBuilder().setValue(value()))
-          .setNextPage(page < pages ? ByteString.copyFromUtf8("p" + page) : ByteString.EMPTY)
-          .build();
-    }
-
-    @Override
-    public void close() {
-      pinned.decrementAndGet();
-      unpinned.incrementAndGet();
-    }
   }
 }

@@ -8,25 +8,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.ClientCallStreamObserver;
-import io.grpc.stub.ClientResponseObserver;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.ScanPage;
-import io.quorate.proto.v1.ScanRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import java.time.Duration;
-import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Tests the unary calls and Scan of the Kv service over a real connection. */
+/** Tests the unary calls of the Kv service over a real connection. */
 class KvServiceTest {
   @Test
   void servesWritesAndReads() {
@@ -111,122 +104,6 @@ class KvServiceTest {
                   .remaining()
                   .compareTo(Duration.ofMillis(300))
               < 0);
-    }
-  }
-
-  @Test
-  void aScanStreamsItsPagesAndReleasesItsSnapshot() {
-    try (TestGrpcServer server = new TestGrpcServer()) {
-      Iterator<ScanPage> pages = server.blocking().scan(ScanRequest.getDefaultInstance());
-      int count = 0;
-      while (pages.hasNext()) {
-        pages.next();
-        count++;
-      }
-      assertEquals(3, count);
-      await().until(() -> server.reads.pinned.get() == 0);
-    }
-  }
-
-  @Test
-  void aFailedScanReportsTheErrorAndReleasesItsSnapshot() {
-    try (TestGrpcServer server = new TestGrpcServer()) {
-      server.reads.failAtPage = 1;
-      Iterator<ScanPage> pages = server.blocking().scan(ScanRequest.getDefaultInstance());
-      pages.next();
-      assertEquals(
-          ErrorCode.DATA_CORRUPT, code(assertThrows(StatusRuntimeException.class, pages::next)));
-      await().until(() -> server.reads.pinned.get() == 0);
-      Iterator<ScanPage> rejected =
-          server.blocking().scan(ScanRequest.newBuilder().setLimit(7).build());
-      assertEquals(
-          ErrorCode.UNAVAILABLE, code(assertThrows(StatusRuntimeException.class, rejected::next)));
-    }
-  }
-
-  @Test
-  void buffersFewPagesForASlowReader() {
-    try (TestGrpcServer server = new TestGrpcServer()) {
-      server.reads.valueBytes = 100_000;
-      server.reads.pages = 100;
-      SlowReader reader = scan(server);
-      reader.requests().request(1);
-      await().until(() -> reader.pages.get() == 1);
-      await()
-          .during(Duration.ofMillis(300))
-          .atMost(Duration.ofSeconds(20))
-          .until(() -> server.reads.pagesRead.get() <= 8);
-      reader.requests().request(1_000);
-      await().atMost(Duration.ofSeconds(20)).until(() -> reader.completed);
-      assertEquals(100, reader.pages.get());
-    }
-  }
-
-  @Test
-  void aStalledScanExpiresAndReleasesItsSnapshot() {
-    try (TestGrpcServer server = new TestGrpcServer(Duration.ofMillis(300))) {
-      server.reads.valueBytes = 1_000_000;
-      server.reads.pages = 100;
-      SlowReader reader = scan(server);
-      await().until(() -> server.reads.unpinned.get() == 1);
-      reader.requests().request(1_000);
-      await().until(() -> reader.failure != null);
-      assertEquals(ErrorCode.PAGE_EXPIRED, code(java.util.Objects.requireNonNull(reader.failure)));
-    }
-  }
-
-  @Test
-  void aCanceledScanReleasesItsSnapshot() {
-    try (TestGrpcServer server = new TestGrpcServer()) {
-      server.reads.valueBytes = 1_000_000;
-      server.reads.pages = 100;
-      SlowReader reader = scan(server);
-      reader.requests().request(1);
-      await().until(() -> reader.pages.get() == 1);
-      reader.requests().cancel("gone", null);
-      await().until(() -> server.reads.pinned.get() == 0);
-    }
-  }
-
-  private static ErrorCode code(Throwable failure) {
-    return GrpcErrorMapper.fromStatus(failure).error().getCode();
-  }
-
-  private static SlowReader scan(TestGrpcServer server) {
-    SlowReader reader = new SlowReader();
-    KvGrpc.newStub(server.channel).scan(ScanRequest.getDefaultInstance(), reader);
-    return reader;
-  }
-
-  private static final class SlowReader implements ClientResponseObserver<ScanRequest, ScanPage> {
-    final AtomicInteger pages = new AtomicInteger();
-    volatile boolean completed;
-    volatile @Nullable Throwable failure;
-    private volatile @Nullable ClientCallStreamObserver<ScanRequest> requests;
-
-    ClientCallStreamObserver<ScanRequest> requests() {
-      return java.util.Objects.requireNonNull(requests);
-    }
-
-    @Override
-    public void beforeStart(ClientCallStreamObserver<ScanRequest> requests) {
-      requests.disableAutoRequestWithInitial(0);
-      this.requests = requests;
-    }
-
-    @Override
-    public void onNext(ScanPage page) {
-      pages.incrementAndGet();
-    }
-
-    @Override
-    public void onError(Throwable cause) {
-      failure = cause;
-    }
-
-    @Override
-    public void onCompleted() {
-      completed = true;
     }
   }
 }

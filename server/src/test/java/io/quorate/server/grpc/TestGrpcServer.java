@@ -42,11 +42,7 @@ final class TestGrpcServer implements AutoCloseable {
   final ManagedChannel channel;
 
   TestGrpcServer() {
-    this(Duration.ofMinutes(1));
-  }
-
-  TestGrpcServer(Duration scanIdleTimeout) {
-    kv = new KvService(writes, reads, topology, errors, scanIdleTimeout);
+    kv = new KvService(writes, reads, topology, errors);
     grpcServer.add(kv);
     grpcServer.start();
     channel =

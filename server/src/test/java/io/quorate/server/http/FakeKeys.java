@@ -13,7 +13,6 @@ import io.quorate.proto.v1.PutResult;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ResponseHeader;
-import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.ReadApi;
@@ -100,10 +99,5 @@ final class FakeKeys implements WriteApi, ReadApi {
             .setGet(result)
             .setHeader(ResponseHeader.newBuilder().setNode("n1"))
             .build());
-  }
-
-  @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
-    throw new AssertionError("not used");
   }
 }

@@ -193,24 +193,20 @@ class MetricsTest {
             .build();
     ReadApi reads =
         metrics.metered(
-            new ReadApi() {
-              @Override
-              public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext call) {
-                return CompletableFuture.completedFuture(reply);
-              }
-
-              @Override
-              public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext call) {
-                return CompletableFuture.failedFuture(RequestException.unavailable("no"));
-              }
-            });
+            (ReadApi)
+                (request, _) ->
+                    request.hasScan()
+                        ? CompletableFuture.failedFuture(RequestException.unavailable("no"))
+                        : CompletableFuture.completedFuture(reply));
     ReadRequest eventual =
         ReadRequest.newBuilder()
             .setGet(Get.getDefaultInstance())
             .setOptions(ReadOptions.newBuilder().setConsistency(Consistency.EVENTUAL))
             .build();
     assertSame(reply, reads.read(eventual, CONTEXT).join());
-    var _ = reads.scan(ScanRequest.getDefaultInstance(), CONTEXT);
+    var _ =
+        reads.read(
+            ReadRequest.newBuilder().setScan(ScanRequest.getDefaultInstance()).build(), CONTEXT);
     assertSample(
         "quorate_read_seconds_count{cluster=\"shop\",consistency=\"eventual\",node=\"n1\",operation=\"get\",outcome=\"ok\"}",
         "1");

@@ -107,8 +107,6 @@ final class AccessCases {
     read("lease_get { lease_id: $LEASE }", WRITE_KEYS);
     read("lease_list {}", WRITE_KEYS);
     read("list_changes {}", ADMIN_CLUSTER);
-    add(KvGrpc.getScanMethod(), "start: 'a/' end: 'a0'", OK, READ_KEYS);
-    add(KvGrpc.getScanMethod(), "", OK, ADMIN_CLUSTER);
     add(WatchGrpc.getWatchMethod(), "key: 'a/k' snapshot {}", OK, READ_KEYS);
     add(WatchGrpc.getWatchMethod(), "prefix: 'a/' keys_only: true", OK, READ_KEYS);
     add(WatchGrpc.getWatchMethod(), "prefix: 'a'", OK, ADMIN_CLUSTER);

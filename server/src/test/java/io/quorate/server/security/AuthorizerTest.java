@@ -21,8 +21,6 @@ import io.quorate.proto.v1.ListCollections;
 import io.quorate.proto.v1.Permission;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.ScanPage;
-import io.quorate.proto.v1.ScanRequest;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Credentials;
 import io.quorate.server.api.Deadline;
@@ -142,23 +140,17 @@ class AuthorizerTest {
   }
 
   @Test
-  void checksReadsAndScansAgainAfterThePolicyChanges() {
+  void checksReadsAgainAfterThePolicyChanges() {
     var pending = new CompletableFuture<ReadReply>();
     AuthorizedKv kv = protect(_ -> pending);
     var get = ReadRequest.newBuilder().setGet(Get.newBuilder().setKey(bytes("a"))).build();
     var replies =
         List.of(
             kv.read(get, context()), kv.readAll(List.of(get), context(), Runnable::run).getFirst());
-    try (var scan =
-        kv.scan(ScanRequest.newBuilder().setStart(bytes("a")).setEnd(bytes("b")).build(), context())
-            .join()) {
-      scan.next();
 
-      policy = Optional.of(POLICY.toBuilder().clearRoles().build());
-      pending.complete(ReadReply.getDefaultInstance());
+    policy = Optional.of(POLICY.toBuilder().clearRoles().build());
+    pending.complete(ReadReply.getDefaultInstance());
 
-      assertThrows(RequestException.class, scan::next);
-    }
     for (var reply : replies) {
       assertEquals(
           ErrorCode.PERMISSION_DENIED,
@@ -230,28 +222,10 @@ class AuthorizerTest {
   }
 
   private AuthorizedKv protect(Function<ReadRequest, CompletableFuture<ReadReply>> replies) {
-    class Reads implements ReadApi, ReadApi.PinnedScan {
-      @Override
-      public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext context) {
-        return replies.apply(request);
-      }
-
-      @Override
-      public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
-        return CompletableFuture.completedFuture(this);
-      }
-
-      @Override
-      public ScanPage next() {
-        return ScanPage.getDefaultInstance();
-      }
-
-      @Override
-      public void close() {}
-    }
+    ReadApi reads = (request, _) -> replies.apply(request);
     return new AuthorizedKv(
         authorizer,
-        new KvApi((_, _, _) -> List.of(), new Reads(), (_, _) -> new CompletableFuture<>()),
+        new KvApi((_, _, _) -> List.of(), reads, (_, _) -> new CompletableFuture<>()),
         true);
   }
 

@@ -5,7 +5,6 @@ import io.quorate.proto.v1.ListCollections;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ReadApi;
@@ -82,10 +81,5 @@ public record EmbeddingReads(ReadApi reads, Embedders embedders) implements Read
   public List<CompletableFuture<ReadReply>> readAll(
       List<ReadRequest> gets, RequestContext context, Executor replyExecutor) {
     return reads.readAll(gets, context, replyExecutor);
-  }
-
-  @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
-    return reads.scan(request, context);
   }
 }

@@ -45,14 +45,6 @@ final class ReadErrorMapper {
             failure -> CompletableFuture.failedFuture(toRequestException(failure)));
   }
 
-  <T> T translate(Supplier<T> read) {
-    try {
-      return read.get();
-    } catch (RuntimeException e) {
-      throw toRequestException(e);
-    }
-  }
-
   RequestException toRequestException(Throwable failure) {
     Throwable cause = ExceptionCauses.of(failure);
     return switch (cause) {

@@ -268,23 +268,6 @@ public final class ReadService implements ReadApi, AutoCloseable {
     return batch.futures();
   }
 
-  @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext call) {
-    return failures.guard(
-        () -> {
-          if (!request.getPage().isEmpty()) {
-            throw RequestException.invalid(
-                "a streaming scan does not accept a page token; use a read request to continue from"
-                    + " one");
-          }
-          return serve(
-              request.getOptions(),
-              call,
-              new FirstPageScan.OfStream(
-                  ScanRange.of(source.groupId(), request), cursors, failures, call.memory()));
-        });
-  }
-
   /**
    * Serves {@link ReadSource#forwardPage} for another member, which has authorized the request and
    * checks the client's access again before it responds.
@@ -303,7 +286,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
       return serve(
           options,
           call,
-          new FirstPageScan.OfRead(range, range.start(), request.getPin(), cursors, call.memory()));
+          new FirstPageScan(range, range.start(), request.getPin(), cursors, call.memory()));
     }
     PageToken token = PageToken.decode(request.getPage(), range);
     if (token.isPinned() && !token.node().equals(source.nodeId())) {
@@ -325,8 +308,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
         : serve(
             options,
             call,
-            new FirstPageScan.OfRead(
-                range, token.resume(), request.getPin(), cursors, call.memory()));
+            new FirstPageScan(range, token.resume(), request.getPin(), cursors, call.memory()));
   }
 
   private static ReadReply pinnedPage(

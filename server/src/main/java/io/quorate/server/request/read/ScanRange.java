@@ -19,8 +19,7 @@ import java.security.NoSuchAlgorithmException;
  *
  * @param group the UUID of the group whose keys are scanned
  * @param end the exclusive upper bound; empty means no upper bound
- * @param limit the maximum number of records per page ({@code Kv.Read}) or in total ({@code
- *     Kv.Scan}); 0 means no limit
+ * @param limit the maximum number of records per page; 0 means no limit
  * @param pageBytes the target size of a page's keys and values; the record that reaches this size
  *     is still included
  */
@@ -79,14 +78,10 @@ record ScanRange(String group, Bytes start, Bytes end, int limit, int pageBytes,
   }
 
   RangeScanPage read(StateView view, Bytes from) {
-    return read(view, from, limit);
-  }
-
-  RangeScanPage read(StateView view, Bytes from, int maxRecords) {
     if (!end.isEmpty() && from.compareTo(end) >= 0) {
       return new RangeScanPage(java.util.List.of(), Bytes.EMPTY);
     }
-    int records = maxRecords == 0 ? MAX_PAGE_RECORDS : Math.min(maxRecords, MAX_PAGE_RECORDS);
+    int records = limit == 0 ? MAX_PAGE_RECORDS : Math.min(limit, MAX_PAGE_RECORDS);
     return view.scan(from, end, records, pageBytes, keysOnly);
   }
 

@@ -2,7 +2,6 @@ package io.quorate.server.request.read;
 
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.WatchRequest;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
@@ -32,11 +31,6 @@ public final class WitnessReadRejector implements ReadApi, WatchApi {
 
   @Override
   public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext call) {
-    return reject();
-  }
-
-  @Override
-  public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext call) {
     return reject();
   }
 

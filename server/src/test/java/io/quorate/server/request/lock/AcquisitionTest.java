@@ -10,7 +10,6 @@ import io.quorate.proto.v1.KeyValue;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.TransactionOperation;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
@@ -72,11 +71,6 @@ class AcquisitionTest {
       var reply = ReadReply.newBuilder();
       reply.getMultiGetBuilder().addResults(found()).addResults(GetResult.getDefaultInstance());
       return CompletableFuture.completedFuture(reply.build());
-    }
-
-    @Override
-    public CompletableFuture<PinnedScan> scan(ScanRequest request, RequestContext context) {
-      throw new UnsupportedOperationException();
     }
 
     @Override

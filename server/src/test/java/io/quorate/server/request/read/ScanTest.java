@@ -2,7 +2,6 @@ package io.quorate.server.request.read;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -15,7 +14,6 @@ import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ScanPage;
 import io.quorate.proto.v1.ScanRequest;
 import io.quorate.server.api.RequestContext;
-import io.quorate.server.api.RequestException;
 import io.quorate.server.peer.FakeGroup;
 import io.quorate.server.peer.FakePeerTransport;
 import io.quorate.server.raft.LeaderChangeNotifier;
@@ -87,8 +85,7 @@ class ScanTest {
   private static ScanRequest.Builder range(String start, String end) {
     return ScanRequest.newBuilder()
         .setStart(ByteString.copyFromUtf8(start))
-        .setEnd(ByteString.copyFromUtf8(end))
-        .setOptions(EVENTUAL);
+        .setEnd(ByteString.copyFromUtf8(end));
   }
 
   private CompletableFuture<ReadReply> read(ScanRequest.Builder scan) {
@@ -303,50 +300,5 @@ class ScanTest {
     pinnedPage();
     assertEquals(ErrorCode.PAGE_EXPIRED, pageError(pages.get(1)));
     read(scan.setPage(pages.getFirst())).join();
-  }
-
-  @Test
-  void aStreamedScanReadsOneSnapshotAndStopsAtItsLimit() {
-    var scan = service.scan(range("", "").setPageBytes(5).setLimit(5).build(), context).join();
-    replica.put(1, 11, "k3", "changed");
-    ScanPage first = scan.next();
-    assertEquals(List.of("k0", "k1"), keys(first.getKvsList()));
-    assertEquals("local", first.getHeader().getMethod());
-    assertEquals(List.of("v2", "v3"), values(scan.next().getKvsList()));
-    ScanPage last = scan.next();
-    assertEquals(List.of("k4"), keys(last.getKvsList()));
-    assertTrue(last.getNextPage().isEmpty());
-    assertEquals(0, service.pinnedScans());
-    assertThrows(IllegalStateException.class, scan::next);
-  }
-
-  @Test
-  void aBrokenStreamResumesFromItsLastToken() {
-    ByteString next;
-    try (var scan = service.scan(range("", "").setPageBytes(5).build(), context).join()) {
-      next = scan.next().getNextPage();
-      assertEquals(1, service.pinnedScans());
-    }
-    assertEquals(0, service.pinnedScans());
-    assertEquals(
-        "k2",
-        keys(read(range("", "").setLimit(1).setPage(next)).join().getScan().getKvsList())
-            .getFirst());
-  }
-
-  @Test
-  void anIdleStreamedScanExpires() {
-    try (var scan = service.scan(range("", "").setPageBytes(5).build(), context).join()) {
-      scan.next();
-      nanos.addAndGet(LIMITS.idleTimeout().toNanos());
-      RequestException expired = assertThrows(RequestException.class, scan::next);
-      assertEquals(ErrorCode.PAGE_EXPIRED, expired.error().getCode());
-    }
-  }
-
-  @Test
-  void aStreamedScanRejectsAPageToken() {
-    var request = range("", "").setPage(pinnedPage()).build();
-    assertEquals(ErrorCode.INVALID_ARGUMENT, Failures.of(service.scan(request, context)).getCode());
   }
 }
