@@ -39,7 +39,7 @@ public final class RouteTable {
                 RouteTable.class.getClassLoader(),
                 new Class<?>[] {NodeHealth.class},
                 (_, _, _) -> null);
-    try (var server = new HttpServer(config, null, null, health, null, null, null)) {
+    try (var server = new HttpServer(config, null, health, null)) {
       return server.routes().stream()
           .filter(route -> route.kind() != Route.Kind.UNVERSIONED)
           .map(RouteTable::row)

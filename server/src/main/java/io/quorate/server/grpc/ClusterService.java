@@ -189,9 +189,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   public void promoteReplica(PromotionRequest request, StreamObserver<PromotionReply> reply) {
     replies.send(
         reply,
-        () ->
-            CompletableFuture.completedFuture(
-                node.promotions().apply(request, CallerInterceptor.caller())));
+        () -> CompletableFuture.completedFuture(node.promote(request, CallerInterceptor.caller())));
   }
 
   @Override
@@ -203,7 +201,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             throw RequestException.invalid("a mode change requires a mode");
           }
           return CompletableFuture.completedFuture(
-              node.promotions().apply(request, CallerInterceptor.caller()));
+              node.promote(request, CallerInterceptor.caller()));
         });
   }
 
@@ -212,17 +210,14 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     replies.send(
         reply,
         () ->
-            CompletableFuture.completedFuture(
-                node.rollbacks().apply(request, CallerInterceptor.caller())));
+            CompletableFuture.completedFuture(node.rollbacks(request, CallerInterceptor.caller())));
   }
 
   @Override
   public void resync(ResyncRequest request, StreamObserver<ResyncReply> reply) {
     replies.send(
         reply,
-        () ->
-            CompletableFuture.completedFuture(
-                node.resyncs().apply(request, CallerInterceptor.caller())));
+        () -> CompletableFuture.completedFuture(node.resync(request, CallerInterceptor.caller())));
   }
 
   @Override
@@ -232,7 +227,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         reply,
         () ->
             CompletableFuture.completedFuture(
-                node.mirrorPromotions().apply(request, CallerInterceptor.caller())));
+                node.promoteMirror(request, CallerInterceptor.caller())));
   }
 
   @Override
@@ -242,8 +237,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         reply,
         () -> {
           try {
-            String message =
-                node.configurator().apply(ReplicationSettingsMapper.toJson(settings)).message();
+            String message = node.configure(ReplicationSettingsMapper.toJson(settings)).message();
             return CompletableFuture.completedFuture(
                 ReplicationConfigured.newBuilder().setMessage(message).build());
           } catch (ConfigException e) {

@@ -80,7 +80,7 @@ record AdminCalls(Supplier<ClusterApi> cluster, NodeHandlers handlers, Supplier<
 
   CompletableFuture<PromotionReply> promote(
       PromotionRequest.Builder request, RequestContext context) {
-    return run(() -> handlers.promotions().apply(request.build(), context.caller()));
+    return run(() -> handlers.promote(request.build(), context.caller()));
   }
 
   /** Replaces the alias {@code _local} with the ID of this node. */

@@ -40,24 +40,12 @@ public final class HttpServer implements AutoCloseable {
   private volatile @Nullable Supplier<CompletableFuture<ReloadResult>> reloader;
   private volatile @Nullable BackupApi backups;
 
-  /**
-   * Creates the server without binding its port.
-   *
-   * @param unavailableReason the supplier of the error message while the replication group is not
-   *     running
-   * @param metrics the supplier of the metrics in the Prometheus text format
-   * @param status the supplier of this node's status
-   */
+  /** Creates the server without binding its port. */
   public HttpServer(
-      HttpConfig config,
-      GrpcErrorMapper errors,
-      Supplier<String> unavailableReason,
-      NodeHealth health,
-      Supplier<String> metrics,
-      Supplier<NodeStatus> status,
-      NodeHandlers handlers) {
+      HttpConfig config, GrpcErrorMapper errors, NodeHealth health, NodeHandlers handlers) {
     this.config = config;
-    this.group = new KvAndClusterApiHolder(unavailableReason);
+    this.group = new KvAndClusterApiHolder(health::notServingMessage);
+    Supplier<NodeStatus> status = health::status;
     routes.addAll(
         List.of(
             Route.simpleGet(
@@ -65,7 +53,7 @@ public final class HttpServer implements AutoCloseable {
                 "/metrics",
                 "returns metrics in the Prometheus text format",
                 String.class,
-                metrics),
+                health::metrics),
             probe(
                 "/livez",
                 "liveness probe: returns 200 unless the process needs a restart",

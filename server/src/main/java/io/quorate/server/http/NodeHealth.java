@@ -1,10 +1,11 @@
 package io.quorate.server.http;
 
+import io.quorate.proto.v1.NodeStatus;
 import java.util.Optional;
 
 /**
- * Reports the node's health to the HTTP probes. The methods are called for every probe, must be
- * thread-safe, and may block briefly.
+ * Reports the node's health, status and metrics, even while it serves no clients. The methods must
+ * be thread-safe, and may block briefly.
  */
 public interface NodeHealth {
   /**
@@ -22,4 +23,12 @@ public interface NodeHealth {
    * confirmed leader or a full disk. Returns empty if the write could be committed.
    */
   Optional<String> notWritableReason();
+
+  /** Returns the error message for the requests that arrive while the node is not serving. */
+  String notServingMessage();
+
+  NodeStatus status();
+
+  /** Returns the metrics in the Prometheus text format. */
+  String metrics();
 }

@@ -167,7 +167,7 @@ record NodeRoutes(AdminCalls admin) {
 
   private CompletableFuture<ResyncReply> resync(String node, ResyncRequest request, ApiCall call) {
     return admin.onNode(
-        node, call, () -> admin.handlers().resyncs().apply(request, call.context().caller()));
+        node, call, () -> admin.handlers().resync(request, call.context().caller()));
   }
 
   private CompletableFuture<ResyncReply> stageBackup(StageBackup request, ApiCall call) {
@@ -190,7 +190,7 @@ record NodeRoutes(AdminCalls admin) {
     return admin.onNodeOrForward(
         node,
         call,
-        () -> admin.handlers().rollbacks().apply(request, call.context().caller()),
+        () -> admin.handlers().rollbacks(request, call.context().caller()),
         (api, member, context) -> api.memberRollbacks(member, request, context));
   }
 
@@ -238,6 +238,6 @@ record NodeRoutes(AdminCalls admin) {
     return admin.onNode(
         request.node,
         call,
-        () -> admin.handlers().mirrorPromotions().apply(promotion, call.context().caller()));
+        () -> admin.handlers().promoteMirror(promotion, call.context().caller()));
   }
 }

@@ -114,7 +114,7 @@ record ReplicationRoutes(HttpConfig config, AdminCalls admin) {
           @Nullable Long reconnectInterval) {
     ReplicationSettingsStore.Reply save(NodeHandlers handlers) {
       try {
-        return handlers.configurator().apply(Json.toText(this));
+        return handlers.configure(Json.toText(this));
       } catch (ConfigException e) {
         throw HttpException.invalid(String.valueOf(e.getMessage()));
       }

@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.quorate.engine.Engine;
+import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.WriteApi;
 import io.quorate.server.raft.Consensus;
@@ -218,6 +219,11 @@ public final class Metrics implements AutoCloseable {
   public void entryProposed(int operations, long bytes) {
     entryOperations.record(operations);
     entryBytes.record((double) bytes);
+  }
+
+  /** Wraps the API so that its reads and writes are timed and counted. */
+  public KvApi metered(KvApi api) {
+    return new KvApi(metered(api.writes()), metered(api.reads()), api.watches());
   }
 
   /** Wraps the write API so that writes are timed and counted by operation and outcome. */

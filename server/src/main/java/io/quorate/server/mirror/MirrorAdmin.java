@@ -12,6 +12,12 @@ import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.OkToStopReply;
+import io.quorate.proto.v1.PromoteMirrorReply;
+import io.quorate.proto.v1.PromoteMirrorRequest;
+import io.quorate.proto.v1.PromotionReply;
+import io.quorate.proto.v1.PromotionRequest;
+import io.quorate.proto.v1.ResyncReply;
+import io.quorate.proto.v1.ResyncRequest;
 import io.quorate.proto.v1.RollbackReply;
 import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.proto.v1.ScrubReport;
@@ -27,47 +33,47 @@ import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.cluster.ClusterRegistry;
+import io.quorate.server.cluster.StateMachineClusterRegistry;
 import io.quorate.server.cluster.admin.ActivityService;
 import io.quorate.server.cluster.admin.AuthAdmin;
 import io.quorate.server.cluster.election.ElectionRecorder;
+import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.metrics.ActivityHistory;
+import io.quorate.server.rpc.NodeHandlers;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.CommandText;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
-import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
  * Serves the administrative calls on a mirror. A mirror reports status, elections, its own activity
- * and the access control policy. It refuses everything else, because its certificate may not change
- * the cluster.
+ * and rollbacks, and the access control policy, and it can be promoted. It refuses everything else,
+ * because its certificate may not change the cluster.
  */
-final class MirrorAdmin implements ClusterApi, AuthApi {
-  private final String name;
-  private final MirrorSource source;
+final class MirrorAdmin implements ClusterApi, AuthApi, NodeHandlers {
+  private final MirrorContext mirror;
   private final MirrorStatusReporter reporter;
-  private final ClusterRegistry registry;
+  private final MirrorSource source;
+  private final MirrorReads reads;
+  private final MirrorPromoter promoter;
   private final ActivityHistory activity;
-  private final Supplier<NodeStatus> localStatus;
-  private final Function<RequestContext, CompletableFuture<AuthPolicy>> policy;
+  private final Authorizer authorizer;
 
   MirrorAdmin(
-      String name,
+      MirrorContext mirror,
       MirrorSource source,
-      MirrorStatusReporter reporter,
-      ClusterRegistry registry,
+      MirrorReads reads,
+      MirrorPromoter promoter,
       ActivityHistory activity,
-      Supplier<NodeStatus> localStatus,
-      Function<RequestContext, CompletableFuture<AuthPolicy>> policy) {
-    this.name = name;
+      Authorizer authorizer) {
+    this.mirror = mirror;
+    this.reporter = mirror.reporter();
     this.source = source;
-    this.reporter = reporter;
-    this.registry = registry;
+    this.reads = reads;
+    this.promoter = promoter;
     this.activity = activity;
-    this.localStatus = localStatus;
-    this.policy = policy;
+    this.authorizer = authorizer;
   }
 
   @Override
@@ -86,12 +92,13 @@ final class MirrorAdmin implements ClusterApi, AuthApi {
 
   @Override
   public CompletableFuture<NodeStatus> localStatus(StatusRequest request, RequestContext context) {
-    return CompletableFuture.completedFuture(localStatus.get());
+    return CompletableFuture.completedFuture(reporter.status());
   }
 
   @Override
   public CompletableFuture<ElectionList> elections(
       ElectionsRequest request, RequestContext context) {
+    var registry = new StateMachineClusterRegistry(mirror.state().local()::view);
     return CompletableFuture.completedFuture(ElectionRecorder.list(registry, request.getLimit()));
   }
 
@@ -105,21 +112,35 @@ final class MirrorAdmin implements ClusterApi, AuthApi {
 
   @Override
   public CompletableFuture<AuthPolicy> policy(RequestContext call) {
-    return policy.apply(call).thenApply(AuthAdmin::withoutHashes);
+    return reads.authPolicy(call).thenApply(AuthAdmin::withoutHashes);
   }
 
-  /** Returns a handler that refuses every request, because only a member can serve it. */
-  <Q, R> BiFunction<Q, Caller, R> refusing() {
-    return (_, _) -> {
-      throw refusal();
-    };
+  @Override
+  public RollbackReply rollbacks(RollbackRequest request, Caller caller) {
+    return mirror.rollbacks().handle(request, caller, authorizer);
   }
 
-  RequestException refusal() {
+  @Override
+  public PromoteMirrorReply promoteMirror(PromoteMirrorRequest request, Caller caller) {
+    if (!request.getDryRun()) {
+      authorizer.confirm(
+          caller,
+          CommandText.of(
+              "mirror",
+              "promote",
+              mirror.config().grpcAddress(),
+              request.getAcceptLoss() ? "--accept-loss" : "",
+              request.getForce() ? "--force" : ""));
+    }
+    return promoter.promote(request);
+  }
+
+  private RequestException refusal() {
     String leader = source.topology().getLeader();
     return RequestException.refused(
         "%s is a mirror, not a member of the cluster; send this request to a member%s"
-            .formatted(name, leader.isEmpty() ? "" : ", such as " + leader));
+            .formatted(
+                mirror.config().node().name(), leader.isEmpty() ? "" : ", such as " + leader));
   }
 
   @Override
@@ -185,6 +206,21 @@ final class MirrorAdmin implements ClusterApi, AuthApi {
 
   @Override
   public CompletableFuture<ScrubReport> scrub(ScrubRequest request, RequestContext context) {
+    throw refusal();
+  }
+
+  @Override
+  public ReplicationSettingsStore.Reply configure(String json) {
+    throw refusal();
+  }
+
+  @Override
+  public PromotionReply promote(PromotionRequest request, Caller caller) {
+    throw refusal();
+  }
+
+  @Override
+  public ResyncReply resync(ResyncRequest request, Caller caller) {
     throw refusal();
   }
 }

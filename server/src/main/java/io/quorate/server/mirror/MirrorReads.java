@@ -1,5 +1,6 @@
 package io.quorate.server.mirror;
 
+import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
@@ -7,6 +8,7 @@ import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.request.read.ReadService;
 import io.quorate.server.rpc.AsyncCalls;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,9 +23,9 @@ import java.util.function.Supplier;
  */
 final class MirrorReads implements ReadApi {
   private final MirrorState state;
-  private final ReadApi reads;
+  private final ReadService reads;
 
-  MirrorReads(MirrorState state, ReadApi reads) {
+  MirrorReads(MirrorState state, ReadService reads) {
     this.state = state;
     this.reads = reads;
   }
@@ -48,6 +50,10 @@ final class MirrorReads implements ReadApi {
           repeatAfterSwitch(replies.get(i), generation, context, () -> reads.read(get, context)));
     }
     return results;
+  }
+
+  CompletableFuture<AuthPolicy> authPolicy(RequestContext context) {
+    return serve(context, () -> reads.authPolicy(context));
   }
 
   /** Runs a read unless the mirror has no usable data. */

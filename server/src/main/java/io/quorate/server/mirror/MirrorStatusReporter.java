@@ -23,9 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Supplier;
 
 /** Reports a mirror's status, health and topology from local information. Thread-safe. */
 final class MirrorStatusReporter implements NodeHealth, TopologySource {
@@ -33,17 +31,13 @@ final class MirrorStatusReporter implements NodeHealth, TopologySource {
   static final String DISCONNECTED = "disconnected";
   static final String DIVERGED = "diverged";
 
-  /** Completes with a description of the error if a fatal error halts this node. */
-  final CompletableFuture<String> fatalError = new CompletableFuture<>();
-
   private final NodeConfig config;
   private final String nodeId;
   private final MirrorState state;
   private final MirrorTracker descendants;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
-  private final Supplier<MirrorSource> source;
+  private final MirrorNode node;
   private volatile boolean started;
-  private volatile boolean stopping;
 
   @GuardedBy("this")
   private Topology announced = Topology.getDefaultInstance();
@@ -53,47 +47,41 @@ final class MirrorStatusReporter implements NodeHealth, TopologySource {
       String nodeId,
       MirrorState state,
       MirrorTracker descendants,
-      Supplier<MirrorSource> source) {
+      MirrorNode node) {
     this.config = config;
     this.nodeId = nodeId;
     this.state = state;
     this.descendants = descendants;
-    this.source = source;
+    this.node = node;
   }
 
   void markStarted() {
     started = true;
   }
 
-  void markStopping() {
-    stopping = true;
-  }
-
-  boolean isStopping() {
-    return stopping;
-  }
-
   /** Returns why client requests are not accepted yet, or no longer. */
   Optional<String> closedReason() {
+    boolean stopping = node.isStopping();
     if (stopping || !started) {
       return Optional.of(stopping ? "shutting down" : "starting");
     }
     return notLiveReason();
   }
 
-  String notServingMessage() {
+  @Override
+  public String notServingMessage() {
     return config.node().name() + " is not serving: " + closedReason().orElse("starting");
   }
 
   @Override
   public Optional<String> notLiveReason() {
-    return fatalError.isDone() ? Optional.of(fatalError.join()) : Optional.empty();
+    return node.fatalError();
   }
 
   @Override
   public Optional<String> notReadyReason() {
     var status = MirrorStatus.newBuilder();
-    source.get().describe(status);
+    node.source().describe(status);
     String cause = status.getReason();
     return obstacle()
         .map(reason -> cause.isEmpty() || reason.contains(cause) ? reason : reason + "; " + cause);
@@ -105,7 +93,7 @@ final class MirrorStatusReporter implements NodeHealth, TopologySource {
   }
 
   private Optional<String> staleReason() {
-    if (!source.get().confirmsReads()) {
+    if (!node.source().confirmsReads()) {
       return Optional.empty();
     }
     ConfirmedReadIndex point = state.confirmation();
@@ -122,7 +110,7 @@ final class MirrorStatusReporter implements NodeHealth, TopologySource {
 
   @Override
   public Optional<String> notWritableReason() {
-    return Optional.of(source.get().readOnlyError().error().getMessage());
+    return Optional.of(node.source().readOnlyError().error().getMessage());
   }
 
   MirrorStatus mirror() {
@@ -145,15 +133,20 @@ final class MirrorStatusReporter implements NodeHealth, TopologySource {
     }
     status.setTerm(applied.term()).setAppliedIndex(Math.max(0, applied.index()));
     state.stalenessMs().ifPresent(status::setStalenessMs);
-    source.get().describe(status);
+    node.source().describe(status);
     notLiveReason().ifPresent(reason -> status.setState(MirrorReports.HALTED).setReason(reason));
     return status.build();
   }
 
-  /** Returns the node's status without the fields of the transport and of log shipping. */
-  NodeStatus.Builder node() {
+  @Override
+  public String metrics() {
+    return node.metrics();
+  }
+
+  @Override
+  public NodeStatus status() {
     MirrorStatus mirror = mirror();
-    Topology topology = source.get().topology();
+    Topology topology = node.source().topology();
     var status =
         NodeStatus.newBuilder()
             .setId(mirror.getName())
@@ -181,7 +174,7 @@ final class MirrorStatusReporter implements NodeHealth, TopologySource {
             .setMirror(mirror)
             .addAllMirrors(descendants.mirrors());
     topology.getNodesList().stream()
-        .filter(node -> node.getAddress().equals(topology.getLeader()))
+        .filter(it -> it.getAddress().equals(topology.getLeader()))
         .forEach(leader -> status.setLeader(leader.getName()));
     state.local().query(Engine::timeMs).ifPresent(status::setTimeMs);
     state.local().query(state.local().keyCounter()::keys).ifPresent(status::setKeys);
@@ -190,7 +183,7 @@ final class MirrorStatusReporter implements NodeHealth, TopologySource {
         .query(Engine::stats)
         .ifPresent(
             stats -> status.setDataBytes(stats.diskBytes()).setOperations(stats.nextChange() - 1));
-    return status;
+    return node.completeStatus(status);
   }
 
   private static NodeState nodeState(MirrorStatus mirror) {
@@ -230,10 +223,10 @@ final class MirrorStatusReporter implements NodeHealth, TopologySource {
 
   @Override
   public Topology current() {
-    Topology upstream = source.get().topology();
+    Topology upstream = node.source().topology();
     var mirrors = new TreeMap<String, TopologyNode>();
-    upstream.getMirrorsList().forEach(node -> mirrors.put(node.getId(), node));
-    descendants.topology().forEach(node -> mirrors.put(node.getId(), node));
+    upstream.getMirrorsList().forEach(it -> mirrors.put(it.getId(), it));
+    descendants.topology().forEach(it -> mirrors.put(it.getId(), it));
     mirrors.put(nodeId, MirrorReports.toTopologyNode(mirror()));
     return upstream.toBuilder()
         .setSupportsRevisions(true)

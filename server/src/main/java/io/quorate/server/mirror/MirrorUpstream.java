@@ -42,7 +42,7 @@ record MirrorUpstream(
         .setGroupId(context.state().groupId())
         .addAllPath(above.get().map(UpstreamInfo::getPathList).orElse(List.of()))
         .addPath(context.self())
-        .setTopology(context.topology().get())
+        .setTopology(context.reporter().current())
         .build();
   }
 

@@ -139,7 +139,7 @@ final class UpstreamSelector {
 
   private List<String> alternatives(String current, boolean stale) {
     Set<String> below =
-        context.descendants().get().stream()
+        context.descendants().mirrors().stream()
             .filter(MirrorReports::isReachable)
             .map(MirrorStatus::getAddress)
             .collect(Collectors.toSet());

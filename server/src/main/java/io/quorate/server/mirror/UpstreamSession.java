@@ -144,7 +144,7 @@ final class UpstreamSession {
     return TailStart.newBuilder()
         .setCluster(context.config().cluster())
         .setGroupId(context.state().groupId())
-        .setMirror(context.status().get())
+        .setMirror(context.reporter().mirror())
         .build();
   }
 
@@ -252,8 +252,8 @@ final class UpstreamSession {
       reportedNanos = System.nanoTime();
       var progress =
           TailProgress.newBuilder()
-              .setMirror(context.status().get())
-              .addAllDescendants(context.descendants().get());
+              .setMirror(context.reporter().mirror())
+              .addAllDescendants(context.descendants().mirrors());
       tail.send(TailRequest.newBuilder().setProgress(progress).build());
     }
     boolean stale = freshUntil.isPast();

@@ -1,8 +1,8 @@
 package io.quorate.server.node;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.proto.v1.GroupIdentity;
-import io.quorate.proto.v1.NodeStatus;
+import io.quorate.server.api.AuthApi;
+import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.GroupIdentities;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestException;
@@ -16,18 +16,11 @@ import io.quorate.server.cluster.bootstrap.BootstrapState;
 import io.quorate.server.cluster.bootstrap.DiscoveryService;
 import io.quorate.server.cluster.bootstrap.DuplicateIdentityCheck;
 import io.quorate.server.concurrent.CloseableStack;
-import io.quorate.server.concurrent.FatalErrorHandler;
-import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.IntendedRole;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.grpc.GrpcServer;
-import io.quorate.server.grpc.LogShippingService;
 import io.quorate.server.grpc.NodeService;
 import io.quorate.server.grpc.SnapshotEndpoints;
-import io.quorate.server.grpc.SnapshotService;
-import io.quorate.server.http.HttpConfig;
-import io.quorate.server.http.HttpServer;
 import io.quorate.server.node.group.Group;
 import io.quorate.server.node.group.GroupManager;
 import io.quorate.server.node.group.GroupPromotionParticipant;
@@ -43,19 +36,15 @@ import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.rpc.Dialer;
 import io.quorate.server.rpc.GroupScopedChannels;
-import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.rpc.NativeTransport;
 import io.quorate.server.rpc.NodeChannels;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.PeerVerifier;
-import io.quorate.server.security.PolicyConfirmation;
-import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.shipping.LogShipper;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.disk.DiskSpace;
 import io.quorate.server.storage.disk.DiskSpaceMonitor;
 import io.quorate.server.storage.state.AuthPolicyStore;
-import io.quorate.server.tracing.Tracing;
 import io.quorate.server.warmup.FailoverJitWarmup;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
@@ -71,25 +60,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A Quorate node, which owns the data directory, the network ports and the replication group.
+ * A member of a cluster, which owns the data directory, the ports and the replication group.
  *
  * <p>A node starts in two steps. It first opens the gRPC port and responds to Hello requests, so
  * that the members can discover each other. Once its group is known, it opens the {@link Group}.
  */
-public final class Node implements ServerNode {
+public final class Node extends AbstractNode {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
   private static final Duration READINESS_INTERVAL = Duration.ofMillis(250);
   private static final Duration DIRECTORY_CHECK_INTERVAL = Duration.ofSeconds(2);
 
-  private final NodeConfig config;
   private final UnaryOperator<KvApi> kvDecorator;
-  private final CloseableStack resources = new CloseableStack();
-  private final FatalErrorHandler fatalErrors = new FatalErrorHandler(this::halt);
-  private final TransportSecurity security;
   private final Authorizer authorizer;
-  private final Tracing tracing;
   private final NodeProfile profile;
-  private final DataDirectory directory;
   private final AuthPolicyStore policies;
   private final DiscoveryService hello;
   private final NodeService nodes;
@@ -99,18 +82,13 @@ public final class Node implements ServerNode {
   private final GroupManager groups = new GroupManager();
   private final SnapshotServer snapshots;
   private final DiskSpaceMonitor disk;
-  private final GrpcErrorMapper errors;
-  private final GrpcServer grpc;
-  private final HttpServer http;
+  private final NodeServers servers;
   private final Bootstrap bootstrap;
   private final NodeServingState serving;
   private final NodeAdmin admin;
   private final BackupScheduler backups;
   private final Archiver archiver;
   private volatile @Nullable FailoverJitWarmup warmUp;
-
-  @GuardedBy("this")
-  private boolean stopped;
 
   /**
    * Locks the data directory and creates the node's components without opening any port.
@@ -126,15 +104,9 @@ public final class Node implements ServerNode {
    * client reads and writes.
    */
   public Node(NodeConfig config, UnaryOperator<KvApi> kvDecorator) throws IOException {
-    config.warnings().forEach(LOG::warn);
+    super(config);
     try (var _ = fatalErrors.enter()) {
-      this.config = config;
       this.kvDecorator = kvDecorator;
-      this.security = NodeComponents.loadCertificates(config);
-      this.tracing = resources.add(Tracing.start(config, Version.TEXT));
-      this.directory =
-          resources.add(
-              DataDirectory.open(config.node().dataDir(), config.cluster(), config.node().name()));
       directory.requireNoMirrorData();
       this.policies = new AuthPolicyStore(directory::authPolicyFile, security.mode().acceptsTls());
       this.profile = NodeProfile.of(config, intendedRole(config, directory), Version.TEXT);
@@ -143,19 +115,11 @@ public final class Node implements ServerNode {
       this.channels = resources.add(new NodeChannels(Dialer.of(security)));
       this.helloClient = new GrpcHelloClient(channels::to);
       this.bootstrap = new Bootstrap(profile, directory, bootstrapState, helloClient);
-      this.authorizer =
-          NodeComponents.authorizer(
-              config,
-              policies,
-              new PolicyConfirmation(
-                  config, security, () -> member().authApi(), () -> member().clusterApi()),
-              resources);
-      this.serving = new NodeServingState(profile, directory, bootstrap, security, authorizer);
-      this.peers =
-          new PeerVerifier(
-              security, new KnownMembers(profile, directory, serving), authorizer::deniedPeer);
+      this.authorizer = startAuthorizer(policies);
+      this.disk = resources.add(DiskSpaceMonitor.start(config));
+      this.serving = new NodeServingState(this, profile, bootstrap, authorizer, disk);
+      this.peers = new PeerVerifier(security, serving::knownMembers, authorizer::deniedPeer);
       Path dataDir = config.node().dataDir();
-      this.disk = resources.add(NodeComponents.diskMonitor(config));
       this.snapshots =
           resources.add(new SnapshotServer(dataDir, groups::snapshots, TransferConfig.of(config)));
       SnapshotEndpoints snapshotEndpoints = resources.add(new SnapshotEndpoints(snapshots));
@@ -167,27 +131,11 @@ public final class Node implements ServerNode {
               group -> groups.find(group).map(Group::peerDispatcher),
               admin::onPromotionRequest,
               bootstrapState::onPeerConnected);
-      this.errors = new GrpcErrorMapper(profile.name());
-      this.grpc =
-          NodeComponents.grpcServer(
-              config, errors, serving::notServingMessage, security, authorizer);
-      grpc.add(nodes.verifiedBy(peers, errors));
-      grpc.add(resources.add(new SnapshotService(snapshots)));
-      grpc.add(
-          resources
-              .add(new LogShippingService(this::shipper, snapshots, errors))
-              .verifiedBy(peers));
-      this.http =
-          new HttpServer(
-              HttpConfig.of(config, security, authorizer),
-              errors,
-              serving::notServingMessage,
-              serving,
-              () -> serving.metrics() + NodeComponents.nodeMetrics(config, serving, disk, security),
-              serving::status,
-              admin.handlers());
+      this.servers = new NodeServers(this, authorizer, serving, admin);
+      servers.grpc.add(nodes.verifiedBy(peers, servers.errors));
+      servers.serveCopies(snapshots, this::shipper, peers);
       this.backups = new BackupScheduler(config.backup(), snapshots, serving::backupTurn);
-      http.enableBackups(new ManualBackups(backups, serving::status));
+      servers.http.enableBackups(new ManualBackups(backups, serving::status));
       this.archiver =
           new Archiver(
               config.backup(),
@@ -196,15 +144,14 @@ public final class Node implements ServerNode {
               backups,
               InstantSource.system());
     } catch (IOException | RuntimeException e) {
-      // Release the data directory, so that an embedding application can try again.
       resources.close();
       throw e;
     }
   }
 
   @Override
-  public TransportSecurity security() {
-    return security;
+  protected NodeServers servers() {
+    return servers;
   }
 
   /**
@@ -215,7 +162,7 @@ public final class Node implements ServerNode {
   public void listen() throws IOException {
     NativeTransport.warning().ifPresent(LOG::warn);
     RaftPortCheck.check(config.listen());
-    NodeComponents.listen(grpc, config, security, resources);
+    servers.startGrpc();
   }
 
   /**
@@ -233,14 +180,7 @@ public final class Node implements ServerNode {
 
   private void joinAndServe() throws IOException, InterruptedException {
     bootstrap.onListening(config.membership().bootstrapDelay());
-    http.start();
-    resources.add(
-        () -> {
-          // Keep the HTTP port open after a fatal error, so that /livez can report the reason.
-          if (!serving.fatalError.isDone()) {
-            http.close();
-          }
-        });
+    servers.startHttp();
     admin.hooks.start();
     String halted = serving.retiredReason().orElse(null);
     if (halted != null) {
@@ -261,10 +201,7 @@ public final class Node implements ServerNode {
     openGroup(ratis);
     LOG.info("{} is up: gRPC {}, HTTP {}", profile.name(), profile.grpc(), profile.http());
     resources.add(
-        new PeriodicTask(
-            "quorate-readiness",
-            READINESS_INTERVAL,
-            () -> grpc.setServing(notReadyReason().isEmpty())));
+        new PeriodicTask("quorate-readiness", READINESS_INTERVAL, servers::refreshHealth));
     resources.add(
         new PeriodicTask(
             "quorate-directory-check",
@@ -303,25 +240,22 @@ public final class Node implements ServerNode {
             hello,
             TransferConfig.of(config),
             admin.rollbacks,
-            snapshots::bytesSent,
-            backups::status,
+            snapshots,
+            backups,
             archiver,
             new LongAdder(),
             this::retire);
-    GroupLifecycle lifecycle =
-        new GroupLifecycle(context, groups, grpc, http, nodes, errors, kvDecorator, admin);
+    GroupLifecycle lifecycle = new GroupLifecycle(context, groups, servers, nodes, kvDecorator);
     // Close the watcher that follows promotions only after the Raft groups are closed, because its
     // thread may be blocked waiting for a group to open.
     CloseableStack watcherResources = resources.add(new CloseableStack());
     resources.add(groups);
     resources.add(lifecycle);
     serving.track(lifecycle);
-    grpc.add(
-        admin.clusterService(
-            () -> {
-              throw RequestException.unavailable(serving.notServingMessage());
-            },
-            errors));
+    servers.serveCluster(
+        () -> {
+          throw RequestException.unavailable(serving.notServingMessage());
+        });
     EpochWatcher watcher =
         admin.enterLatestEpoch(
             new GroupPromotionParticipant(config, directory, groups, lifecycle),
@@ -362,33 +296,21 @@ public final class Node implements ServerNode {
     return reason;
   }
 
-  /**
-   * Stops serving permanently. The node still reports its identity and the reason why it stopped.
-   */
-  private void retire(String cause) {
+  @Override
+  protected void retire(String cause) {
     serving.markRetired(cause);
-    grpc.suspend();
-    http.suspend();
+    super.retire(cause);
     serving.open().ifPresent(running -> running.retire(cause));
   }
 
-  /**
-   * Halts the node after a fatal error. Everything is stopped except the HTTP port, which reports
-   * the reason until the node is closed.
-   */
-  private void halt(String reason) {
-    if (serving.fatalError.complete(reason)) {
-      retire(reason);
-      // Stop on a new thread, because the failing thread may hold locks, or shutdown may have to
-      // wait for that thread to exit.
-      NodeThreads.platform().name("quorate-halt").start(this::stop);
-    }
+  @Override
+  public AuthApi authApi() {
+    return member().authApi();
   }
 
   @Override
-  public void ownProcess(Runnable onFatalError) {
-    Thread.setDefaultUncaughtExceptionHandler(fatalErrors);
-    var _ = serving.fatalError.thenRun(onFatalError);
+  public ClusterApi clusterApi() {
+    return member().clusterApi();
   }
 
   private Group member() {
@@ -415,63 +337,23 @@ public final class Node implements ServerNode {
   }
 
   @Override
-  public NodeStatus status() {
-    return serving.status();
-  }
-
-  @Override
-  public Optional<String> notReadyReason() {
-    return serving.notReadyReason();
-  }
-
-  @Override
   public Optional<String> retiredReason() {
     return serving.retiredReason();
   }
 
+  /** Transfers leadership if this node is the leader. */
   @Override
-  public boolean isStopping() {
-    return serving.isStopping();
-  }
-
-  /**
-   * Transfers leadership if this node is the leader, then closes all components in reverse order of
-   * creation.
-   */
-  @Override
-  public void close() {
-    serving.markStopping();
-    stop();
-    if (serving.fatalError.isDone()) {
-      http.close();
-    }
-  }
-
-  /**
-   * Stops the node exactly once, on a halt or on close. A concurrent caller blocks until the node
-   * has stopped.
-   */
-  private synchronized void stop() {
-    if (stopped) {
-      return;
-    }
-    stopped = true;
-    fatalErrors.close();
+  protected void beforeStop() {
     FailoverJitWarmup runningWarmUp = warmUp;
     if (runningWarmUp != null) {
       runningWarmUp.cancel();
     }
-    try {
-      serving
-          .group()
-          .ifPresent(
-              running -> {
-                running.transferLeadership(config.election().transferTimeout());
-                grpc.setServing(false);
-              });
-    } finally {
-      resources.close();
-    }
-    LOG.info("{} has stopped", profile.name());
+    serving
+        .group()
+        .ifPresent(
+            running -> {
+              running.transferLeadership(config.election().transferTimeout());
+              servers.grpc.setServing(false);
+            });
   }
 }

@@ -6,12 +6,14 @@ import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.LeaderSelection;
 import io.quorate.proto.v1.PromoteMirrorReply;
+import io.quorate.proto.v1.PromoteMirrorRequest;
 import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.proto.v1.ResyncReply;
 import io.quorate.proto.v1.ResyncRequest;
+import io.quorate.proto.v1.RollbackReply;
+import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.server.api.Caller;
-import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
@@ -22,7 +24,6 @@ import io.quorate.server.concurrent.BlockingWaits;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.ReplicationSettingsStore;
-import io.quorate.server.grpc.ClusterService;
 import io.quorate.server.node.group.Group;
 import io.quorate.server.peer.PromotionClient;
 import io.quorate.server.raft.GroupSpec;
@@ -31,7 +32,6 @@ import io.quorate.server.replication.promotion.PromotionAcceptor;
 import io.quorate.server.replication.promotion.PromotionCoordinator;
 import io.quorate.server.replication.promotion.PromotionParticipant;
 import io.quorate.server.replication.rollback.RollbackStore;
-import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.rpc.NodeHandlers;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.CommandText;
@@ -40,7 +40,6 @@ import io.quorate.server.storage.datadir.MirrorPromotionFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,14 +50,14 @@ import org.slf4j.LoggerFactory;
  * These requests promote a node, resync this node's data, or access rolled-back writes and
  * replication settings. Thread-safe.
  */
-final class NodeAdmin {
+final class NodeAdmin implements NodeHandlers {
   private static final Logger LOG = LoggerFactory.getLogger(NodeAdmin.class);
   private static final Duration MODE_CHANGE_TIMEOUT = Duration.ofSeconds(1);
 
   final RollbackStore rollbacks;
-  final ReplicationSettingsStore configurator;
   final LeadershipHooks hooks;
 
+  private final ReplicationSettingsStore configurator;
   private final NodeProfile profile;
   private final DataDirectory directory;
   private final NodeServingState serving;
@@ -80,7 +79,7 @@ final class NodeAdmin {
     this.serving = serving;
     this.rollbacks = new RollbackStore(directory.directory().resolve("rollback"), profile.name());
     this.configurator = new ReplicationSettingsStore(config, serving::role);
-    this.resync = resources.add(new ResyncTask(serving::member, directory, config));
+    this.resync = resources.add(new ResyncTask(serving, directory, config));
     this.hooks =
         resources.add(
             new LeadershipHooks(
@@ -137,24 +136,18 @@ final class NodeAdmin {
         serving::isFinished);
   }
 
-  /**
-   * Creates the gRPC Cluster service. Requests that this class does not handle itself are passed to
-   * {@code api}.
-   */
-  ClusterService clusterService(Supplier<ClusterApi> api, GrpcErrorMapper errors) {
-    return new ClusterService(api, handlers(), errors);
+  @Override
+  public ReplicationSettingsStore.Reply configure(String json) {
+    return configurator.configure(json);
   }
 
-  NodeHandlers handlers() {
-    return new NodeHandlers(
-        configurator::configure,
-        this::promote,
-        NodeComponents.rollbackHandler(rollbacks, authorizer),
-        this::resync,
-        (_, _) -> mirrorPromotion());
+  @Override
+  public RollbackReply rollbacks(RollbackRequest request, Caller caller) {
+    return rollbacks.handle(request, caller, authorizer);
   }
 
-  private PromotionReply promote(PromotionRequest request, Caller caller) {
+  @Override
+  public PromotionReply promote(PromotionRequest request, Caller caller) {
     if (request.getDryRun() && !request.getMode().isEmpty()) {
       throw RequestException.invalid("a mode change does not support a dry run");
     }
@@ -224,7 +217,8 @@ final class NodeAdmin {
   }
 
   /** Answers a retry of the promotion that made this node a member, and refuses other requests. */
-  private PromoteMirrorReply mirrorPromotion() {
+  @Override
+  public PromoteMirrorReply promoteMirror(PromoteMirrorRequest request, Caller caller) {
     String groupId = directory.enteredGroup().map(GroupSpec::groupId).orElse("");
     try {
       return MirrorPromotionFile.read(directory.directory())
@@ -239,7 +233,8 @@ final class NodeAdmin {
     }
   }
 
-  private ResyncReply resync(ResyncRequest request, Caller caller) {
+  @Override
+  public ResyncReply resync(ResyncRequest request, Caller caller) {
     PromotionAcceptor acceptor = promotionAcceptor;
     if (acceptor == null || serving.retiredReason().isPresent()) {
       throw RequestException.unavailable(serving.waitingFor());

@@ -13,13 +13,13 @@ import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.replication.promotion.EpochWatcher;
 import io.quorate.server.security.Authorizer;
-import io.quorate.server.security.TransportSecurity;
+import io.quorate.server.security.PeerVerifier;
 import io.quorate.server.storage.datadir.DataDirectory;
+import io.quorate.server.storage.disk.DiskSpaceMonitor;
 import java.io.IOException;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -32,32 +32,31 @@ import org.jspecify.annotations.Nullable;
  * startup. Thread-safe.
  */
 final class NodeServingState implements NodeHealth {
-  /** A future that completes with a description of the error if a fatal error halts this node. */
-  final CompletableFuture<String> fatalError = new CompletableFuture<>();
-
+  private final AbstractNode node;
   private final NodeProfile profile;
   private final DataDirectory directory;
-  private final TransportSecurity security;
+  private final Bootstrap bootstrap;
   private final Authorizer authorizer;
-  private volatile Supplier<Optional<Group>> group = Optional::empty;
-  private volatile Supplier<@Nullable String> startupObstacle;
-  private volatile boolean stopping;
+  private final DiskSpaceMonitor disk;
+  private volatile @Nullable GroupLifecycle lifecycle;
+  private volatile @Nullable EpochWatcher watcher;
 
   /** The reason why this node has permanently stopped serving, or null if it has not. */
   private volatile @Nullable String retiredReason;
 
   NodeServingState(
+      AbstractNode node,
       NodeProfile profile,
-      DataDirectory directory,
       Bootstrap bootstrap,
-      TransportSecurity security,
-      Authorizer authorizer)
+      Authorizer authorizer,
+      DiskSpaceMonitor disk)
       throws IOException {
+    this.node = node;
     this.profile = profile;
-    this.directory = directory;
-    this.security = security;
+    this.directory = node.directory;
+    this.bootstrap = bootstrap;
     this.authorizer = authorizer;
-    this.startupObstacle = bootstrap::reason;
+    this.disk = disk;
     this.retiredReason = directory.haltReason().orElse(null);
   }
 
@@ -66,7 +65,7 @@ final class NodeServingState implements NodeHealth {
    * and health are derived.
    */
   void track(GroupLifecycle lifecycle) {
-    group = lifecycle::current;
+    this.lifecycle = lifecycle;
   }
 
   /**
@@ -75,28 +74,20 @@ final class NodeServingState implements NodeHealth {
    * not open.
    */
   void track(EpochWatcher watcher) {
-    startupObstacle = watcher::failureReason;
+    this.watcher = watcher;
   }
 
   void markRetired(String reason) {
     retiredReason = reason;
   }
 
-  void markStopping() {
-    stopping = true;
-  }
-
   Optional<String> retiredReason() {
     return Optional.ofNullable(retiredReason);
   }
 
-  boolean isStopping() {
-    return stopping;
-  }
-
   /** Returns whether this node is shutting down or has permanently stopped serving. */
   boolean isFinished() {
-    return stopping || retiredReason != null;
+    return node.isStopping() || retiredReason != null;
   }
 
   /**
@@ -104,7 +95,8 @@ final class NodeServingState implements NodeHealth {
    * halted on a fatal error.
    */
   Optional<Group> group() {
-    return group.get();
+    GroupLifecycle tracked = lifecycle;
+    return tracked == null ? Optional.empty() : tracked.current();
   }
 
   /**
@@ -112,7 +104,7 @@ final class NodeServingState implements NodeHealth {
    * unsafe to use.
    */
   Optional<Group> open() {
-    return fatalError.isDone() ? Optional.empty() : group();
+    return node.fatalError().isPresent() ? Optional.empty() : group();
   }
 
   /**
@@ -128,8 +120,9 @@ final class NodeServingState implements NodeHealth {
    * the cluster.
    */
   String waitingFor() {
+    EpochWatcher tracked = watcher;
     return withDialFailures(
-        Stream.of(retiredReason, startupObstacle.get())
+        Stream.of(retiredReason, tracked == null ? bootstrap.reason() : tracked.failureReason())
             .filter(cause -> cause != null && !cause.isEmpty())
             .findFirst()
             .orElse("starting"));
@@ -137,7 +130,7 @@ final class NodeServingState implements NodeHealth {
 
   /** Appends the TLS errors that keep this node from reaching others, unless it has retired. */
   private String withDialFailures(String reason) {
-    return security
+    return node.security
         .dialFailures()
         .describe()
         .filter(_ -> retiredReason == null)
@@ -145,8 +138,11 @@ final class NodeServingState implements NodeHealth {
         .orElse(reason);
   }
 
-  String notServingMessage() {
-    return profile.name() + " is not serving: " + (stopping ? "shutting down" : waitingFor());
+  @Override
+  public String notServingMessage() {
+    return profile.name()
+        + " is not serving: "
+        + (node.isStopping() ? "shutting down" : waitingFor());
   }
 
   /**
@@ -155,9 +151,7 @@ final class NodeServingState implements NodeHealth {
    */
   @Override
   public Optional<String> notLiveReason() {
-    return fatalError.isDone()
-        ? Optional.of(fatalError.join())
-        : member().flatMap(Group::notLiveReason);
+    return node.fatalError().or(() -> member().flatMap(Group::notLiveReason));
   }
 
   @Override
@@ -172,11 +166,13 @@ final class NodeServingState implements NodeHealth {
     return member().map(Group::notWritableReason).orElseGet(() -> Optional.of(waitingFor()));
   }
 
-  String metrics() {
-    return open().map(Group::metrics).orElse("");
+  @Override
+  public String metrics() {
+    return open().map(Group::metrics).orElse("") + node.nodeMetrics(disk);
   }
 
-  NodeStatus status() {
+  @Override
+  public NodeStatus status() {
     Group running = member().orElse(null);
     return running == null
         ? NodeStatus.newBuilder()
@@ -187,9 +183,29 @@ final class NodeServingState implements NodeHealth {
             .setState(state())
             .setReason(waitingFor())
             .setVersion(profile.version())
-            .setSecurity(security.status().setAuthEnforced(authorizer.isEnforced()))
+            .setSecurity(node.security.status().setAuthEnforced(authorizer.isEnforced()))
             .build()
         : running.status();
+  }
+
+  /**
+   * Lists the members against which the certificates of other nodes are checked. They come from the
+   * open group, or from the data directory until the group is open, and from the configuration.
+   */
+  List<PeerVerifier.Member> knownMembers() {
+    return Stream.concat(
+            group().map(Group::knownPeers).orElseGet(this::recordedPeers).stream()
+                .map(peer -> new PeerVerifier.Member(peer.id(), peer.name(), peer.grpc())),
+            profile.initialMembers().entrySet().stream()
+                .map(member -> new PeerVerifier.Member("", member.getKey(), member.getValue())))
+        .toList();
+  }
+
+  private Collection<PeerAddress> recordedPeers() {
+    return directory.enteredGroup().stream()
+        .flatMap(group -> group.peers().stream())
+        .map(GroupSpec.Member::address)
+        .toList();
   }
 
   private String state() {

@@ -22,9 +22,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,7 +45,7 @@ final class ResyncTask implements AutoCloseable {
    */
   private static final Duration UNUSED_BACKUP_TTL = Duration.ofHours(1);
 
-  private final Supplier<Optional<Group>> group;
+  private final NodeServingState serving;
   private final DataDirectory directory;
   private final NodeConfig config;
   private volatile ResyncReply state = ResyncReply.getDefaultInstance();
@@ -70,11 +68,9 @@ final class ResyncTask implements AutoCloseable {
 
   /**
    * Creates the task that replaces this node's data on request. It is idle until the first request.
-   *
-   * @param group supplies this node's open Raft group, if any
    */
-  ResyncTask(Supplier<Optional<Group>> group, DataDirectory directory, NodeConfig config) {
-    this.group = group;
+  ResyncTask(NodeServingState serving, DataDirectory directory, NodeConfig config) {
+    this.serving = serving;
     this.directory = directory;
     this.config = config;
   }
@@ -93,8 +89,8 @@ final class ResyncTask implements AutoCloseable {
           "another resync is in progress on this node: " + state.getMessage());
     } else if (request.getStart() && !running) {
       Group open =
-          group
-              .get()
+          serving
+              .member()
               .orElseThrow(() -> RequestException.unavailable("this node's group is not open"));
       close();
       currentRequest = request;
@@ -268,8 +264,8 @@ final class ResyncTask implements AutoCloseable {
   }
 
   private ResyncReply withProgress(ResyncReply running) {
-    return group
-        .get()
+    return serving
+        .member()
         .map(Group::status)
         .map(
             now ->

@@ -15,20 +15,19 @@ import io.quorate.server.concurrent.BlockingWaits;
 import io.quorate.server.config.NodeConfig;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.Supplier;
 
 /**
  * Confirms that a node has applied every acknowledged change of the policy. A node that cannot do
  * so may have missed a revocation, and therefore trusts only its own certificate. Thread-safe.
- *
- * @param auth supplies the node's API; throws RequestException while the node is not serving
- * @param cluster supplies the node's API in the same way
  */
-public record PolicyConfirmation(
-    NodeConfig config,
-    TransportSecurity security,
-    Supplier<AuthApi> auth,
-    Supplier<ClusterApi> cluster) {
+public record PolicyConfirmation(NodeConfig config, TransportSecurity security, Apis node) {
+  /** The node's own APIs. The methods throw RequestException while the node is not serving. */
+  public interface Apis {
+    AuthApi authApi();
+
+    ClusterApi clusterApi();
+  }
+
   /** Long enough for an election, and shorter than the default timeout of clients. */
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
@@ -58,8 +57,8 @@ public record PolicyConfirmation(
   private boolean isCurrent() {
     RequestContext call = RequestContext.internal(TIMEOUT);
     try {
-      var read = auth.get().policy(call);
-      var status = cluster.get().status(StatusRequest.getDefaultInstance(), call);
+      var read = node.authApi().policy(call);
+      var status = node.clusterApi().status(StatusRequest.getDefaultInstance(), call);
       var current = read.thenCombine(status, (_, it) -> excludesLaterEpochs(it));
       return BlockingWaits.result(current, call.deadline(), Outcome.NOT_APPLIED, "confirmation");
     } catch (RequestException e) {

@@ -27,10 +27,7 @@ import io.quorate.proto.v1.NodeRequest;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.OkToStopReply;
 import io.quorate.proto.v1.Outcome;
-import io.quorate.proto.v1.PromoteMirrorReply;
-import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.ReplicationSettings;
-import io.quorate.proto.v1.ResyncReply;
 import io.quorate.proto.v1.RollbackReply;
 import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.proto.v1.ScrubReport;
@@ -47,6 +44,7 @@ import io.quorate.server.concurrent.ColdReads;
 import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.rpc.NodeHandlers;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -73,15 +71,14 @@ class GrpcServerTest {
    * which echoes the JSON that it receives.
    */
   private static ClusterService cluster(TestGrpcServer server) {
-    return new ClusterService(
-        FakeCluster::new,
-        new NodeHandlers(
-            json -> new ReplicationSettingsStore.Reply(true, "", json),
-            (_, _) -> PromotionReply.getDefaultInstance(),
-            (_, _) -> RollbackReply.getDefaultInstance(),
-            (_, _) -> ResyncReply.getDefaultInstance(),
-            (_, _) -> PromoteMirrorReply.getDefaultInstance()),
-        server.errors);
+    var echo =
+        (NodeHandlers)
+            Proxy.newProxyInstance(
+                GrpcServerTest.class.getClassLoader(),
+                new Class<?>[] {NodeHandlers.class},
+                (_, _, arguments) ->
+                    new ReplicationSettingsStore.Reply(true, "", (String) arguments[0]));
+    return new ClusterService(FakeCluster::new, echo, server.errors);
   }
 
   @Test

@@ -6,12 +6,15 @@ import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.ChangePolicyReply;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.PromoteMirrorReply;
+import io.quorate.proto.v1.PromoteMirrorRequest;
 import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.proto.v1.ResyncReply;
+import io.quorate.proto.v1.ResyncRequest;
 import io.quorate.proto.v1.RollbackReply;
 import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.server.api.AuthApi;
+import io.quorate.server.api.Caller;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.ConfigException;
@@ -27,19 +30,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Provides fakes for everything that the HTTP server needs from a node named n1. */
-final class FakeNode implements NodeHealth {
+final class FakeNode implements NodeHealth, NodeHandlers {
   static final int MAX_CONNECTIONS = 500;
   static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(2);
   static final AccessControl LOCAL_ACCESS =
       new AccessControl(Authorizer.DISABLED, true, false, List.of("n1.test"));
-
-  static final NodeHandlers HANDLERS =
-      new NodeHandlers(
-          FakeNode::configure,
-          (request, _) -> promote(request),
-          (request, _) -> rollbacks(request),
-          (_, _) -> ResyncReply.getDefaultInstance(),
-          (_, _) -> PromoteMirrorReply.getDefaultInstance());
 
   /** An access control API with an empty policy, which accepts every change. */
   static final AuthApi AUTH =
@@ -57,6 +52,8 @@ final class FakeNode implements NodeHealth {
 
   volatile Optional<String> notLive = Optional.empty();
   volatile boolean broken;
+  volatile NodeStatus status = NodeStatus.getDefaultInstance();
+  volatile String notServing = "n1 is waiting for its peers";
   volatile Optional<String> notReady = Optional.empty();
   volatile Optional<String> notWritable = Optional.empty();
 
@@ -85,15 +82,9 @@ final class FakeNode implements NodeHealth {
   }
 
   static HttpServer startServer(HttpConfig config, NodeStatus status) {
-    HttpServer server =
-        new HttpServer(
-            config,
-            new GrpcErrorMapper("n1"),
-            () -> "n1 is waiting for its peers",
-            new FakeNode(),
-            () -> "quorate_raft_term 3\n",
-            () -> status,
-            FakeNode.HANDLERS);
+    var node = new FakeNode();
+    node.status = status;
+    var server = new HttpServer(config, new GrpcErrorMapper("n1"), node, node);
     server.start();
     return server;
   }
@@ -102,7 +93,8 @@ final class FakeNode implements NodeHealth {
    * Simulates a request to promote another node to primary in place of n1. A request to promote the
    * node n9 is rejected.
    */
-  static PromotionReply promote(PromotionRequest request) {
+  @Override
+  public PromotionReply promote(PromotionRequest request, Caller caller) {
     if (request.getNode().equals("n9")) {
       throw RequestException.refused("n9 is unreachable");
     }
@@ -114,7 +106,8 @@ final class FakeNode implements NodeHealth {
   }
 
   /** Simulates a set of rolled-back writes named r1, which has one key with a time to live. */
-  static RollbackReply rollbacks(RollbackRequest request) {
+  @Override
+  public RollbackReply rollbacks(RollbackRequest request, Caller caller) {
     RollbackReply.Builder reply = RollbackReply.newBuilder();
     if (request.getName().isEmpty()) {
       reply.addRollbacksBuilder().setName("r1");
@@ -132,7 +125,8 @@ final class FakeNode implements NodeHealth {
    * Simulates the handler of /replication/configure. It accepts only the role "master", and echoes
    * the request's JSON.
    */
-  static ReplicationSettingsStore.Reply configure(String json) {
+  @Override
+  public ReplicationSettingsStore.Reply configure(String json) {
     if (!json.contains("\"role\":\"master\"")) {
       throw new ConfigException(List.of("role: this node stays a master"));
     }
@@ -152,5 +146,33 @@ final class FakeNode implements NodeHealth {
   @Override
   public Optional<String> notWritableReason() {
     return notWritable;
+  }
+
+  @Override
+  public ResyncReply resync(ResyncRequest request, Caller caller) {
+    return ResyncReply.getDefaultInstance();
+  }
+
+  @Override
+  public PromoteMirrorReply promoteMirror(PromoteMirrorRequest request, Caller caller) {
+    return PromoteMirrorReply.getDefaultInstance();
+  }
+
+  @Override
+  public String notServingMessage() {
+    return notServing;
+  }
+
+  @Override
+  public NodeStatus status() {
+    if (broken) {
+      throw new IllegalStateException("a test's bug");
+    }
+    return status;
+  }
+
+  @Override
+  public String metrics() {
+    return "quorate_raft_term 3\n";
   }
 }

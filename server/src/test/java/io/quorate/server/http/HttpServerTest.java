@@ -37,26 +37,18 @@ class HttpServerTest {
   private final FakeNode health = new FakeNode();
   private final HttpServer server =
       new HttpServer(
-          FakeNode.config(0, FakeNode.LOCAL_ACCESS),
-          new GrpcErrorMapper("n1"),
-          () -> "n1 is starting",
-          health,
-          () -> "quorate_raft_term 3\n",
-          () -> {
-            if (health.broken) {
-              throw new IllegalStateException("a test's bug");
-            }
-            return NodeStatus.newBuilder()
-                .setId("n1")
-                .setRole("leader")
-                .setTerm(1L << 40)
-                .setLagMs(-1)
-                .build();
-          },
-          FakeNode.HANDLERS);
+          FakeNode.config(0, FakeNode.LOCAL_ACCESS), new GrpcErrorMapper("n1"), health, health);
 
   @BeforeEach
   void start() {
+    health.notServing = "n1 is starting";
+    health.status =
+        NodeStatus.newBuilder()
+            .setId("n1")
+            .setRole("leader")
+            .setTerm(1L << 40)
+            .setLagMs(-1)
+            .build();
     server.start();
   }
 
@@ -258,11 +250,8 @@ class HttpServerTest {
         new HttpServer(
             FakeNode.config(server.port(), FakeNode.LOCAL_ACCESS),
             new GrpcErrorMapper("n2"),
-            () -> "n2 is starting",
             health,
-            () -> "",
-            NodeStatus::getDefaultInstance,
-            FakeNode.HANDLERS);
+            health);
     String message =
         String.valueOf(assertThrows(StartupException.class, second::start).getMessage());
     assertTrue(

@@ -21,13 +21,13 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.node.NodeComponents;
 import io.quorate.server.replication.rollback.RollbackStore;
 import io.quorate.server.request.read.ConfirmedReadIndex;
 import io.quorate.server.request.read.CursorLimits;
 import io.quorate.server.request.read.ReadService;
 import io.quorate.server.request.read.ReadSource;
 import io.quorate.server.storage.datadir.DataDirectory;
+import io.quorate.server.storage.disk.DiskSpaceMonitor;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.StoreOptions;
@@ -74,8 +74,7 @@ class MirrorStateTest {
     var data = resources.add(DataDirectory.open(config.node().dataDir(), "quorate", "m1"));
     state =
         resources.add(
-            new MirrorState(
-                config, data, resources.add(NodeComponents.diskMonitor(config)), false));
+            new MirrorState(config, data, resources.add(DiskSpaceMonitor.start(config)), false));
     state.open();
     source = resources.add(Engine.open(directory.resolve("source"), StoreOptions.SMALL));
     var limits = new CursorLimits(1, Duration.ofMinutes(1));

@@ -250,7 +250,7 @@ final class ClusterManager implements AutoCloseable {
       LOG.warn("failed to record this node's removal in its data directory", e);
     }
     core.state.retire(reason);
-    core.node.onRemoved().accept(reason);
+    core.node.removalListener().onRemoved(reason);
   }
 
   private CompletableFuture<Void> report(String leader, FormerLeader report) {

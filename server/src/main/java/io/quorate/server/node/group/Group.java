@@ -100,9 +100,9 @@ public final class Group implements AutoCloseable {
           status.addAllSettingWarnings(node.security().warnings(Instant.now()));
           status.setSecurity(
               node.security().status().setAuthEnforced(node.authorizer().isEnforced()));
-          node.backups().get().ifPresent(status::setBackup);
+          node.backups().status().ifPresent(status::setBackup);
         });
-    core.metrics.backups().schedule(node.backups());
+    core.metrics.backups().schedule(node.backups()::status);
     core.metrics.accessControl(node.authorizer().denials(), node.authorizer().audit()::dropped);
     // Add the peer request dispatcher last, so that it is closed before the components that handle
     // its requests.
@@ -246,8 +246,7 @@ public final class Group implements AutoCloseable {
 
   /** Wraps the given API so that its requests are counted and timed. */
   public KvApi metered(KvApi api) {
-    return new KvApi(
-        core.metrics.metered(api.writes()), core.metrics.metered(api.reads()), api.watches());
+    return core.metrics.metered(api);
   }
 
   /** Returns the epoch in which a revision was assigned, or 0 unless that is the latest epoch. */

@@ -70,13 +70,11 @@ final class GroupStorage {
         KindCase.MIN_MATCH_INDEX,
         (leader, frame) -> onLeaderUpdate(leader, frame.getMinMatchIndex()));
     core.statusFields.add(this::addStatus);
-    core.metrics.contents(core.state);
     core.metrics.logSize(log::bytes);
-    core.metrics.openViews(() -> core.state.query(Engine::openViews).orElse(0));
     core.metrics
         .replication()
         .snapshots(
-            core.node.snapshotBytesSent(),
+            core.node.snapshots()::bytesSent,
             core.fetcher::downloadedBytes,
             () -> core.fetcher.stats().fullSyncs());
   }

@@ -1,6 +1,6 @@
 package io.quorate.server.node.group;
 
-import io.quorate.proto.v1.BackupStatus;
+import io.quorate.server.backup.BackupScheduler;
 import io.quorate.server.backup.archive.Archiver;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.cluster.bootstrap.DiscoveryService;
@@ -8,6 +8,7 @@ import io.quorate.server.config.NodeConfig;
 import io.quorate.server.peer.GrpcHelloClient;
 import io.quorate.server.ratis.RaftServerHost;
 import io.quorate.server.replication.rollback.RollbackStore;
+import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.rpc.GroupScopedChannels;
 import io.quorate.server.security.Authorizer;
@@ -16,22 +17,14 @@ import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.disk.DiskSpaceMonitor;
 import io.quorate.server.storage.state.AuthPolicyStore;
 import io.quorate.server.tracing.Tracing;
-import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Consumer;
-import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 
 /**
  * The node-wide components that all groups of a node share.
  *
  * @param members the channels to the members of the node's cluster, by address
- * @param snapshotBytesSent the number of snapshot bytes sent since the node started
- * @param backups the state of the backup schedule, or empty if there is no schedule
  * @param snapshotBytesReceived the number of snapshot bytes received since the node started; kept
  *     here because a resync reopens the group
- * @param onRemoved called once, with the reason, when the cluster reports that it has removed this
- *     node
  */
 public record NodeContext(
     NodeConfig config,
@@ -48,8 +41,13 @@ public record NodeContext(
     DiscoveryService hello,
     TransferConfig transfer,
     RollbackStore rollbacks,
-    LongSupplier snapshotBytesSent,
-    Supplier<Optional<BackupStatus>> backups,
+    SnapshotServer snapshots,
+    BackupScheduler backups,
     Archiver archiver,
     LongAdder snapshotBytesReceived,
-    Consumer<String> onRemoved) {}
+    RemovalListener removalListener) {
+  /** Is notified once when the cluster reports that it has removed this node. */
+  public interface RemovalListener {
+    void onRemoved(String reason);
+  }
+}

@@ -16,7 +16,6 @@ import io.quorate.server.replication.primary.InSyncSetManager;
 import io.quorate.server.request.embedding.Embedders;
 import io.quorate.server.request.embedding.EmbeddingReads;
 import io.quorate.server.request.embedding.EmbeddingWrites;
-import io.quorate.server.request.read.CursorLimits;
 import io.quorate.server.request.read.LeaderReadIndex;
 import io.quorate.server.request.read.MemberReadSource;
 import io.quorate.server.request.read.ReadService;
@@ -68,30 +67,14 @@ final class RequestPipeline {
         core.resources.add(
             new SearchIndexes(core.directory.root(), core.state, core::isDiskFull, onCorruption));
     core.state.indexes(indexes::of);
-    this.reader =
-        core.resources.add(
-            new ReadService(
-                new MemberReadSource(
-                    core.replicator,
-                    core.peerConnections,
-                    readIndex,
-                    leaderChanges,
-                    System::nanoTime),
-                core.state,
-                core.node.profile().name(),
-                new CursorLimits(
-                    core.config.reads().maxCursors(), core.config.reads().cursorTimeout()),
-                onCorruption,
-                AsyncCalls.VIRTUAL_THREADS,
-                System::nanoTime));
-    this.watches =
-        core.resources.add(
-            new WatchManager(
-                reader,
-                core.state,
-                core.node.profile().name(),
-                core.config.watch(),
-                WatchManager.Tuning.DEFAULT));
+    var source =
+        new MemberReadSource(
+            core.replicator, core.peerConnections, readIndex, leaderChanges, System::nanoTime);
+    var reads =
+        ReadPipeline.open(
+            core.config, source, core.state, onCorruption, core.metrics, core.resources);
+    this.reader = reads.reader();
+    this.watches = reads.watches();
     // A node without data must not serve reads until a full sync or log replication populates it.
     core.onEmptyState(reader::blockReads);
 
@@ -117,9 +100,6 @@ final class RequestPipeline {
     core.metrics.proposals(
         core.proposer::queued,
         () -> core.replicator.leadership().ready() && writeRejection().isEmpty());
-    core.metrics.cursors(reader::pinnedScans);
-    core.metrics.watches(
-        watches::openWatches, watches::catchingUp, watches::eventsSent, watches.errors());
   }
 
   private WriteService newWriteService(LeaderChangeNotifier leaderChanges) {

@@ -16,9 +16,12 @@ import io.quorate.proto.v1.RollbackPart;
 import io.quorate.proto.v1.RollbackReply;
 import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.proto.v1.RolledBackRecord;
+import io.quorate.server.api.Caller;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.ratis.log.LogSegmentFile;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.CommandText;
 import io.quorate.store.DurableFiles;
 import io.quorate.store.Keyspace;
 import java.io.BufferedInputStream;
@@ -363,5 +366,13 @@ public final class RollbackStore {
       change.writeDelimitedTo(content);
     }
     DurableFiles.replace(file, content.toByteArray());
+  }
+
+  /** Handles a client's request. Only the list of rollbacks reveals no data. */
+  public RollbackReply handle(RollbackRequest request, Caller caller, Authorizer authorizer) {
+    if (!request.equals(RollbackRequest.getDefaultInstance())) {
+      authorizer.confirm(caller, CommandText.of("rollback", "show", request.getName()));
+    }
+    return handle(request);
   }
 }

@@ -2,6 +2,7 @@ package io.quorate.server.storage.disk;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.config.NodeConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -193,5 +194,19 @@ public final class DiskSpaceMonitor implements AutoCloseable {
   @Override
   public void close() {
     scheduler.shutdownNow();
+  }
+
+  /** Starts to monitor the free space of the data directory. The caller must close the monitor. */
+  public static DiskSpaceMonitor start(NodeConfig config) throws IOException {
+    long free = config.disk().minFreeBytes();
+    return new DiskSpaceMonitor(
+        config.node().dataDir(),
+        new DiskSpaceConfig(
+            config.disk().ballastBytes(),
+            Math.max(4 * free, free + 1),
+            free,
+            Math.max(free / 2, 1 << 20),
+            Duration.ofMillis(200)),
+        (space, usable) -> LOG.warn("disk space is {}: {} bytes usable", space, usable));
   }
 }

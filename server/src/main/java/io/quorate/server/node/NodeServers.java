@@ -1,0 +1,182 @@
+package io.quorate.server.node;
+
+import io.quorate.server.api.AuthApi;
+import io.quorate.server.api.ClusterApi;
+import io.quorate.server.api.GroupIdentities;
+import io.quorate.server.api.KvApi;
+import io.quorate.server.api.TopologySource;
+import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.grpc.AuthService;
+import io.quorate.server.grpc.ClusterService;
+import io.quorate.server.grpc.GrpcLockService;
+import io.quorate.server.grpc.GrpcServer;
+import io.quorate.server.grpc.KvService;
+import io.quorate.server.grpc.LogShippingService;
+import io.quorate.server.grpc.SnapshotService;
+import io.quorate.server.grpc.WatchService;
+import io.quorate.server.http.HttpConfig;
+import io.quorate.server.http.HttpServer;
+import io.quorate.server.http.NodeHealth;
+import io.quorate.server.replication.snapshot.SnapshotServer;
+import io.quorate.server.request.lock.LockService;
+import io.quorate.server.rpc.GrpcErrorMapper;
+import io.quorate.server.rpc.NodeHandlers;
+import io.quorate.server.security.AuthorizedKv;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.PeerVerifier;
+import io.quorate.server.shipping.LogShipper;
+import java.time.Duration;
+import java.util.function.LongUnaryOperator;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The gRPC and HTTP servers of a member or a mirror, and the services that both kinds offer. */
+public final class NodeServers {
+  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(1);
+
+  public final GrpcErrorMapper errors;
+  public final GrpcServer grpc;
+  public final HttpServer http;
+  final NodeHealth health;
+
+  private final AbstractNode node;
+  private final NodeConfig config;
+  private final Authorizer authorizer;
+  private final NodeHandlers handlers;
+  private volatile @Nullable ClientServices clients;
+
+  /** The services that have requests in flight, which must end when the node stops serving. */
+  private record ClientServices(KvService kv, LockService locks) {}
+
+  /** Creates the servers without opening their ports. */
+  public NodeServers(
+      AbstractNode node, Authorizer authorizer, NodeHealth health, NodeHandlers handlers) {
+    this.node = node;
+    this.config = node.config;
+    this.authorizer = authorizer;
+    this.health = health;
+    this.handlers = handlers;
+    this.errors = new GrpcErrorMapper(config.node().name());
+    this.grpc =
+        new GrpcServer(
+            config.listen().host(),
+            config.listen().grpcPort(),
+            config.limits().messageBytes(),
+            config.limits().connections(),
+            errors,
+            health::notServingMessage,
+            node.security,
+            authorizer);
+    this.http =
+        new HttpServer(HttpConfig.of(config, node.security, authorizer), errors, health, handlers);
+  }
+
+  /** Opens the gRPC port, and starts to reload the TLS files when they change. */
+  public void startGrpc() {
+    grpc.start();
+    if (node.security.mode().acceptsTls()) {
+      node.resources.add(
+          new PeriodicTask(
+              "quorate-tls-reload", config.tls().reloadInterval(), node.security::poll));
+    }
+    // Client requests have completed by the time this runs. Peer connections never close on their
+    // own, so a longer grace period would not help.
+    node.resources.add(() -> grpc.stop(Duration.ofMillis(100)));
+  }
+
+  public void startHttp() {
+    http.start();
+    node.resources.add(
+        () -> {
+          // Keep the HTTP port open after a fatal error, so that /livez can report the reason.
+          if (node.fatalError().isEmpty()) {
+            http.close();
+          }
+        });
+  }
+
+  /** Lets backups and mirrors copy this node's snapshots and its log. */
+  public void serveCopies(
+      SnapshotServer snapshots, Supplier<LogShipper> shipper, PeerVerifier peers) {
+    grpc.add(node.resources.add(new SnapshotService(snapshots)));
+    grpc.add(
+        node.resources.add(new LogShippingService(shipper, snapshots, errors)).verifiedBy(peers));
+  }
+
+  /** Serves the gRPC Cluster service, whose {@link NodeHandlers} do not depend on the given API. */
+  public void serveCluster(Supplier<ClusterApi> api) {
+    grpc.add(new ClusterService(api, handlers, errors));
+  }
+
+  /**
+   * Serves client requests on both ports, with tracing and authorization.
+   *
+   * @param epochOfRevision returns the epoch in which a revision was assigned, or 0 if it is
+   *     unknown
+   */
+  public void serveClients(
+      KvApi kv,
+      ClusterApi cluster,
+      AuthApi auth,
+      TopologySource topology,
+      LongUnaryOperator epochOfRevision) {
+    KvApi api = node.tracing.decorate(kv);
+    var overGrpc = new AuthorizedKv(authorizer, api, true);
+    var overHttp = new AuthorizedKv(authorizer, api, false);
+    var httpApi = new KvApi(overHttp, overHttp, overHttp);
+    var service = new KvService(overGrpc, overGrpc, topology, errors);
+    var locks =
+        new LockService(httpApi, api.watches(), config.limits().lockWaits(), epochOfRevision);
+    clients = new ClientServices(service, locks);
+    grpc.add(service);
+    // The interceptor counts a watch toward the rate limit, like any other call.
+    grpc.add(new WatchService(overHttp, errors));
+    serveCluster(() -> cluster);
+    grpc.add(new GrpcLockService(locks, errors));
+    grpc.add(new AuthService(auth, authorizer, errors));
+    http.serveLocks(locks);
+    http.serve(httpApi, cluster, auth);
+  }
+
+  /** Tells clients which cluster and epoch this node belongs to, and rejects those of others. */
+  public void setIdentity(String groupId, long epoch) {
+    grpc.setGroupIdentity(GroupIdentities.of(groupId, epoch, config.cluster()));
+  }
+
+  /** Makes the gRPC health service report the node's readiness. */
+  public void refreshHealth() {
+    grpc.setServing(health.notReadyReason().isEmpty());
+  }
+
+  /** Rejects further client requests, while both ports stay open. */
+  public void suspend() {
+    grpc.suspend();
+    http.suspend();
+  }
+
+  /** Ends the lock requests and the clients' streams, without waiting for them. */
+  void disconnectClients() {
+    ClientServices current = clients;
+    if (current != null) {
+      current.locks().close();
+      current.kv().close();
+    }
+  }
+
+  /** Ends the lock requests, and waits briefly for the other client requests to complete. */
+  public void drain() {
+    ClientServices current = clients;
+    if (current != null) {
+      current.locks().close();
+    }
+    try {
+      http.drain(DRAIN_TIMEOUT);
+      if (current != null) {
+        current.kv().drain(DRAIN_TIMEOUT);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}
