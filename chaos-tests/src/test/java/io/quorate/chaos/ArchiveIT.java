@@ -149,7 +149,7 @@ class ArchiveIT {
             "restore",
             REPOSITORY,
             "--detached",
-            "--config=" + cluster.node(1).data().resolveSibling("node.yaml"),
+            "--config=" + cluster.node(1).config(),
             "--set=node.data_dir=" + restored)
         .expect(0);
     List<String> promised =

@@ -132,7 +132,7 @@ class BackupIT {
   }
 
   private static String[] restore(Path repository, ClusterNode node, String... options) {
-    var config = node.data().resolveSibling("node.yaml").toString();
+    var config = node.config().toString();
     var command =
         Stream.of("backup", "restore", repository.toString(), "--config", config, "-o", "json");
     return Stream.concat(command, Stream.of(options)).toArray(String[]::new);

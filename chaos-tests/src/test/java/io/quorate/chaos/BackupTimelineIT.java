@@ -76,7 +76,7 @@ class BackupTimelineIT {
   void restoringAnOlderBackupIntoANewClusterSwitchesTimelinesUnlessDetached() {
     var good = putAndBackUp("good");
     var bad = putAndBackUp("damaged");
-    var config = "--config=" + cluster.node(1).data().resolveSibling("node.yaml");
+    var config = "--config=" + cluster.node(1).config();
 
     backup("restore", "--id", good, config, "--set=node.data_dir=" + temp.resolve("a")).expect(0);
     assertEquals(good, latest());

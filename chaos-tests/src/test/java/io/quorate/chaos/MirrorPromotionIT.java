@@ -95,7 +95,7 @@ class MirrorPromotionIT {
     while (command.isAlive() && Files.notExists(mirror.data().resolve(file))) {
       LockSupport.parkNanos(100_000);
     }
-    cluster.kill(mirror, process);
+    process.kill();
     command.destroyForcibly().waitFor();
     quorate("start m1").expect(0);
   }

@@ -112,7 +112,7 @@ class S3BackupIT {
             "backup",
             "restore",
             repository,
-            "--config=" + cluster.node(1).data().resolveSibling("node.yaml"),
+            "--config=" + cluster.node(1).config(),
             "--set=node.data_dir=" + temp.resolve("restored"),
             "-o=json");
     assertEquals(latest.get("digest"), restored.expect(0).json().get("digest"));

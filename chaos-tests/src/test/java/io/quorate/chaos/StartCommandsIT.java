@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.CliRunner;
-import io.quorate.chaos.cluster.ServerProcess;
+import io.quorate.harness.local.NodeProcess;
 import io.quorate.harness.os.PortAllocator;
 import io.quorate.harness.os.Shell;
 import java.io.IOException;
@@ -28,11 +28,11 @@ class StartCommandsIT {
   @TempDir Path tempDir;
   private final int primaryPort = PortAllocator.block();
   private final int replicaPort = PortAllocator.block();
-  private final List<ServerProcess> servers = new ArrayList<>();
+  private final List<NodeProcess> servers = new ArrayList<>();
 
   @AfterEach
   void stop() {
-    servers.forEach(ServerProcess::close);
+    servers.forEach(NodeProcess::close);
   }
 
   @Test
@@ -146,14 +146,14 @@ class StartCommandsIT {
     }
   }
 
-  private ServerProcess startServer(String line) {
+  private NodeProcess startServer(String line) {
     var server = new CliRunner(tempDir).runInShell(line, tempDir.resolve("log"));
     servers.add(server);
     return server;
   }
 
   /** Waits for the node's own log, so that the test never writes to another server on its port. */
-  private ServerProcess startDevelopmentNode() {
+  private NodeProcess startDevelopmentNode() {
     var logged = log().lines().filter(line -> line.contains("n1 is up")).count();
     var server = startServer("./quorate-server");
     Await.until(

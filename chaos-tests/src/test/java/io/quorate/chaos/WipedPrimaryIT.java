@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
-import io.quorate.chaos.cluster.ServerProcess;
+import io.quorate.harness.local.NodeProcess;
 import io.quorate.harness.os.PortAllocator;
 import io.quorate.harness.os.Shell;
 import java.io.IOException;
@@ -67,7 +67,7 @@ class WipedPrimaryIT {
    * Starts n1 the way a process supervisor would. Unlike {@code quorate start}, a supervisor uses
    * the configuration file unchanged.
    */
-  private ServerProcess startAsSupervisor(String environment) {
+  private NodeProcess startAsSupervisor(String environment) {
     var line = environment + " ./quorate-server --config cluster/n1/quorate.yaml";
     return new CliRunner(root).runInShell(line.strip(), root.resolve("log"));
   }

@@ -3,6 +3,7 @@ package io.quorate.chaos.cluster;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.harness.local.NodeJvmOptions;
+import io.quorate.harness.local.NodeProcess;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -79,7 +80,7 @@ public record CliRunner(Path directory, Map<String, String> environment) {
             // output.
             "-XX:-UsePerfData",
             "-jar",
-            ServerJar.locate().toString()));
+            ServerProgram.jarUnderTest().toString()));
     command.addAll(List.of(args));
     var builder =
         new ProcessBuilder(command)
@@ -97,22 +98,18 @@ public record CliRunner(Path directory, Map<String, String> environment) {
    * Runs a shell command line in the working directory, where {@code ./quorate-server} starts a
    * node. All output is appended to {@code log}.
    */
-  public ServerProcess runInShell(String line, Path log) {
+  public NodeProcess runInShell(String line, Path log) {
     var server = directory.resolve("quorate-server");
     try {
       Files.writeString(
           server,
           "#!/bin/sh\nexec '%s' \"$@\"\n"
-              .formatted(
-                  String.join(
-                      "' '",
-                      ServerJar.command(
-                          NodeJvmOptions.LOCAL, "256m", List.of(), ServerProgram.RELEASED))));
+              .formatted(String.join("' '", ServerProgram.RELEASED.command("256m", List.of()))));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
     var ignored = server.toFile().setExecutable(true);
-    return ServerProcess.start(
+    return NodeProcess.start(
         List.of("bash", "-c", "cd '%s' && exec env %s".formatted(directory, line)),
         NodeJvmOptions.LOCAL,
         Map.of(),

@@ -2,10 +2,12 @@ package io.quorate.chaos.cluster;
 
 import io.quorate.chaos.TestLog;
 import io.quorate.harness.local.CertificateDirectory;
-import io.quorate.harness.local.NodeJvmOptions;
+import io.quorate.harness.local.NodeConfigFile;
+import io.quorate.harness.local.NodeDirectory;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,7 +32,6 @@ public final class ClusterBuilder {
   private boolean certificates;
   private boolean tls;
   private String preset = "ci";
-  private NodeJvmOptions jvmOptions = NodeJvmOptions.LOCAL;
   private String heap = "256m";
   private List<String> jvm = List.of();
   private NodePlacement site = NodePlacement.LOOPBACK;
@@ -148,9 +149,7 @@ public final class ClusterBuilder {
    * the heap size from the memory budget. {@link #heap} then has no effect.
    */
   public ClusterBuilder productionJvm() {
-    program(ServerProgram.LAUNCHER);
-    jvmOptions = NodeJvmOptions.PRODUCTION;
-    return this;
+    return program(ServerProgram.LAUNCHER);
   }
 
   /** Sets extra JVM flags for the nodes. These flags override the default flags. */
@@ -228,7 +227,7 @@ public final class ClusterBuilder {
               "n" + number,
               directory,
               locations.get(number - 1),
-              String.join(", ", members),
+              String.join(",", members),
               security,
               Map.of()));
     }
@@ -297,8 +296,17 @@ public final class ClusterBuilder {
       String members,
       ClusterSecurity security,
       Map<String, String> ownSettings) {
-    var files = new NodeFiles(directory.resolve(node));
-    files.create(node, location, members, preset);
+    var files = new NodeDirectory(directory.resolve(node));
+    var config =
+        NodeConfigFile.baseSettings("quorate", node, files, location.host(), location.basePort());
+    if (!members.isEmpty()) config.put("members", members);
+    config.put("preset", preset);
+    try {
+      NodeConfigFile.write(files, config);
+      Files.createDirectories(files.data());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
     var nodeSettings = new LinkedHashMap<>(settings);
     nodeSettings.putAll(ownSettings);
     if (tls) {
@@ -312,7 +320,7 @@ public final class ClusterBuilder {
         node,
         location,
         files,
-        new ClusterNode.Launch(program, jvmOptions, heap, jvm, Map.copyOf(nodeSettings), variables),
+        new ClusterNode.Launch(program, heap, jvm, Map.copyOf(nodeSettings), variables),
         security);
   }
 

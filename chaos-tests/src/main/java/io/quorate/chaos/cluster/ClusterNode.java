@@ -2,7 +2,8 @@ package io.quorate.chaos.cluster;
 
 import io.quorate.chaos.Await;
 import io.quorate.chaos.TestLog;
-import io.quorate.harness.local.NodeJvmOptions;
+import io.quorate.harness.local.NodeDirectory;
+import io.quorate.harness.local.NodeProcess;
 import io.quorate.harness.os.Directories;
 import io.quorate.harness.os.LogFile;
 import io.quorate.harness.os.PortAllocator;
@@ -24,7 +25,7 @@ public final class ClusterNode {
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
   private final String name;
-  private final NodeFiles files;
+  private final NodeDirectory files;
   private final Launch launch;
   private final ClusterSecurity security;
   private volatile NodePlacement.Location location;
@@ -34,13 +35,12 @@ public final class ClusterNode {
   /** The text that marks the end of a JVM thread dump in the node's log. */
   private static final String END_OF_DUMP = "JNI global refs";
 
-  private volatile @Nullable ServerProcess process;
+  private volatile @Nullable NodeProcess process;
   private volatile boolean paused;
 
   /** The parameters for starting the node's process. */
   record Launch(
       ServerProgram program,
-      NodeJvmOptions options,
       String heap,
       List<String> jvm,
       Map<String, String> settings,
@@ -49,7 +49,7 @@ public final class ClusterNode {
   ClusterNode(
       String name,
       NodePlacement.Location location,
-      NodeFiles files,
+      NodeDirectory files,
       Launch launch,
       ClusterSecurity security) {
     this.security = security;
@@ -80,6 +80,11 @@ public final class ClusterNode {
     return location.basePort();
   }
 
+  /** Returns the configuration file, which lacks the settings that a test sets. */
+  public Path config() {
+    return files.config();
+  }
+
   public Path data() {
     return files.data();
   }
@@ -97,7 +102,7 @@ public final class ClusterNode {
   }
 
   public LogFile log() {
-    return files.log();
+    return new LogFile(files.log());
   }
 
   /** Returns a client that sends requests to this node only. */
@@ -115,7 +120,7 @@ public final class ClusterNode {
       throw new IllegalStateException(name + " is already running");
     }
     var command = new ArrayList<>(location.prefix());
-    command.addAll(ServerJar.command(launch.options(), launch.heap(), launch.jvm(), program));
+    command.addAll(program.command(launch.heap(), launch.jvm()));
     command.addAll(List.of("--config", files.config().toString()));
     command.addAll(List.of("--set", "listen.base_port=" + location.basePort()));
     for (var setting : launch.settings().entrySet()) {
@@ -125,8 +130,7 @@ public final class ClusterNode {
     for (var setting : settings) {
       command.addAll(List.of("--set", setting));
     }
-    process =
-        ServerProcess.start(command, launch.options(), launch.environment(), files.log().path());
+    process = NodeProcess.start(command, program.jvmOptions(), launch.environment(), files.log());
     paused = false;
   }
 
@@ -138,19 +142,20 @@ public final class ClusterNode {
 
   /** Sends SIGTERM and blocks until the process exits. */
   public void terminate() {
-    running().signal("TERM");
+    running().terminate();
     running().awaitExit(STOP_TIMEOUT);
+    paused = false;
   }
 
   /** Pauses the process with SIGSTOP, which leaves it alive but unresponsive. */
   public void pause() {
-    running().signal("STOP");
+    running().pause();
     paused = true;
   }
 
   /** Resumes the paused process with SIGCONT. */
   public void resume() {
-    running().signal("CONT");
+    running().resume();
     paused = false;
   }
 
@@ -178,7 +183,7 @@ public final class ClusterNode {
   public void swapData(ClusterNode other) {
     requireStopped();
     other.requireStopped();
-    var temporary = files.directory().resolve("swapped");
+    var temporary = files.path().resolve("swapped");
     try {
       Files.move(data(), temporary);
       Files.move(other.data(), data());
@@ -249,7 +254,7 @@ public final class ClusterNode {
   /** Makes the JVM append a thread dump to the node's log, and waits up to five seconds for it. */
   void dumpThreads() {
     var before = log().count(END_OF_DUMP);
-    running().signal("QUIT");
+    running().requestThreadDump();
     try {
       Await.until(
           name + " dumps its threads",
@@ -263,7 +268,10 @@ public final class ClusterNode {
 
   String processState() {
     var current = process;
-    return current == null ? "never started" : paused ? "paused" : current.state();
+    if (current == null) return "never started";
+    if (paused) return "paused";
+    var exitCode = current.exitCode();
+    return exitCode.isPresent() ? "exited with " + exitCode.getAsInt() : "running";
   }
 
   void shutDown() {
@@ -274,7 +282,7 @@ public final class ClusterNode {
     }
   }
 
-  private ServerProcess running() {
+  private NodeProcess running() {
     var current = process;
     if (current == null) {
       throw new IllegalStateException(name + " was never started");

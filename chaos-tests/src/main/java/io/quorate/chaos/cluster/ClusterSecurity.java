@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.util.Map;
 
 /**
  * Determines how a test connects to its cluster: in plaintext, or with TLS as the administrator.
@@ -68,15 +67,5 @@ public final class ClusterSecurity {
   /** Returns the URI of a path on a node's HTTP port. */
   public URI uri(ClusterNode node, String path) {
     return URI.create((tls ? "https://" : "http://") + node.http() + path);
-  }
-
-  /** Returns the environment variables for a {@link CliRunner}. */
-  public Map<String, String> cliEnvironment() {
-    return tls
-        ? Map.of(
-            "QUORATE_CACERT", certificates.ca().toString(),
-            "QUORATE_CLIENT_CERT", certificates.certificate(ADMIN).toString(),
-            "QUORATE_CLIENT_KEY", certificates.key(ADMIN).toString())
-        : Map.of();
   }
 }

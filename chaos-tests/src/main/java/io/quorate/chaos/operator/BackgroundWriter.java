@@ -3,6 +3,7 @@ package io.quorate.chaos.operator;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.chaos.Await;
 import io.quorate.client.Bytes;
+import io.quorate.client.ErrorCode;
 import io.quorate.client.Kv;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateClient;
@@ -88,9 +89,7 @@ final class BackgroundWriter implements AutoCloseable {
         if (e.outcome() == Outcome.NOT_APPLIED) {
           refused.add(key);
         }
-        // Compare the error code by name, so that this also works with an older client library
-        // whose enum has no WRONG_CLUSTER constant.
-        if (e.code().name().equals("WRONG_CLUSTER")) {
+        if (e.code() == ErrorCode.WRONG_CLUSTER) {
           wrongClusterError = Optional.of(e);
         }
         lastResult = e.code() + " " + e.getMessage() + " " + e.attempts();

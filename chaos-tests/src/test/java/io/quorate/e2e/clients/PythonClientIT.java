@@ -7,7 +7,7 @@ import io.quorate.chaos.Privileged;
 import io.quorate.chaos.TestLog;
 import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
-import io.quorate.chaos.cluster.ServerProcess;
+import io.quorate.harness.local.NodeProcess;
 import io.quorate.harness.os.PortAllocator;
 import io.quorate.harness.os.Shell;
 import java.io.IOException;
@@ -74,7 +74,7 @@ class PythonClientIT {
   }
 
   /** Starts a node that belongs to no cluster, so that its role can still be configured. */
-  private static ServerProcess startNewNode(Path directory, int port) throws IOException {
+  private static NodeProcess startNewNode(Path directory, int port) throws IOException {
     var settings =
         """
         insecure: true

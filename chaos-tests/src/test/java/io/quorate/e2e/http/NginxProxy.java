@@ -5,7 +5,7 @@ import io.quorate.chaos.Privileged;
 import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.cluster.ServerProcess;
+import io.quorate.harness.local.NodeProcess;
 import io.quorate.harness.os.PortAllocator;
 import io.quorate.harness.os.Shell;
 import java.io.IOException;
@@ -24,7 +24,7 @@ final class NginxProxy implements AutoCloseable {
   static final String HOST = "localhost";
 
   private final int port = PortAllocator.block();
-  private final ServerProcess process;
+  private final NodeProcess process;
 
   /**
    * Starts nginx, and waits until it listens.

@@ -10,7 +10,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.cluster.ServerProcess;
+import io.quorate.harness.local.NodeProcess;
 import io.quorate.harness.os.PortAllocator;
 import java.io.IOException;
 import java.net.URI;
@@ -33,7 +33,7 @@ final class PrometheusServer implements AutoCloseable {
 
   private final String address = "127.0.0.1:" + PortAllocator.block();
   private final HttpClient http = HttpClient.newHttpClient();
-  private final ServerProcess process;
+  private final NodeProcess process;
 
   /** Starts to scrape a TLS cluster and its mirrors, without waiting for the first scrape. */
   PrometheusServer(Cluster cluster) throws IOException {

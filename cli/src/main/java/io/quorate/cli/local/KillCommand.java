@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
 public final class KillCommand extends NodeSubcommand {
   @Override
   String act(LocalCluster cluster, LocalNode node) throws IOException, InterruptedException {
-    cluster.kill(node, cluster.process(node));
+    cluster.kill(node);
     return "killed";
   }
 }

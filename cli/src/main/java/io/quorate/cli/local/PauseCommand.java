@@ -2,7 +2,6 @@ package io.quorate.cli.local;
 
 import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.local.LocalNode;
-import io.quorate.harness.local.NodeProcess;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 
@@ -15,7 +14,7 @@ import picocli.CommandLine.Command;
 public final class PauseCommand extends NodeSubcommand {
   @Override
   String act(LocalCluster cluster, LocalNode node) throws IOException, InterruptedException {
-    NodeProcess.signal("STOP", cluster.process(node));
+    cluster.process(node).pause();
     return "paused";
   }
 }

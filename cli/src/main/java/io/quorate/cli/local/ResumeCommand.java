@@ -2,7 +2,6 @@ package io.quorate.cli.local;
 
 import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.local.LocalNode;
-import io.quorate.harness.local.NodeProcess;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 
@@ -14,7 +13,7 @@ import picocli.CommandLine.Command;
 public final class ResumeCommand extends NodeSubcommand {
   @Override
   String act(LocalCluster cluster, LocalNode node) throws IOException, InterruptedException {
-    NodeProcess.signal("CONT", cluster.process(node));
+    cluster.process(node).resume();
     return "running";
   }
 }

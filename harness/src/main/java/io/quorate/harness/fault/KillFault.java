@@ -11,8 +11,7 @@ public record KillFault(String node, LocalCluster cluster) implements Fault {
 
   @Override
   public void inject() throws IOException, InterruptedException {
-    var local = cluster.node(node);
-    cluster.kill(local, cluster.process(local));
+    cluster.kill(cluster.node(node));
   }
 
   @Override

@@ -214,7 +214,7 @@ public final class PartitionFault implements Fault {
   }
 
   private long pid(LocalNode localNode) {
-    return NodeProcess.find(localNode).map(ProcessHandle::pid).orElse(-1L);
+    return NodeProcess.find(localNode).map(NodeProcess::pid).orElse(-1L);
   }
 
   private String groupName(String role) {

@@ -3,7 +3,6 @@ package io.quorate.harness.fault;
 import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.local.NodeProcess;
 import java.io.IOException;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Pauses a node with SIGSTOP. Its connections stay open, but it does not respond. */
@@ -22,10 +21,6 @@ public final class PauseFault implements Fault {
     return node;
   }
 
-  private Optional<ProcessHandle> process() {
-    return NodeProcess.find(cluster.node(node));
-  }
-
   @Override
   public void prepare() throws IOException {
     watchdog =
@@ -35,13 +30,12 @@ public final class PauseFault implements Fault {
 
   @Override
   public void inject() throws IOException, InterruptedException {
-    NodeProcess.signal("STOP", cluster.process(cluster.node(node)));
+    cluster.process(cluster.node(node)).pause();
   }
 
   @Override
   public void undo() throws IOException, InterruptedException {
-    var process = process();
-    if (process.isPresent()) NodeProcess.signal("CONT", process.get());
+    NodeProcess.find(cluster.node(node)).ifPresent(NodeProcess::resume);
     if (watchdog != null) watchdog.release();
   }
 }

@@ -11,7 +11,7 @@ public record WipeFault(String node, LocalCluster cluster) implements Fault {
   @Override
   public void inject() throws IOException, InterruptedException {
     var local = cluster.node(node);
-    cluster.kill(local, cluster.process(local));
+    cluster.kill(local);
     cluster.wipeData(node);
   }
 

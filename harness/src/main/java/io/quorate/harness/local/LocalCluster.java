@@ -17,7 +17,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Starts, stops and tracks the node processes of a local cluster. Several commands may manage the
@@ -149,7 +148,7 @@ public final class LocalCluster {
    *
    * @throws HarnessException if the node is not running
    */
-  public ProcessHandle process(LocalNode node) {
+  public NodeProcess process(LocalNode node) {
     return NodeProcess.find(node)
         .orElseThrow(
             () ->
@@ -296,7 +295,7 @@ public final class LocalCluster {
       var node = node(name);
       var running = NodeProcess.find(node);
       if (running.isPresent()) {
-        if (NodeProcess.isPaused(running.get())) {
+        if (running.get().isPaused()) {
           throw HarnessException.failed(
               "%s is paused; use `%s resume %s` to resume it"
                   .formatted(name, CliCommandName.NAME, name));
@@ -374,29 +373,19 @@ public final class LocalCluster {
     // processes started, in which case they contain no PIDs.
     reload();
     var nodes = requested.stream().map(node -> node(node.name())).toList();
-    var running = new LinkedHashMap<LocalNode, ProcessHandle>();
+    var running = new LinkedHashMap<LocalNode, NodeProcess>();
     for (var node : nodes) NodeProcess.find(node).ifPresent(process -> running.put(node, process));
-    for (var process : running.values()) {
-      process.destroy();
-      try {
-        // Resume the process in case it is paused, because a paused process cannot handle
-        // SIGTERM.
-        NodeProcess.signal("CONT", process);
-      } catch (HarnessException e) {
-        // Ignore the failure if the process has already exited, because it then needs no signal.
-        if (NodeProcess.exists(process)) throw e;
-      }
-    }
+    running.values().forEach(NodeProcess::terminate);
     var outcomes = new LinkedHashMap<String, String>();
     var deadline = System.nanoTime() + grace.toNanos();
     for (var node : nodes) {
       var process = running.get(node);
       if (process == null) {
         outcomes.put(node.name(), "was not running");
-      } else if (awaitExit(process, deadline - System.nanoTime())) {
+      } else if (process.waitFor(Duration.ofNanos(deadline - System.nanoTime()))) {
         outcomes.put(node.name(), "stopped");
       } else {
-        kill(process);
+        process.kill();
         outcomes.put(node.name(), "killed after " + grace.toSeconds() + " s");
       }
       recordStopped(node.name());
@@ -404,32 +393,14 @@ public final class LocalCluster {
     return outcomes;
   }
 
-  /** Kills the node with SIGKILL and waits for its process to exit. */
-  public void kill(LocalNode node, ProcessHandle process) throws IOException, InterruptedException {
-    kill(process);
-    recordStopped(node.name());
-  }
-
-  private static void kill(ProcessHandle process) throws InterruptedException {
-    process.destroyForcibly();
-    if (!awaitExit(process, TimeUnit.SECONDS.toNanos(10))) {
-      throw HarnessException.failed(
-          "process " + process.pid() + " did not exit within 10 s after SIGKILL");
-    }
-  }
-
-  /*
-   * Polls instead of using onExit(). For a process that is not a child of this JVM, onExit() also
-   * polls, but more slowly, and it would wait indefinitely for a zombie that has not been reaped.
+  /**
+   * Kills the node with SIGKILL and waits for its process to exit.
+   *
+   * @throws HarnessException if the node is not running
    */
-  private static boolean awaitExit(ProcessHandle process, long timeoutNanos)
-      throws InterruptedException {
-    var deadline = System.nanoTime() + timeoutNanos;
-    while (NodeProcess.exists(process)) {
-      if (System.nanoTime() >= deadline) return false;
-      Thread.sleep(5);
-    }
-    return true;
+  public void kill(LocalNode node) throws IOException {
+    process(node).kill();
+    recordStopped(node.name());
   }
 
   /** Clears the node's PID, unless another command has started the node again. */

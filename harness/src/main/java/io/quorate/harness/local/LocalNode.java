@@ -62,12 +62,16 @@ public record LocalNode(
     return java.util.stream.IntStream.range(basePort, basePort + PORTS).boxed().toList();
   }
 
+  NodeDirectory files() {
+    return new NodeDirectory(directory);
+  }
+
   public Path config() {
-    return directory.resolve("quorate.yaml");
+    return files().config();
   }
 
   public Path data() {
-    return directory.resolve("data");
+    return files().data();
   }
 
   /** Returns whether the node's data directory contains data from a cluster. */
@@ -77,7 +81,7 @@ public record LocalNode(
   }
 
   public Path log() {
-    return directory.resolve("node.log");
+    return files().log();
   }
 
   public LocalNode running(long newPid, long newStartedMs) {

@@ -138,19 +138,28 @@ public enum NodeJvmOptions {
     return value.isBlank() ? List.of() : List.of(value.strip().split("\\s+"));
   }
 
-  /**
-   * Returns the command that starts a node, up to and including the main class. The caller appends
-   * the arguments.
-   */
+  /** Returns the command with which {@code quorate up} starts a node from this JVM's class path. */
   List<String> command(Map<String, String> environment) {
     var classPath = classPath();
+    var additions = new ArrayList<>(userOptions(environment));
+    if (!isJar(classPath)) additions.add("-Dlogback.configurationFile=" + loggingConfig());
+    return command(additions, classPath, MAIN);
+  }
+
+  /**
+   * Returns the command that starts a node, up to and including the main class. It uses the AOT
+   * cache next to the first entry of the class path, if there is one.
+   *
+   * @param additions JVM options that override those of this variant
+   */
+  public List<String> command(List<String> additions, String classPath, String mainClass) {
     var command = new ArrayList<String>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(options());
-    command.addAll(userOptions(environment));
-    if (isJar(classPath)) command.addAll(aotCache(Path.of(classPath)));
-    else command.add("-Dlogback.configurationFile=" + loggingConfig());
-    command.addAll(List.of("-cp", classPath, MAIN));
+    command.addAll(additions);
+    var first = classPath.split(File.pathSeparator, 2)[0];
+    if (isJar(first)) command.addAll(aotCache(Path.of(first)));
+    command.addAll(List.of("-cp", classPath, mainClass));
     return command;
   }
 
@@ -180,7 +189,7 @@ public enum NodeJvmOptions {
    * recorded with a different JVM version or options, the JVM ignores the cache and starts a few
    * seconds more slowly.
    */
-  public List<String> aotCache(Path jar) {
+  List<String> aotCache(Path jar) {
     var cache = jar.resolveSibling(cacheName);
     if (!AotCache.isUsable(cache)) return List.of();
     // With the Vector API, the JVM logs a harmless error about the cache's module graph.

@@ -1,19 +1,31 @@
 package io.quorate.harness.local;
 
+import io.quorate.harness.HarnessException;
 import io.quorate.harness.os.Shell;
+import io.quorate.harness.text.DurationFormat;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
 
-/** Starts, finds and signals the operating system processes of local nodes. */
-public final class NodeProcess {
+/**
+ * The operating system process of a node, for {@code quorate up}, the test kit and the chaos tests.
+ * It is either a child of this JVM, or was started by an earlier command and found by its PID.
+ * Closing it kills the process.
+ */
+public final class NodeProcess implements AutoCloseable {
+  private static final Duration KILL_TIMEOUT = Duration.ofSeconds(30);
+
   /**
    * The tolerance for comparing process start times, which are accurate only to a clock tick and
    * shift when the wall clock is adjusted.
@@ -27,7 +39,15 @@ public final class NodeProcess {
   /** The index of the thread count in {@code /proc/PID/stat}, relative to the state field. */
   private static final int THREAD_COUNT_FIELD = 17;
 
-  private NodeProcess() {}
+  private final ProcessHandle handle;
+
+  /** The process if this JVM started it. Only a parent can read the exit code. */
+  private final @Nullable Process child;
+
+  private NodeProcess(ProcessHandle handle, @Nullable Process child) {
+    this.handle = handle;
+    this.child = child;
+  }
 
   /**
    * Starts the node in its own session, so that it does not receive Ctrl-C from the caller's
@@ -49,13 +69,23 @@ public final class NodeProcess {
   }
 
   /**
-   * Returns a builder for a node's process that appends all output to {@code log}. Inherited {@code
+   * Starts a command that runs a node, and appends all output to {@code log}. Inherited {@code
    * QUORATE_*} variables are removed, because the node would read them as settings.
    *
    * @param jvm the options that supply the default environment variables
    * @param variables environment variables to add
    */
-  public static ProcessBuilder builder(
+  public static NodeProcess start(
+      List<String> command, NodeJvmOptions jvm, Map<String, String> variables, Path log) {
+    try {
+      var process = builder(command, jvm, variables, log).start();
+      return new NodeProcess(process.toHandle(), process);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static ProcessBuilder builder(
       List<String> command, NodeJvmOptions jvm, Map<String, String> variables, Path log) {
     var builder =
         new ProcessBuilder(command)
@@ -86,11 +116,12 @@ public final class NodeProcess {
    * Returns the node's process, or empty if the node is not running. Never returns an unrelated
    * process that has reused the PID.
    */
-  public static Optional<ProcessHandle> find(LocalNode node) {
+  public static Optional<NodeProcess> find(LocalNode node) {
     if (node.pid() == 0) return Optional.empty();
     return ProcessHandle.of(node.pid())
         .filter(ProcessHandle::isAlive)
-        .filter(process -> belongsTo(node, process));
+        .filter(process -> belongsTo(node, process))
+        .map(process -> new NodeProcess(process, null));
   }
 
   /**
@@ -103,19 +134,6 @@ public final class NodeProcess {
     return (node.startedMs() != 0
             && Math.abs(startMs(process) - node.startedMs()) < START_TIME_TOLERANCE_MS)
         || commandLine(process.pid()).contains(node.config().toString());
-  }
-
-  /**
-   * Returns whether the process is still running. A zombie that its parent has not yet reaped does
-   * not count.
-   */
-  static boolean exists(ProcessHandle process) {
-    return process.isAlive() && !isZombie(process.pid());
-  }
-
-  /** Returns whether the process is suspended by SIGSTOP, as after {@code quorate pause}. */
-  static boolean isPaused(ProcessHandle process) {
-    return stat(process.pid()).getFirst().equals("T");
   }
 
   private static boolean isZombie(long pid) {
@@ -156,11 +174,111 @@ public final class NodeProcess {
     return process.info().startInstant().map(java.time.Instant::toEpochMilli).orElse(0L);
   }
 
+  public long pid() {
+    return handle.pid();
+  }
+
   /**
-   * Sends a signal such as STOP or CONT with the shell's built-in {@code kill}. Java can only
-   * terminate processes, and minimal systems have no {@code kill} program.
+   * Returns whether the process is still running. A zombie that its parent has not yet reaped does
+   * not count.
    */
-  public static void signal(String name, ProcessHandle process) {
-    Shell.run("sh", "-c", "kill -s " + name + " " + process.pid());
+  public boolean isAlive() {
+    return child != null ? child.isAlive() : handle.isAlive() && !isZombie(pid());
+  }
+
+  /** Returns the exit code, or empty if the process is running or this JVM did not start it. */
+  public OptionalInt exitCode() {
+    return child == null || child.isAlive()
+        ? OptionalInt.empty()
+        : OptionalInt.of(child.exitValue());
+  }
+
+  /** Suspends the process with SIGSTOP. Its connections stay open, but it stops responding. */
+  public void pause() {
+    signal("STOP");
+  }
+
+  public void resume() {
+    signal("CONT");
+  }
+
+  boolean isPaused() {
+    return stat(pid()).getFirst().equals("T");
+  }
+
+  /** Makes the JVM append a thread dump to its log, without waiting for it. */
+  public void requestThreadDump() {
+    signal("QUIT");
+  }
+
+  /** Requests a clean shutdown with SIGTERM, without waiting for it. */
+  public void terminate() {
+    handle.destroy();
+    try {
+      // A paused process cannot handle SIGTERM.
+      resume();
+    } catch (HarnessException e) {
+      if (handle.isAlive() && !isZombie(pid())) throw e;
+    }
+  }
+
+  /**
+   * Kills the process with SIGKILL and waits for it to exit. Unlike after a power cut, data that
+   * the process has written but not fsynced still reaches the disk.
+   */
+  public void kill() {
+    killWithoutWaiting();
+    requireExit(KILL_TIMEOUT);
+  }
+
+  public void killWithoutWaiting() {
+    handle.destroyForcibly();
+  }
+
+  /**
+   * Waits for a process that this JVM started to exit, and returns its exit code.
+   *
+   * @throws HarnessException if the process is still running after the timeout
+   */
+  public int awaitExit(Duration timeout) {
+    requireExit(timeout);
+    return exitCode().orElseThrow();
+  }
+
+  private void requireExit(Duration timeout) {
+    try {
+      if (waitFor(timeout)) return;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw HarnessException.failed("interrupted while waiting for process " + pid() + " to exit");
+    }
+    throw HarnessException.failed(
+        "process %d did not exit within %s".formatted(pid(), DurationFormat.of(timeout)));
+  }
+
+  /** Returns whether the process exits within the timeout. */
+  boolean waitFor(Duration timeout) throws InterruptedException {
+    if (child != null) return child.waitFor(timeout);
+    // For a process that is not a child of this JVM, onExit() also polls, but more slowly, and it
+    // would wait indefinitely for a zombie that has not been reaped.
+    var deadline = System.nanoTime() + timeout.toNanos();
+    while (isAlive()) {
+      if (System.nanoTime() >= deadline) return false;
+      Thread.sleep(5);
+    }
+    return true;
+  }
+
+  /**
+   * Sends a signal with the shell's built-in {@code kill}. Java can only terminate processes, and
+   * minimal systems have no {@code kill} program.
+   */
+  private void signal(String name) {
+    Shell.run("sh", "-c", "kill -s " + name + " " + pid());
+  }
+
+  @Override
+  public void close() {
+    kill();
   }
 }

@@ -7,6 +7,9 @@
  * supervising daemon; each command reads the file, inspects the processes and acts. Because PIDs
  * are reused, a PID is trusted only if the process has the recorded start time or its command line
  * names the node's configuration file.
+ *
+ * <p>The chaos tests place their nodes differently, but also start them with {@code NodeDirectory},
+ * {@code NodeConfigFile}, {@code NodeJvmOptions} and {@code NodeProcess}.
  */
 @NullMarked
 package io.quorate.harness.local;

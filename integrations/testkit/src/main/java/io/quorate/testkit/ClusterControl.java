@@ -244,11 +244,7 @@ public final class ClusterControl {
    * @param node the name of a running node
    */
   public void kill(String node) {
-    Faults.run(
-        () -> {
-          var local = processes.node(node);
-          processes.kill(local, processes.process(local));
-        });
+    Faults.run(() -> processes.kill(processes.node(node)));
   }
 
   /**
@@ -325,7 +321,7 @@ public final class ClusterControl {
    * @param node the name of a running node
    */
   public void pause(String node) {
-    signal("STOP", node);
+    process(node).pause();
   }
 
   /**
@@ -334,11 +330,11 @@ public final class ClusterControl {
    * @param node the name of the node
    */
   public void resume(String node) {
-    Faults.cleanUp(() -> signal("CONT", node));
+    Faults.cleanUp(() -> process(node).resume());
   }
 
-  private void signal(String name, String node) {
-    NodeProcess.signal(name, processes.process(processes.node(node)));
+  private NodeProcess process(String node) {
+    return processes.process(processes.node(node));
   }
 
   /**

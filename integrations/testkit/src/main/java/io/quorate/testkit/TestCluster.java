@@ -55,7 +55,7 @@ final class TestCluster implements AutoCloseable {
 
   private static void killAll(LocalCluster processes) {
     for (var node : processes.nodes())
-      NodeProcess.find(node).ifPresent(ProcessHandle::destroyForcibly);
+      NodeProcess.find(node).ifPresent(NodeProcess::killWithoutWaiting);
   }
 
   private static Map<String, String> settings(QuorateCluster annotation) {
