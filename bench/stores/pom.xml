@@ -19,15 +19,12 @@
     <module>etcd</module>
     <module>postgresql</module>
     <module>redis</module>
-    <module>zookeeper</module>
-    <module>rheakv</module>
     <module>arcadedb</module>
   </modules>
 
   <properties>
     <!-- Version conflicts among the other stores' libraries are outside this project's control. -->
     <enforcer.skip>true</enforcer.skip>
-    <slf4j.version>2.0.20</slf4j.version>
   </properties>
 
   <dependencies>

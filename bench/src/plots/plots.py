@@ -20,8 +20,6 @@ NAMES = {
     "arcadedb": "ArcadeDB",
     "postgresql": "PostgreSQL",
     "redis": "Redis",
-    "rheakv": "RheaKV",
-    "zookeeper": "ZooKeeper",
 }
 
 STYLE = {

@@ -30,8 +30,7 @@ record PeerBenchOptions(
     List<KeyDistribution> distributions,
     int failovers,
     @Nullable Path json) {
-  private static final List<String> PEERS =
-      List.of("etcd", "zookeeper", "redis", "postgresql", "rheakv");
+  private static final List<String> PEERS = List.of("etcd", "redis", "postgresql");
 
   /** Parses the arguments. Throws {@link IllegalArgumentException} if they are invalid. */
   static PeerBenchOptions parse(List<String> arguments) {

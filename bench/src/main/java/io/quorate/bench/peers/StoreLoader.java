@@ -21,17 +21,8 @@ final class StoreLoader extends URLClassLoader {
    */
   private static final String LOGGING = "org.slf4j.";
 
-  /**
-   * The package prefix of Logback, which this class loader hides. Some libraries start logging to
-   * the user's home directory if they detect Logback.
-   */
-  private static final String LOGGING_BACKEND = "ch.qos.logback.";
-
-  private final List<Path> jars;
-
   private StoreLoader(List<Path> jars) throws MalformedURLException {
     super(urls(jars), StoreLoader.class.getClassLoader());
-    this.jars = List.copyOf(jars);
   }
 
   private static URL[] urls(List<Path> jars) throws MalformedURLException {
@@ -60,14 +51,9 @@ final class StoreLoader extends URLClassLoader {
             () -> new IOException("the adapter has not been built; found no jar in " + target));
   }
 
-  List<Path> jars() {
-    return jars;
-  }
-
   @Override
   protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
     if (name.startsWith(LOGGING)) return super.loadClass(name, resolve);
-    if (name.startsWith(LOGGING_BACKEND)) throw new ClassNotFoundException(name);
     synchronized (getClassLoadingLock(name)) {
       var loaded = findLoadedClass(name);
       if (loaded != null) return loaded;

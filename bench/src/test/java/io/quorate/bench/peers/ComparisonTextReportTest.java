@@ -38,10 +38,10 @@ class ComparisonTextReportTest {
             List.of(
                 COMPARED,
                 new NotOffered("redis", CONSENSUS, BenchmarkCase.GET_FOLLOWER_256),
-                new Failed("rheakv", CONSENSUS, BenchmarkCase.PUT_256, "it is not there")));
+                new Failed("postgresql", CONSENSUS, BenchmarkCase.PUT_256, "it is not there")));
     assertTrue(text.contains("not offered"), text);
     assertTrue(text.contains("FAILED"), text);
-    assertTrue(text.contains("SKIPPED: rheakv (consensus): it is not there\n"), text);
+    assertTrue(text.contains("SKIPPED: postgresql (consensus): it is not there\n"), text);
     assertTrue(text.contains("etcd: Put [put-256]\n"), text);
   }
 

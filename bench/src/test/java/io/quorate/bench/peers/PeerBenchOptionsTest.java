@@ -22,7 +22,7 @@ class PeerBenchOptionsTest {
   @Test
   void defaultsToAllPeersAndRows() {
     var options = PeerBenchOptions.parse(List.of());
-    assertEquals(List.of("etcd", "zookeeper", "redis", "postgresql", "rheakv"), options.peers());
+    assertEquals(List.of("etcd", "redis", "postgresql"), options.peers());
     assertEquals(List.of(ReplicationMode.CONSENSUS), options.modes());
     assertEquals(BenchmarkCase.all(), options.rows());
     assertEquals(5, options.rounds());
