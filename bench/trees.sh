@@ -1,4 +1,4 @@
-# Sourced by the scripts that compare this tree with another commit. Each build runs its own nodes and client.
+# Sourced by the scripts that start clusters from this tree or from another commit. Each build runs its own nodes and client.
 # Exit codes: 2 if the commit does not exist; 3 if either build cannot be built or measured.
 caller=$PWD
 script=bench/${0##*/}
@@ -11,9 +11,10 @@ root=$(cd .. && pwd)
 jar=$root/cli/target/quorate.jar
 
 . ../chaos-tests/lab/jdk.sh
+export SKIP_QUORATE_BUILD=1 # see ./quorate; a tree must not change during a measurement
 
 # $work/data holds the benchmark data. On exit, the nodes are stopped. Remaining data is kept for its logs.
-mkdir -p target/compare && work=$(mktemp -d "$PWD/target/compare/run-XXXXXX") && mkdir "$work/data" || exit 3
+mkdir -p target/runs && work=$(mktemp -d "$PWD/target/runs/run-XXXXXX") && mkdir "$work/data" || exit 3
 port=${BENCH_PORT:-17400}
 tree= # the tree whose nodes are running; set by `up`
 finish() {
@@ -47,7 +48,7 @@ run() {
 # Builds a module of a tree, or with an older tree, whatever its launcher builds. Deletes the AOT caches, so that neither side of a
 # comparison starts faster because of how it was built.
 build_tree() { # TREE MODULE
-  if [ -x "$1/deploy/build/quick" ]; then run "$1/deploy/build/quick" "$2" >&2; else run "$1/quorate" version >/dev/null; fi &&
+  if [ -x "$1/deploy/build/quick" ]; then run "$1/deploy/build/quick" "$2" >&2; else run env -u SKIP_QUORATE_BUILD "$1/quorate" version >/dev/null; fi &&
     rm -f "$1"/cli/target/*.aot
 }
 build_head() {
@@ -62,10 +63,11 @@ describe_head() {
 }
 
 # Sets $commit to the short hash of a commit, and $commit_tree to a built copy of it, which is kept for later runs. A directory that
-# contains a source tree is used in place.
+# contains a built source tree is used as it is.
 build_commit() { # COMMIT | DIRECTORY
   if commit_tree=$(cd "$caller" && realpath -qe -- "$1") && [ -x "$commit_tree/quorate" ]; then
-    commit=${commit_tree##*/}
+    [ -e "$commit_tree/cli/target/quorate.jar" ] || die "$commit_tree has not been built; run its ./quorate once"
+    commit=tree-${commit_tree##*/}
     [ ! -e "$commit_tree/.git" ] || commit=$(git -C "$commit_tree" rev-parse --short HEAD) || exit 3
   else
     git rev-parse --git-dir >/dev/null || exit 3
@@ -73,14 +75,14 @@ build_commit() { # COMMIT | DIRECTORY
       echo "$script: unknown commit \"$1\"" >&2
       exit 2
     }
-    commit_tree=$PWD/target/compare/trees/$commit
+    commit_tree=$PWD/target/trees/$commit
     if [ ! -x "$commit_tree/quorate" ]; then
       rm -rf "$commit_tree"
       git clone --quiet --shared --no-checkout "$root" "$commit_tree" && git -C "$commit_tree" checkout --quiet --detach "$commit" ||
         die "failed to check out $commit"
     fi
+    build_tree "$commit_tree" cli || die "failed to build $commit; see the output above"
   fi
-  build_tree "$commit_tree" cli || die "failed to build $commit; see the output above"
 }
 
 # Prints the environment with which `quorate up` starts a tree's nodes as its systemd unit does, one variable per line. The caller's

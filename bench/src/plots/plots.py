@@ -185,11 +185,10 @@ def commits(document):
     panels = [
         (
             f"{result['row']}, {result['keys']:,} keys",
-            [document["head"], document["commit"]],
-            [rates(result["head_rounds"]), rates(result["commit_rounds"])],
+            [document["head"], result["peer"]],
+            [rates(result["quorate_rounds"]), rates(result["peer_rounds"])],
         )
-        for result in document["results"]
-        if result["head_rounds"] and result["commit_rounds"]
+        for result in compared(document)
     ]
     return bar_panels("How have operations per second changed since an earlier commit?", panels)
 

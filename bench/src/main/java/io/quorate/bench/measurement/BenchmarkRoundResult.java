@@ -3,7 +3,6 @@ package io.quorate.bench.measurement;
 import io.quorate.harness.load.LatencySummary;
 import io.quorate.harness.load.LoadReport;
 import io.quorate.json.Json;
-import java.io.Serializable;
 import java.util.List;
 
 /**
@@ -27,8 +26,7 @@ public record BenchmarkRoundResult(
     double serverCpu,
     double clientCpu,
     double idleStoreCores,
-    double restCores)
-    implements Serializable {
+    double restCores) {
 
   static BenchmarkRoundResult of(int number, LoadReport report, CpuTimes cpu) {
     return of(

@@ -3,13 +3,12 @@ package io.quorate.bench.measurement;
 import io.quorate.harness.load.KeyDistribution;
 import io.quorate.harness.load.KeySpace;
 import io.quorate.json.Json;
-import java.io.Serializable;
 
 /**
  * The keys that a benchmark case uses. A key set contains every smaller one, so a store is loaded
  * only once for a series of ascending counts.
  */
-public record KeySet(int count, KeyDistribution distribution) implements Serializable {
+public record KeySet(int count, KeyDistribution distribution) {
   public static final KeySet DEFAULT = uniform(100_000);
 
   public static KeySet uniform(int count) {

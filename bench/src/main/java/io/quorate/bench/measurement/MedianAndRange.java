@@ -13,8 +13,8 @@ public record MedianAndRange(double median, double min, double max) {
     return new MedianAndRange(median, sorted[0], sorted[sorted.length - 1]);
   }
 
-  /** Returns whether the two ranges overlap. */
-  public boolean overlaps(MedianAndRange other) {
-    return min <= other.max && other.min <= max;
+  /** Formats the values as integers, such as {@code 8,600 [8,400 to 8,700]}. */
+  public String text() {
+    return "%,.0f [%,.0f to %,.0f]".formatted(median, min, max);
   }
 }

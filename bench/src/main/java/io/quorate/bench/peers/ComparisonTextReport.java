@@ -7,7 +7,6 @@ import static java.util.stream.Collectors.toList;
 import io.quorate.bench.measurement.BenchmarkCase;
 import io.quorate.bench.measurement.BenchmarkRoundResult;
 import io.quorate.bench.measurement.MedianAndRange;
-import io.quorate.bench.measurement.RoundStatisticsFormatter;
 import io.quorate.bench.peers.StoreComparisonResult.Compared;
 import io.quorate.bench.peers.StoreComparisonResult.Failed;
 import io.quorate.bench.peers.StoreComparisonResult.NotOffered;
@@ -65,15 +64,13 @@ final class ComparisonTextReport {
   }
 
   private static void row(Table table, Compared it) {
-    var quorateValue = MedianAndRange.of(it.quorate(), BenchmarkRoundResult::opsPerSecond);
-    var peerValue = MedianAndRange.of(it.peerRounds(), BenchmarkRoundResult::opsPerSecond);
     table.row(
         it.row(),
         it.mode().configName(),
         it.peer(),
-        RoundStatisticsFormatter.rate(it.quorate()),
-        RoundStatisticsFormatter.rate(it.peerRounds()),
-        "%.2fx".formatted(quorateValue.median() / peerValue.median()),
+        MedianAndRange.of(it.quorate(), BenchmarkRoundResult::opsPerSecond).text(),
+        MedianAndRange.of(it.peerRounds(), BenchmarkRoundResult::opsPerSecond).text(),
+        "%.2fx".formatted(it.ratio()),
         cpu(it.quorate()) + " / " + cpu(it.peerRounds()),
         millis(it, BenchmarkRoundResult::p50),
         millis(it, BenchmarkRoundResult::p99));
@@ -87,9 +84,13 @@ final class ComparisonTextReport {
   }
 
   private static String millis(Compared it, ToDoubleFunction<BenchmarkRoundResult> micros) {
-    return RoundStatisticsFormatter.millis(it.quorate(), micros)
-        + " / "
-        + RoundStatisticsFormatter.millis(it.peerRounds(), micros);
+    return millis(it.quorate(), micros) + " / " + millis(it.peerRounds(), micros);
+  }
+
+  /** Formats the median of a metric in milliseconds, given its values in microseconds. */
+  private static String millis(
+      List<BenchmarkRoundResult> rounds, ToDoubleFunction<BenchmarkRoundResult> micros) {
+    return "%.2f".formatted(MedianAndRange.of(rounds, micros).median() / 1e3);
   }
 
   private static Stream<Compared> compared(List<StoreComparisonResult> results) {
@@ -123,7 +124,7 @@ final class ComparisonTextReport {
                       "%s %s ms (%.2fx)"
                           .formatted(
                               mode.configName(),
-                              RoundStatisticsFormatter.millis(rounds, BenchmarkRoundResult::p50),
+                              millis(rounds, BenchmarkRoundResult::p50),
                               MedianAndRange.of(rounds, BenchmarkRoundResult::p50).median()
                                   / baseline)));
           text.append("Quorate's P50 in %s: %s.\n".formatted(row, medians));
@@ -141,11 +142,17 @@ final class ComparisonTextReport {
     meanings.forEach((meaning, rows) -> text.append("%s %s\n".formatted(meaning, rows)));
   }
 
+  /** Returns a line that reports the CPU usage of everything other than the measured store. */
   private static String backgroundLoad(List<StoreComparisonResult> results) {
-    return RoundStatisticsFormatter.backgroundLoad(
+    var rounds =
         compared(results)
             .flatMap(it -> Stream.concat(it.quorate().stream(), it.peerRounds().stream()))
-            .toList());
+            .toList();
+    if (rounds.isEmpty()) return "";
+    var idleStore = MedianAndRange.of(rounds, BenchmarkRoundResult::idleStoreCores);
+    var rest = MedianAndRange.of(rounds, BenchmarkRoundResult::restCores);
+    return "Background load: the idle store used %.2f cores (max %.2f), everything else %.2f (max %.2f).\n"
+        .formatted(idleStore.median(), idleStore.max(), rest.median(), rest.max());
   }
 
   private static String opponent(StoreComparisonResult result) {

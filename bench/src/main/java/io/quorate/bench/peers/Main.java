@@ -7,14 +7,13 @@ import io.quorate.json.Json;
 import io.quorate.server.config.ReplicationMode;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
 /**
  * Compares the performance of Quorate with each of the selected stores; see {@code
- * docs/concepts/performance.md}.
+ * bench/README.md}.
  */
 public final class Main {
   private final PeerBenchOptions options;
@@ -38,13 +37,12 @@ public final class Main {
   }
 
   /**
-   * Benchmarks Quorate against each selected store and returns the exit code. The code is 1 if no
-   * comparison produced a result.
+   * Benchmarks Quorate against each selected store and returns the exit code. The code is 3 if a
+   * measurement failed or none was made.
    */
   private int run() throws IOException, InterruptedException {
     var output = ProgressLog.reserveStdout();
-    var base = Files.createDirectories(Path.of("target", "peers").toAbsolutePath());
-    var directory = Files.createTempDirectory(base, "run-");
+    var directory = Path.of(QuorateCli.property("directory"));
     var machine = MachineInfo.of(directory);
     var began = Instant.now().truncatedTo(ChronoUnit.SECONDS);
     ProgressLog.line("%s%n%s, %s", command, machine, began);
@@ -55,7 +53,7 @@ public final class Main {
     }
     output.printf("%s%n%s, %s%n%s", command, machine, began, results.text());
     write(machine, began);
-    return results.hasComparison() ? 0 : 1;
+    return results.hasComparison() && !results.hasFailure() ? 0 : 3;
   }
 
   private void compare(ReplicationMode mode, Path directory, Runnable save)
@@ -77,6 +75,7 @@ public final class Main {
         Json.fields()
             .add("command", command)
             .add("began", began.toString())
+            .add("head", QuorateCli.property("head"))
             .add("machine", machine.json())
             .add("rounds", options.rounds())
             .add("seconds", options.seconds())

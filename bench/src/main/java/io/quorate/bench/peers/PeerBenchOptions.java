@@ -3,7 +3,6 @@ package io.quorate.bench.peers;
 import io.quorate.bench.measurement.BenchArguments;
 import io.quorate.bench.measurement.BenchmarkCase;
 import io.quorate.bench.measurement.KeySet;
-import io.quorate.bench.measurement.PairedBenchmark;
 import io.quorate.harness.load.KeyDistribution;
 import io.quorate.server.config.ReplicationMode;
 import java.nio.file.Path;
@@ -14,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * The command-line options of {@code bench/peers}.
  *
  * @param modes the replication modes to benchmark, in order
- * @param warmUp the warm-up time in seconds, applied once per store and type of operation
+ * @param warmUp the warm-up time in seconds, applied once per store and type of operation. Each
+ *     further key count adds a third of it, to fill the caches.
  * @param keyCounts the numbers of keys, in ascending order
  * @param failovers how often each leader is killed at each key count
  * @param json the output file for the results of all rounds, or null for none
@@ -31,6 +31,12 @@ record PeerBenchOptions(
     int failovers,
     @Nullable Path json) {
   private static final List<String> PEERS = List.of("etcd", "redis", "postgresql");
+
+  /** The peer that is this tree with TLS and access control. */
+  static final String TLS = "tls";
+
+  /** The prefix of a peer that is another commit or a built source tree. */
+  private static final String COMMIT = "commit=";
 
   /** Parses the arguments. Throws {@link IllegalArgumentException} if they are invalid. */
   static PeerBenchOptions parse(List<String> arguments) {
@@ -68,6 +74,9 @@ record PeerBenchOptions(
     if (keyCounts.size() > 1 && peers.size() > 1) {
       throw new IllegalArgumentException("several --keys require a single store in --peers");
     }
+    if (peers.size() > 1 && peers.stream().anyMatch(PeerBenchOptions::isBuild)) {
+      throw new IllegalArgumentException("commit=COMMIT or tls must be the only store in --peers");
+    }
     if (failovers > 0 && !peers.equals(List.of("etcd"))) {
       throw new IllegalArgumentException("--failovers requires --peers etcd");
     }
@@ -85,8 +94,13 @@ record PeerBenchOptions(
     return distributions.stream().map(distribution -> new KeySet(count, distribution)).toList();
   }
 
-  PairedBenchmark.Durations durations() {
-    return new PairedBenchmark.Durations(rounds, seconds, warmUp);
+  /** Returns whether Quorate is compared with another build of itself. */
+  boolean comparesBuilds() {
+    return isBuild(peers.getFirst());
+  }
+
+  private static boolean isBuild(String peer) {
+    return peer.equals(TLS) || (peer.startsWith(COMMIT) && !peer.equals(COMMIT));
   }
 
   private static ReplicationMode mode(String name) {
@@ -115,9 +129,10 @@ record PeerBenchOptions(
   private static List<String> peers(String value) {
     var names = BenchArguments.list(value);
     for (var name : names) {
-      if (!PEERS.contains(name)) {
+      if (!PEERS.contains(name) && !isBuild(name)) {
         throw new IllegalArgumentException(
-            "unknown peer \"%s\"; expected one of %s".formatted(name, String.join(",", PEERS)));
+            "unknown peer \"%s\"; expected one of %s,tls,commit=COMMIT"
+                .formatted(name, String.join(",", PEERS)));
       }
     }
     return names;

@@ -1,6 +1,7 @@
 package io.quorate.bench.peers;
 
 import io.quorate.bench.measurement.KeySet;
+import io.quorate.bench.measurement.MedianAndRange;
 import io.quorate.bench.peers.StoreComparisonResult.Compared;
 import io.quorate.bench.peers.StoreComparisonResult.Failed;
 import io.quorate.json.Json;
@@ -16,8 +17,28 @@ import java.util.stream.Stream;
 final class PeerBenchResults {
   private final Map<String, String> versions = new TreeMap<>();
   private final Map<KeySet, List<StoreComparisonResult>> comparisons = new LinkedHashMap<>();
-  private final List<FailoverResult> failovers = new ArrayList<>();
+  private final List<Failovers> failovers = new ArrayList<>();
   private final List<String> aborts = new ArrayList<>();
+
+  /** The failover times of Quorate and another store with one number of keys, in milliseconds. */
+  record Failovers(String peer, int keys, List<Double> quorateMs, List<Double> peerMs) {
+    Json.Fields json() {
+      return Json.fields()
+          .add("peer", peer)
+          .add("keys", keys)
+          .add("quorate_ms", quorateMs)
+          .add("peer_ms", peerMs);
+    }
+
+    String text() {
+      return "Failover under load with %,d keys: Quorate %s ms, %s %s ms."
+          .formatted(
+              keys,
+              MedianAndRange.of(quorateMs, Double::doubleValue).text(),
+              peer,
+              MedianAndRange.of(peerMs, Double::doubleValue).text());
+    }
+  }
 
   void addVersion(String store, String version) {
     versions.put(store, version);
@@ -29,7 +50,7 @@ final class PeerBenchResults {
     results.sort(Comparator.comparing(StoreComparisonResult::row));
   }
 
-  void add(FailoverResult result) {
+  void add(Failovers result) {
     failovers.add(result);
   }
 
@@ -63,12 +84,11 @@ final class PeerBenchResults {
   Json.Fields json() {
     var rows = new ArrayList<Json.Fields>();
     comparisons.forEach(
-        (keys, results) ->
-            results.forEach(it -> rows.add(keys.json().addAll(ComparisonJsonReport.of(it)))));
+        (keys, results) -> results.forEach(it -> rows.add(keys.json().addAll(it.json()))));
     return Json.fields()
         .add("versions", versions)
         .add("results", rows)
-        .add("failovers", failovers.stream().map(FailoverResult::json).toList())
+        .add("failovers", failovers.stream().map(Failovers::json).toList())
         .add("aborts", aborts);
   }
 }

@@ -2,17 +2,29 @@ package io.quorate.bench.peers;
 
 import io.quorate.bench.measurement.BenchmarkCase;
 import io.quorate.bench.measurement.ClientPool;
+import io.quorate.bench.measurement.HttpLoadTarget;
+import io.quorate.bench.measurement.HttpLoadTarget.Request;
 import io.quorate.bench.measurement.KeySet;
 import io.quorate.bench.measurement.LoadDriver;
 import io.quorate.bench.measurement.ProductionCluster;
-import io.quorate.bench.measurement.QuorateClients;
+import io.quorate.bench.measurement.StandardLoad;
+import io.quorate.bench.measurement.WatchLoad;
 import io.quorate.bench.measurement.Workload;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateClientBuilder;
+import io.quorate.harness.load.QuorateLoadTarget;
 import io.quorate.server.config.ReplicationMode;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executors;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,8 +67,8 @@ final class QuoratePeer implements Peer {
     return running().status(running().node(1)).version().orElseThrow();
   }
 
-  /** Returns the highest Raft term that any node reports, or 0 if no node responds. */
-  long term() {
+  @Override
+  public long term() {
     return running().status().values().stream()
         .mapToLong(node -> node.raft().term())
         .max()
@@ -65,7 +77,39 @@ final class QuoratePeer implements Peer {
 
   @Override
   public ClientPool clients(BenchmarkCase row) {
-    return QuorateClients.open(endpoints(), row);
+    var options =
+        switch (row.work()) {
+          case PUT, GET -> "";
+          case GET_LEASE -> "&consistency=lease";
+          case GET_FOLLOWER -> "&preference=secondary";
+          case GET_EVENTUAL -> "&consistency=eventual&preference=secondary";
+        };
+    // Callbacks run on the I/O thread, so that the requests that they send are batched together.
+    var clients =
+        Stream.generate(() -> clientBuilder(options).callbackExecutor(Runnable::run).build())
+            .limit(row.connections(1))
+            .toList();
+    var targets =
+        clients.stream()
+            .map(client -> client.kv().async())
+            .map(kv -> new QuorateLoadTarget(kv, kv))
+            .toList();
+    return new ClientPool(targets, () -> closeAll(clients));
+  }
+
+  /** Takes connection string options, each preceded by an ampersand. */
+  private QuorateClientBuilder clientBuilder(String options) {
+    var endpoints = running().nodes().stream().map(ClusterNode::address).toList();
+    return QuorateClient.builder()
+        .connectionString(
+            "quorate://%s/?client-name=bench%s".formatted(String.join(",", endpoints), options));
+  }
+
+  /** Closes the clients concurrently, because each one blocks briefly while it shuts down. */
+  private static void closeAll(List<QuorateClient> clients) {
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (var client : clients) threads.execute(client::close);
+    }
   }
 
   @Override
@@ -76,8 +120,33 @@ final class QuoratePeer implements Peer {
   @Override
   public LoadDriver loadDriver(BenchmarkCase row, KeySet keys) {
     var leader = running().leader();
-    return new QuorateEndpoints(endpoints(), leader.address(), leader.http(), "")
-        .loadDriver(row, keys);
+    return switch (row.workload()) {
+      case KEYS -> new StandardLoad(clients(row), row, keys);
+      case HTTP ->
+          new StandardLoad(
+              HttpLoadTarget.open(leader.http(), new HttpApi(), row.callers()), row, keys);
+      case WATCH -> new WatchLoad(clients(row), this::openWatchers, row);
+      case LOCK ->
+          new StandardLoad(QuorateLockContender.open(leader.address(), row.callers()), row, keys);
+    };
+  }
+
+  /** Opens the watchers. Their listeners run on the I/O thread, as they do for etcd. */
+  private Runnable openWatchers(Consumer<ByteBuffer> onValue) {
+    var clients = new ArrayList<QuorateClient>();
+    for (var i = 0; i < WatchLoad.CONNECTIONS; i++) {
+      // Without this preference, a new client starts its first watch on whichever node responds
+      // first.
+      var client = clientBuilder("&preference=primary").build();
+      clients.add(client);
+      var watch = client.kv().watchPrefix(WatchLoad.PREFIX).withExecutor(Runnable::run);
+      for (var j = 0; j < WatchLoad.WATCHERS_PER_CONNECTION; j++) {
+        // Closing the client closes its watches.
+        var _ =
+            watch.listen(event -> onValue.accept(event.kv().orElseThrow().value().asByteBuffer()));
+      }
+    }
+    return () -> closeAll(clients);
   }
 
   @Override
@@ -104,10 +173,6 @@ final class QuoratePeer implements Peer {
         });
   }
 
-  private List<String> endpoints() {
-    return running().nodes().stream().map(ClusterNode::address).toList();
-  }
-
   @Override
   public List<ProcessHandle> processes() {
     return running().nodes().stream()
@@ -131,5 +196,29 @@ final class QuoratePeer implements Peer {
   public void close() {
     var started = cluster;
     if (started != null) started.close();
+  }
+
+  /** Puts and linearizable gets in Quorate's HTTP API. */
+  private static final class HttpApi implements HttpLoadTarget.Api {
+    @Override
+    public Request put(byte[] key, byte[] value) {
+      return new Request(
+          "PUT", path(key), "{\"value_base64\":\"" + HttpLoadTarget.Api.base64(value) + "\"}");
+    }
+
+    @Override
+    public Request get(byte[] key) {
+      return new Request("GET", path(key), "");
+    }
+
+    /** Returns true, because the response for a missing key has status 404. */
+    @Override
+    public boolean isHit(String body) {
+      return true;
+    }
+
+    private static String path(byte[] key) {
+      return "/v1/keys/" + new String(key, StandardCharsets.US_ASCII);
+    }
   }
 }

@@ -66,7 +66,7 @@ class ComparisonTextReportTest {
 
   @Test
   void theJsonHasAllRounds() {
-    var fields = ComparisonJsonReport.of(COMPARED).asMap();
+    var fields = COMPARED.json().asMap();
     assertEquals("compared", fields.get("outcome"));
     assertEquals(4, assertInstanceOf(List.class, fields.get("peer_rounds")).size());
   }

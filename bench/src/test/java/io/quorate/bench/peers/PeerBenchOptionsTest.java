@@ -1,6 +1,7 @@
 package io.quorate.bench.peers;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -66,6 +67,15 @@ class PeerBenchOptionsTest {
   void sortsKeyCountsSoThatEachExtendsThePreviousOne() {
     var options = PeerBenchOptions.parse(List.of("--peers", "etcd", "--keys", "1000,20,300"));
     assertEquals(List.of(20, 300, 1_000), options.keyCounts());
+  }
+
+  @Test
+  void acceptsAnotherBuildAsTheOnlyStore() {
+    assertTrue(PeerBenchOptions.parse(List.of("--peers", "commit=HEAD~3")).comparesBuilds());
+    assertTrue(PeerBenchOptions.parse(List.of("--peers", "tls")).comparesBuilds());
+    assertFalse(PeerBenchOptions.parse(List.of("--peers", "etcd")).comparesBuilds());
+    assertRejected("unknown peer \"commit=\"", "--peers", "commit=");
+    assertRejected("commit=COMMIT or tls must be the only store", "--peers", "etcd,commit=HEAD");
   }
 
   @Test

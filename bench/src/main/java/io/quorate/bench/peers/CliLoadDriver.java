@@ -1,4 +1,4 @@
-package io.quorate.bench.compare;
+package io.quorate.bench.peers;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -9,6 +9,7 @@ import io.quorate.bench.measurement.KeySet;
 import io.quorate.bench.measurement.LoadDriver;
 import io.quorate.bench.measurement.OperationType;
 import io.quorate.bench.measurement.StandardLoad;
+import io.quorate.harness.load.KeyDistribution;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -16,13 +17,10 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Generates load with a build's own {@code quorate bench}, which starts once per round. It uses
- * only the options that the command has had since commit 748a890b.
- */
+/** Generates load with a build's own {@code quorate bench}, which starts once per round. */
 final class CliLoadDriver implements LoadDriver {
   /** The unmeasured time at the start of a round, in which the command's JVM compiles its code. */
-  private static final int WARM_UP_SECONDS = 4;
+  private static final int WARM_UP_SECONDS = 5;
 
   private static final long SAMPLE_INTERVAL_MS = 100;
 
@@ -79,6 +77,9 @@ final class CliLoadDriver implements LoadDriver {
     arguments.addAll(List.of("--keys=" + keys.count(), "--keep", "--seed=" + row.seed(number)));
     arguments.addAll(List.of("--warm-up=" + WARM_UP_SECONDS, "--seconds=" + seconds));
     arguments.add("--timeout=30s");
+    if (keys.distribution() != KeyDistribution.UNIFORM) {
+      arguments.add("--distribution=" + keys.distribution());
+    }
     return arguments;
   }
 

@@ -1,4 +1,4 @@
-package io.quorate.bench.compare;
+package io.quorate.bench.peers;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import java.io.File;
@@ -8,15 +8,49 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
 
 /**
- * Runs the {@code quorate} launcher of a built source tree, with JSON output.
+ * Runs the command-line program of a built source tree, with JSON output. It bypasses the launcher
+ * script, which could rebuild the tree.
  *
  * @param environment the variables that give the tree's nodes their production JVM options
  * @param options the options that are added to every command
  */
 record QuorateCli(Path tree, Map<String, String> environment, List<String> options) {
   private static final int MAX_ATTEMPTS = 5;
+
+  /**
+   * The JVM uses only C1, because the load generator starts anew for each round. C2 would compete
+   * with the nodes for CPU time until the round is over.
+   */
+  private static final List<String> JVM_OPTIONS =
+      List.of(
+          "-XX:TieredStopAtLevel=1",
+          "-XX:+UseSerialGC",
+          "-Xmx512m",
+          "--enable-native-access=ALL-UNNAMED",
+          "--sun-misc-unsafe-memory-access=allow");
+
+  /**
+   * Returns the CLI of a tree that {@code bench/peers} has described in system properties.
+   *
+   * @param side {@code head} or {@code commit}
+   */
+  static QuorateCli of(String side) {
+    var environment =
+        property(side + ".environment")
+            .lines()
+            .map(line -> line.split("=", 2))
+            .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1], (_, last) -> last));
+    return new QuorateCli(Path.of(property(side + ".tree")), environment, List.of());
+  }
+
+  /** Returns a system property that {@code bench/peers} sets. */
+  static String property(String name) {
+    return Objects.requireNonNull(System.getProperty("bench." + name), name);
+  }
 
   QuorateCli withOptions(List<String> others) {
     return new QuorateCli(tree, environment, others);
@@ -44,7 +78,10 @@ record QuorateCli(Path tree, Map<String, String> environment, List<String> optio
   }
 
   Process start(List<String> arguments) throws IOException {
-    var command = new ArrayList<>(List.of(tree.resolve("quorate").toString()));
+    var command = new ArrayList<String>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(JVM_OPTIONS);
+    command.addAll(List.of("-jar", tree.resolve("cli/target/quorate.jar").toString()));
     command.addAll(arguments);
     command.addAll(options);
     command.addAll(List.of("-o", "json"));
@@ -64,7 +101,7 @@ record QuorateCli(Path tree, Map<String, String> environment, List<String> optio
         new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
     if (process.waitFor() != 0) {
       throw new IOException(
-          "%s exited with %d: %s".formatted(tree.resolve("quorate"), process.exitValue(), output));
+          "a command of %s exited with %d: %s".formatted(tree, process.exitValue(), output));
     }
     return output;
   }

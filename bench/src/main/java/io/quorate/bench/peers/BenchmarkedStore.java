@@ -1,8 +1,14 @@
-package io.quorate.bench.measurement;
+package io.quorate.bench.peers;
 
+import io.quorate.bench.measurement.BenchmarkCase;
+import io.quorate.bench.measurement.KeySet;
+import io.quorate.bench.measurement.LoadDriver;
+import io.quorate.bench.measurement.Workload;
+import io.quorate.server.config.ReplicationMode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /** A store to benchmark. Closing it stops only the processes that it started. Not thread-safe. */
 public interface BenchmarkedStore extends AutoCloseable {
@@ -28,6 +34,38 @@ public interface BenchmarkedStore extends AutoCloseable {
 
   /** Opens a load driver for a benchmark case on preloaded keys. */
   LoadDriver loadDriver(BenchmarkCase row, KeySet keys) throws IOException, InterruptedException;
+
+  /**
+   * Selects the replication mode before the store starts. Returns false if the store has no
+   * equivalent mode.
+   */
+  default boolean replicate(ReplicationMode mode) {
+    return mode == ReplicationMode.CONSENSUS;
+  }
+
+  /** Returns whether this adapter implements the benchmark cases of a workload. */
+  default boolean offers(Workload workload) {
+    return workload == Workload.KEYS;
+  }
+
+  /**
+   * Describes how this store performs the operation of a benchmark case, or returns empty if the
+   * store has no equivalent operation.
+   */
+  Optional<String> meaning(BenchmarkCase row);
+
+  /** Returns the current leader, or empty if this adapter cannot measure failover. */
+  default Optional<Leader> leader() {
+    return Optional.empty();
+  }
+
+  /**
+   * Returns the highest Raft term of this tree's nodes, which reveals elections. Other stores
+   * return 0.
+   */
+  default long term() {
+    return 0;
+  }
 
   /** Returns whether the server is JIT-compiled and therefore needs the full warm-up. */
   default boolean isJitCompiled() {
