@@ -19,7 +19,6 @@
     <module>etcd</module>
     <module>postgresql</module>
     <module>redis</module>
-    <module>arcadedb</module>
   </modules>
 
   <properties>

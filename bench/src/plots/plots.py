@@ -16,11 +16,7 @@ ROOT = Path(__file__).resolve().parents[3]
 QUORATE, OTHER, TEXT = "#2f81d6", "#cc6f1a", "#797f87"
 BACKGROUNDS = {"light": "#ffffff", "dark": "#0d1117"}
 WIDTH_INCHES = 8
-NAMES = {
-    "arcadedb": "ArcadeDB",
-    "postgresql": "PostgreSQL",
-    "redis": "Redis",
-}
+NAMES = {"postgresql": "PostgreSQL", "redis": "Redis"}
 
 STYLE = {
     "font.size": 10,
@@ -220,7 +216,7 @@ def vector_search(document):
             [rates(result["quorate_rounds"], "per_cpu_second"), rates(result["peer_rounds"], "per_cpu_second")],
         )
         for result in document["results"]
-        if result["operation"] == "searches"
+        if result["operation"] == "searches" and "peer" in result
     ]
     return bar_panels("How many vector searches does one second of server CPU time serve?", panels, columns=1)
 

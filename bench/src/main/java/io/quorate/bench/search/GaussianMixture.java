@@ -1,8 +1,7 @@
 package io.quorate.bench.search;
 
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Random;
+import org.apache.lucene.util.VectorUtil;
 
 /**
  * Generates unit vectors that resemble real embeddings: clusters of very different sizes, each
@@ -37,40 +36,20 @@ final class GaussianMixture {
     return vector;
   }
 
-  List<float[]> next(int count) {
-    var vectors = new ArrayList<float[]>();
-    for (var i = 0; i < count; i++) {
-      // Pick the cluster from a Zipf distribution, so that the clusters differ greatly in size.
-      var cluster = (int) Math.pow(CLUSTERS, random.nextDouble()) - 1;
-      var vector = draw(NOISE);
-      add(vector, centers[cluster], 1);
-      for (var direction : directions[cluster]) {
-        add(vector, direction, random.nextGaussian());
-      }
-      vectors.add(normalized(vector));
+  float[] next() {
+    // Pick the cluster from a Zipf distribution, so that the clusters differ greatly in size.
+    var cluster = (int) Math.pow(CLUSTERS, random.nextDouble()) - 1;
+    var vector = draw(NOISE);
+    add(vector, centers[cluster], 1);
+    for (var direction : directions[cluster]) {
+      add(vector, direction, random.nextGaussian());
     }
-    return vectors;
+    return VectorUtil.l2normalize(vector);
   }
 
   private static void add(float[] sum, float[] vector, double factor) {
     for (var i = 0; i < sum.length; i++) {
       sum[i] += (float) (factor * vector[i]);
     }
-  }
-
-  private static float[] normalized(float[] vector) {
-    var length = Math.sqrt(dot(vector, vector));
-    for (var i = 0; i < vector.length; i++) {
-      vector[i] = (float) (vector[i] / length);
-    }
-    return vector;
-  }
-
-  private static double dot(float[] one, float[] other) {
-    var sum = 0.0;
-    for (var i = 0; i < one.length; i++) {
-      sum += (double) one[i] * other[i];
-    }
-    return sum;
   }
 }

@@ -19,8 +19,12 @@ import java.util.concurrent.LinkedBlockingQueue;
  * Quorate's and fits in the shared buffers. Statements are prepared and send vectors in binary.
  * {@code bench/search} puts the server on the path and the JDBC driver on the class path.
  */
-final class PgvectorStore implements PeerVectorStore {
-  private static final int BATCH_SIZE = 1_000;
+final class PgvectorStore implements VectorStore {
+  private static final List<Integer> CANDIDATES =
+      List.of(10, 13, 16, 20, 25, 32, 40, 50, 64, 80, 100, 128, 160, 200, 256, 320, 400, 512, 640);
+
+  /** The amount by which a recall may be lower than another and still count as equal. */
+  private static final double RECALL_TOLERANCE = 0.003;
 
   private static final List<String> SETTINGS =
       List.of(
@@ -35,6 +39,9 @@ final class PgvectorStore implements PeerVectorStore {
   private static final String SEARCH =
       "SELECT id, v <=> ?::real[]::vector AS distance FROM loaded ORDER BY distance LIMIT "
           + VectorDataSet.K;
+
+  /** The number of candidates per search, and the recall that it gives. */
+  record Tuning(int candidates, double recall) {}
 
   private interface Work<T> {
     T apply(Connection connection) throws SQLException;
@@ -97,16 +104,8 @@ final class PgvectorStore implements PeerVectorStore {
     return "pgvector";
   }
 
-  @Override
-  public boolean isJitCompiled() {
-    return false;
-  }
-
-  @Override
-  public void load(List<float[]> vectors) throws Exception {
-    for (var from = 0; from < vectors.size(); from += BATCH_SIZE) {
-      insert("loaded", from, vectors.subList(from, Math.min(vectors.size(), from + BATCH_SIZE)));
-    }
+  void load(VectorDataSet data) throws Exception {
+    data.forEachBatch((first, vectors) -> insert("loaded", first, vectors));
     // Building the index after loading is faster, as pgvector's documentation explains.
     index("loaded");
     // Do this now, so that it does not happen in the background during the searches.
@@ -135,8 +134,35 @@ final class PgvectorStore implements PeerVectorStore {
             });
   }
 
-  @Override
-  public void useCandidates(int count) throws SQLException {
+  /**
+   * Selects the fewest candidates whose recall equals the target, or the highest recall of this
+   * store if that is lower. No search may be running.
+   */
+  Tuning matchRecall(VectorDataSet data, double targetRecall) throws Exception {
+    var low = 0;
+    var high = CANDIDATES.size() - 1;
+    var selected = tuning(data, CANDIDATES.get(high));
+    var required = Math.min(targetRecall, selected.recall()) - RECALL_TOLERANCE;
+    while (low < high) {
+      var middle = (low + high) / 2;
+      var tried = tuning(data, CANDIDATES.get(middle));
+      if (tried.recall() >= required) {
+        selected = tried;
+        high = middle;
+      } else {
+        low = middle + 1;
+      }
+    }
+    useCandidates(selected.candidates());
+    return selected;
+  }
+
+  private Tuning tuning(VectorDataSet data, int candidates) throws Exception {
+    useCandidates(candidates);
+    return new Tuning(candidates, data.recall(this::nearest));
+  }
+
+  private void useCandidates(int count) throws SQLException {
     for (var connection : connections) {
       var _ = execute(connection, "SET hnsw.ef_search = " + count);
     }

@@ -1,37 +1,94 @@
 package io.quorate.bench.search;
 
 import io.quorate.bench.measurement.ProductionCluster;
+import io.quorate.bench.measurement.ProgressLog;
 import io.quorate.chaos.Await;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.cluster.NodePlacement;
+import io.quorate.chaos.fault.MemoryCgroup;
 import io.quorate.client.CollectionOptions;
+import io.quorate.client.Consistency;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
 import io.quorate.client.DocumentCollection;
+import io.quorate.client.QuorateException;
+import io.quorate.client.ReadPreference;
+import io.quorate.client.SearchOptions;
+import io.quorate.client.SearchResult;
+import io.quorate.harness.os.PortAllocator;
+import io.quorate.server.concurrent.PeriodicTask;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
 
-/** Runs a three-node Quorate cluster with the production JVM options. */
+/**
+ * Runs a Quorate cluster with the production JVM options, and optionally with a memory limit.
+ * Timeouts are long enough for millions of vectors on a machine that is busy with other work.
+ */
 final class QuorateVectorStore implements VectorStore {
-  private static final int BATCH_SIZE = 250;
+  private static final String COLLECTION = "documents";
+  private static final Duration TIMEOUT = Duration.ofMinutes(30);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration INDEX_TIMEOUT = Duration.ofHours(12);
+  private static final int VECTORS_PER_REPORT = 50_000;
+  private static final int EXACT_QUERIES = 5;
 
+  /**
+   * A node logs this message when it has merged an index and searched it for unreachable vectors.
+   */
+  private static final Pattern INDEX_COMPLETE = Pattern.compile("is complete, with (\\d+) entries");
+
+  /** A node logs that an index is complete only if the index has grown by this many vectors. */
+  private static final int MIN_LOGGED_GROWTH = 10_000;
+
+  /**
+   * The period over which CPU usage is averaged. It is longer than the pauses in background
+   * indexing, so that a pause is not mistaken for completion.
+   */
+  private static final Duration IDLE_WINDOW = Duration.ofSeconds(8);
+
+  /** The CPU usage below which the cluster counts as idle. An indexing thread uses a full core. */
+  private static final double IDLE_CORES = 0.6;
+
+  private final VectorDataSet data;
+  private final List<MemoryCgroup> cgroups = new ArrayList<>();
+  private final AtomicLong peakMib = new AtomicLong();
   private final Cluster cluster;
   private final DocumentCollection documents;
   private final DocumentCollection inserted;
+  private final PeriodicTask sampler;
 
-  QuorateVectorStore(Path directory, int dimension) {
-    this.cluster = ProductionCluster.in(directory).start();
-    this.documents = cluster.client().collection("documents");
-    this.inserted = cluster.client().collection("inserted");
-    var options = CollectionOptions.vectors(dimension, DistanceMetric.COSINE);
-    documents.create(options);
-    inserted.create(options);
+  /** Creates the cluster without starting it. */
+  QuorateVectorStore(Path directory, SearchBenchOptions options, VectorDataSet data) {
+    var builder = ProductionCluster.in(directory).nodes(options.nodes);
+    if (options.memoryMib > 0) {
+      builder.set("memory.budget", options.memoryMib + "MiB");
+      MemoryCgroup.missing()
+          .ifPresentOrElse(
+              reason -> ProgressLog.warn("The page cache is not limited: %s", reason),
+              () -> builder.site(_ -> inCgroup(options.memoryMib)));
+    }
+    this.data = data;
+    this.cluster = builder.build();
+    this.documents = cluster.client().collection(COLLECTION).withTimeout(REQUEST_TIMEOUT);
+    this.inserted = cluster.client().collection("inserted").withTimeout(REQUEST_TIMEOUT);
+    this.sampler = new PeriodicTask("memory-sampler", Duration.ofMillis(100), this::sampleMemory);
+  }
+
+  private NodePlacement.Location inCgroup(int memoryMib) {
+    cgroups.add(new MemoryCgroup((long) memoryMib << 20));
+    return new NodePlacement.Location(
+        "127.0.0.1", PortAllocator.block(), cgroups.getLast().commandPrefix());
   }
 
   @Override
@@ -39,22 +96,125 @@ final class QuorateVectorStore implements VectorStore {
     return "quorate";
   }
 
-  @Override
-  public void load(List<float[]> vectors) {
-    for (var from = 0; from < vectors.size(); from += BATCH_SIZE) {
-      var batch = new ArrayList<Document>();
-      for (var i = from; i < Math.min(vectors.size(), from + BATCH_SIZE); i++) {
-        batch.add(Document.of(Integer.toString(i), vectors.get(i), Map.of()));
+  boolean hasCgroups() {
+    return !cgroups.isEmpty();
+  }
+
+  /** Starts all nodes, and blocks until a write succeeds. */
+  void start() {
+    cluster.nodes().forEach(ClusterNode::start);
+    cluster.awaitWritable(TIMEOUT);
+  }
+
+  /** Shuts all nodes down cleanly. */
+  void stop() {
+    processes().forEach(ProcessHandle::destroy);
+    cluster.nodes().forEach(node -> node.awaitExit(TIMEOUT));
+  }
+
+  void kill() {
+    cluster.nodes().forEach(ClusterNode::kill);
+  }
+
+  /** Creates the collections and loads the data set, without waiting for the index. */
+  void load() throws Exception {
+    var vectors = CollectionOptions.vectors(data.dimension(), DistanceMetric.COSINE);
+    var _ = retry(() -> documents.createIfAbsent(vectors));
+    var _ = retry(() -> inserted.createIfAbsent(vectors));
+    data.forEachBatch(
+        (first, batch) -> {
+          if (first % VECTORS_PER_REPORT == 0)
+            ProgressLog.line("quorate: loaded %,d vectors", first);
+          var written = new ArrayList<Document>();
+          for (var vector : batch) {
+            written.add(Document.of(Integer.toString(first + written.size()), vector, Map.of()));
+          }
+          var _ = retry(() -> documents.upsertAll(written));
+        });
+  }
+
+  /** Blocks until every node has indexed the data set. */
+  void awaitIndexes() throws InterruptedException {
+    ProgressLog.line("quorate: waiting for the index");
+    var began = System.nanoTime();
+    while (!isIndexed()) {
+      if (System.nanoTime() - began > INDEX_TIMEOUT.toNanos()) {
+        throw new AssertionError("the index was not complete after " + INDEX_TIMEOUT);
       }
-      documents.withTimeout(Duration.ofMinutes(1)).insert(batch);
+      Thread.sleep(Duration.ofSeconds(1));
     }
   }
 
+  private boolean isIndexed() {
+    var indexing = retry(documents::describe).orElseThrow().indexing();
+    return !indexing.isEmpty()
+        && indexing.getFirst().documents() == data.size
+        && (data.size < MIN_LOGGED_GROWTH
+            || cluster.nodes().stream().allMatch(this::hasLoggedCompleteIndex));
+  }
+
+  private boolean hasLoggedCompleteIndex(ClusterNode node) {
+    return node.log().lines().stream()
+        .flatMap(line -> INDEX_COMPLETE.matcher(line).results())
+        .anyMatch(match -> Integer.parseInt(match.group(1)) > data.size - MIN_LOGGED_GROWTH);
+  }
+
+  /** Blocks until background work, such as merging index segments, has finished. */
+  void awaitIdle() throws InterruptedException {
+    long before;
+    do {
+      before = cpuNanos();
+      Thread.sleep(IDLE_WINDOW);
+    } while (cpuNanos() - before >= IDLE_CORES * IDLE_WINDOW.toNanos());
+  }
+
+  SearchResult search(float[] vector) {
+    return retry(() -> documents.search(vector, VectorDataSet.K));
+  }
+
+  /** Returns no hits for a search that compared all vectors, which says nothing about the index. */
   @Override
   public List<Integer> nearest(float[] vector) {
-    return documents.search(vector, VectorDataSet.K).hits().stream()
-        .map(hit -> Integer.valueOf(hit.document().id()))
-        .toList();
+    var result = search(vector);
+    return result.exact() ? List.of() : numbers(result);
+  }
+
+  private static List<Integer> numbers(SearchResult result) {
+    return result.hits().stream().map(hit -> Integer.valueOf(hit.document().id())).toList();
+  }
+
+  /**
+   * Returns whether exact searches find the true neighbors, with the same order and scores on every
+   * node.
+   */
+  boolean areExactSearchesCorrect() throws Exception {
+    var token = search(data.queries.getFirst()).header().token();
+    var exact = SearchOptions.nearest(VectorDataSet.K).withExactSearch();
+    var distinct = new HashSet<List<Map.Entry<String, Double>>>();
+    for (var node : cluster.nodes()) {
+      var builder = cluster.clientBuilder().endpoints(node.address()).discover(false);
+      try (var client = builder.readPreference(ReadPreference.NEAREST).build()) {
+        var local =
+            client
+                .collection(COLLECTION)
+                .withConsistency(Consistency.atLeast(token))
+                .withTimeout(TIMEOUT);
+        var found = new ArrayList<Map.Entry<String, Double>>();
+        VectorDataSet.Finder finder =
+            query -> {
+              var result = retry(() -> local.search(query, exact));
+              if (!result.header().node().equals(node.name())) {
+                throw new AssertionError(
+                    result.header().node() + " served a search sent to " + node);
+              }
+              result.hits().forEach(hit -> found.add(Map.entry(hit.document().id(), hit.score())));
+              return numbers(result);
+            };
+        if (data.recall(EXACT_QUERIES, finder) < 1) return false;
+        distinct.add(found);
+      }
+    }
+    return distinct.size() == 1;
   }
 
   @Override
@@ -62,69 +222,73 @@ final class QuorateVectorStore implements VectorStore {
     inserted.insert(Integer.toString(number), vector, Map.of());
   }
 
+  void dropInserted() {
+    inserted.drop();
+  }
+
   void put(String key, byte[] value) {
     var _ = cluster.client().kv().put(key, value);
   }
 
+  /** Returns how often the nodes have built an index from the documents. */
+  long indexBuilds() {
+    return cluster.nodes().stream()
+        .mapToLong(node -> node.log().count("scanning all documents"))
+        .sum();
+  }
+
   /**
-   * Prints the highest memory use of any node. Memory-mapped files are excluded, because the kernel
-   * can reclaim them.
+   * Repeats an idempotent request until it succeeds.
+   *
+   * @throws AssertionError if a node has exited, or after {@link #TIMEOUT}
    */
-  void printMemory() throws IOException {
-    var maxMib = 0L;
+  private <T> T retry(Supplier<T> request) {
+    return Await.value(
+        "a request succeeds",
+        TIMEOUT,
+        () -> {
+          try {
+            return Optional.of(request.get());
+          } catch (QuorateException e) {
+            requireRunning();
+            ProgressLog.line("retrying: %s", e);
+            Thread.sleep(e.retryAfter().orElse(Duration.ofSeconds(1)));
+            throw e;
+          }
+        },
+        cluster::describe);
+  }
+
+  private void requireRunning() {
     for (var node : cluster.nodes()) {
-      for (var line : Files.readAllLines(Path.of("/proc/" + node.pid() + "/status"))) {
-        if (line.startsWith("RssAnon:")) {
-          maxMib = Math.max(maxMib, Long.parseLong(line.replaceAll("\\D", "")) >> 10);
-        }
+      if (!node.isRunning()) {
+        throw new AssertionError(
+            "%s has exited with status %d:%n%s"
+                .formatted(node, node.awaitExit(TIMEOUT), node.log().tail(20)));
       }
     }
-    System.out.printf("quorate    %,d MiB of memory per node%n", maxMib);
   }
 
   /**
-   * Restarts the nodes, once after a clean shutdown and once after {@code kill -9}, and returns
-   * whether they reused their vector indexes instead of rebuilding them.
+   * Returns the highest anonymous memory use of any node so far. Mapped files are excluded, because
+   * the kernel can reclaim them.
    */
-  boolean reusesIndexes(VectorDataSet corpus) throws Exception {
-    inserted.drop();
-    var afterStop = reusesIndexes(corpus, "a clean shutdown", ClusterNode::terminate);
-    return reusesIndexes(corpus, "kill -9", ClusterNode::kill) && afterStop;
+  long peakMemoryMib() {
+    return peakMib.get();
   }
 
-  private boolean reusesIndexes(VectorDataSet corpus, String after, Consumer<ClusterNode> stop)
-      throws Exception {
-    cluster.nodes().forEach(stop);
-    var before = rebuilds();
-    cluster.nodes().forEach(ClusterNode::start);
-    cluster.awaitWritable(Duration.ofMinutes(5));
-    var began = System.nanoTime();
-    var collection = documents.withTimeout(Duration.ofMinutes(1));
-    var first = collection.search(corpus.queries.getFirst(), VectorDataSet.K);
-    var firstMs = (System.nanoTime() - began) / 1_000_000;
-    Await.until(
-        "searches use an index",
-        Duration.ofMinutes(30),
-        () -> !collection.search(corpus.queries.getFirst(), VectorDataSet.K).exact(),
-        () -> "" + documents.describe());
-    var indexMs = (System.nanoTime() - began) / 1_000_000;
-    var rebuilt = rebuilds() > before;
-    System.out.printf(
-        "quorate    after %s: %d hits %,d ms after the first write, indexed search after %,d ms;"
-            + " %s%n",
-        after, first.hits().size(), firstMs, indexMs, rebuilt ? "index rebuilt" : "index reused");
-    return first.hits().size() == VectorDataSet.K
-        && !rebuilt
-        && indexMs < Cluster.TIMEOUT.toMillis();
-  }
-
-  private long rebuilds() throws IOException {
-    var count = 0L;
+  private void sampleMemory() {
     for (var node : cluster.nodes()) {
-      var log = Files.readAllLines(node.data().resolveSibling("node.log"));
-      count += log.stream().filter(line -> line.contains("scanning all documents")).count();
+      try {
+        for (var line : Files.readAllLines(Path.of("/proc/" + node.pid() + "/status"))) {
+          if (line.startsWith("RssAnon:")) {
+            peakMib.accumulateAndGet(Long.parseLong(line.replaceAll("\\D", "")) >> 10, Math::max);
+          }
+        }
+      } catch (IOException | IllegalStateException e) {
+        // The node is not running.
+      }
     }
-    return count;
   }
 
   @Override
@@ -136,6 +300,8 @@ final class QuorateVectorStore implements VectorStore {
 
   @Override
   public void close() {
+    sampler.close();
     cluster.close();
+    cgroups.forEach(MemoryCgroup::close);
   }
 }

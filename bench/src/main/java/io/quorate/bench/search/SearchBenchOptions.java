@@ -12,8 +12,7 @@ final class SearchBenchOptions {
   /** The minimum corpus size. A smaller collection would not get a vector index. */
   static final int MIN_DOCUMENTS = 2_000;
 
-  private static final List<String> PARTS = List.of("engine", "searches", "writes");
-  private static final List<String> PEERS = List.of("pgvector", "arcadedb");
+  private static final List<String> PARTS = List.of("searches", "writes", "restart");
 
   /** The command line, which is recorded with the results. */
   final String command;
@@ -28,9 +27,13 @@ final class SearchBenchOptions {
   @Nullable Path from;
 
   List<String> parts = PARTS;
-  List<String> peers = PEERS;
+  boolean pgvector = true;
+  int nodes = 3;
 
-  /** The output file for the comparisons with other stores, or null for none. */
+  /** The memory budget of each node, or 0 for the default. */
+  int memoryMib;
+
+  /** The output file for the results, or null for none. */
   @Nullable Path json;
 
   int rounds = 5;
@@ -48,11 +51,13 @@ final class SearchBenchOptions {
       var value = i + 1 < arguments.size() ? arguments.get(i + 1) : "";
       switch (name) {
         case "--documents" ->
-            documents = BenchArguments.number(name, value, MIN_DOCUMENTS, 1_000_000);
+            documents = BenchArguments.number(name, value, MIN_DOCUMENTS, 100_000_000);
         case "--dimension" -> dimension = BenchArguments.number(name, value, 2, Limits.DIMENSION);
         case "--from" -> from = BenchArguments.file(name, value);
         case "--parts" -> parts = BenchArguments.list(value);
-        case "--peers" -> peers = BenchArguments.list(value);
+        case "--peers" -> pgvector = isPgvector(value);
+        case "--nodes" -> nodes = BenchArguments.number(name, value, 1, 5);
+        case "--memory-mib" -> memoryMib = BenchArguments.number(name, value, 512, 1 << 20);
         case "--json" -> json = BenchArguments.json(value);
         case "--rounds" -> rounds = BenchArguments.rounds(value);
         case "--seconds" -> round = Duration.ofSeconds(BenchArguments.seconds(value));
@@ -60,11 +65,13 @@ final class SearchBenchOptions {
         default -> throw new IllegalArgumentException("unknown option: " + name);
       }
     }
-    if (!PEERS.containsAll(peers)) {
-      throw new IllegalArgumentException("--peers must be a subset of " + PEERS + "; got " + peers);
-    }
     if (!PARTS.containsAll(parts)) {
       throw new IllegalArgumentException("--parts must be a subset of " + PARTS + "; got " + parts);
     }
+  }
+
+  private static boolean isPgvector(String peers) {
+    if (peers.equals("pgvector") || peers.equals("none")) return peers.equals("pgvector");
+    throw new IllegalArgumentException("--peers must be pgvector or none; got \"" + peers + "\"");
   }
 }

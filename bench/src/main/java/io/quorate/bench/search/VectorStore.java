@@ -10,9 +10,6 @@ import java.util.List;
 interface VectorStore extends AutoCloseable {
   String name();
 
-  /** Bulk-loads the vectors. The store may build its index afterward. */
-  void load(List<float[]> vectors) throws Exception;
-
   /**
    * Returns the IDs of the {@link VectorDataSet#K} stored vectors that are nearest to the given
    * vector.

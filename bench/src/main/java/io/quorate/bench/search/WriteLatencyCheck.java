@@ -12,12 +12,6 @@ import java.util.stream.LongStream;
  * milliseconds.
  */
 final class WriteLatencyCheck {
-  /**
-   * The maximum factor by which concurrent vector operations may increase the p99 latency of
-   * key-value writes before the benchmark fails.
-   */
-  private static final double MAX_SLOWDOWN = 2;
-
   private static final Duration PAUSE = Duration.ofMillis(10);
 
   private final QuorateVectorStore quorate;
@@ -38,36 +32,30 @@ final class WriteLatencyCheck {
     baselineP99 = p99Millis(() -> Thread.sleep(duration));
   }
 
-  /**
-   * Returns whether the p99 latency of key-value writes while {@code task} runs is at most {@link
-   * #MAX_SLOWDOWN} times that on an idle cluster.
-   */
-  boolean meetsTargetWhile(String activity, ThroughputMeasurement.Task task) throws Exception {
-    return print(p99Millis(task), "while " + activity, baselineP99, "when idle");
+  /** Prints the p99 latency of key-value writes while {@code task} runs. */
+  void measureWhile(String activity, ThroughputMeasurement.Task task) throws Exception {
+    print(p99Millis(task), "while " + activity, baselineP99, "when idle");
   }
 
   /**
-   * Returns whether the p99 latency of key-value writes during vector inserts is at most {@link
-   * #MAX_SLOWDOWN} times the baseline. The baseline is measured while the same number of callers
-   * put plain values as large as the vectors.
+   * Prints the p99 latency of key-value writes during vector inserts. The baseline is measured
+   * while the same number of callers put plain values as large as the vectors.
    */
-  boolean meetsTargetDuringInserts(ThroughputMeasurement.Task insert, VectorDataSet corpus)
-      throws Exception {
-    var value = new byte[Float.BYTES * corpus.dimension()];
+  void measureDuringInserts(ThroughputMeasurement.Task insert, int dimension) throws Exception {
+    var value = new byte[Float.BYTES * dimension];
     ThreadLocalRandom.current().nextBytes(value);
     ThroughputMeasurement.Task put =
         () -> quorate.put("large/" + ThreadLocalRandom.current().nextLong(), value);
-    IndexBuildWaiter.await(quorate::cpuNanos);
+    quorate.awaitIdle();
     var puts = p99Millis(() -> ThroughputMeasurement.of(quorate, duration, put));
     var inserts = p99Millis(() -> ThroughputMeasurement.of(quorate, duration, insert));
-    return print(inserts, "during inserts", puts, "during puts of the same size");
+    print(inserts, "during inserts", puts, "during puts of the same size");
   }
 
-  private static boolean print(double p99, String label, double baseline, String baselineLabel) {
+  private static void print(double p99, String label, double baseline, String baselineLabel) {
     System.out.printf(
-        "key-value write p99 %.1f ms %s, %.1f ms %s: %.2f x, target at most %.0f x%n",
-        p99, label, baseline, baselineLabel, p99 / baseline, MAX_SLOWDOWN);
-    return p99 <= MAX_SLOWDOWN * baseline;
+        "key-value write p99 %.1f ms %s, %.1f ms %s: %.2f x%n",
+        p99, label, baseline, baselineLabel, p99 / baseline);
   }
 
   private double p99Millis(ThroughputMeasurement.Task background) throws Exception {

@@ -1,6 +1,6 @@
 /**
- * Implements {@code bench/search}, which compares Quorate's vector search with ArcadeDB, Lucene and
- * hnswlib.
+ * Implements {@code bench/search}, which measures Quorate's vector search and compares it with
+ * pgvector.
  */
 @NullMarked
 package io.quorate.bench.search;
