@@ -56,10 +56,10 @@ import java.nio.charset.StandardCharsets;
  */
 public final class Keyspace {
   /**
-   * The version of the state and of a data directory as a whole, including its log. Data in any
-   * other format is refused. Increment it for every change that an older release cannot read.
+   * The version of the state. A state in a newer format is refused. Increment it for every change
+   * that an older release cannot read.
    */
-  public static final int FORMAT = 6;
+  public static final int FORMAT = 1;
 
   public static final Bytes FORMAT_KEY = Bytes.utf8("f");
   public static final Bytes APPLIED_KEY = Bytes.utf8("a");

@@ -14,8 +14,6 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class StateDirectoryTest {
   private static final Bytes KEY = Bytes.utf8("key");
@@ -94,9 +92,9 @@ class StateDirectoryTest {
     assertEquals(Bytes.utf8("1"), read());
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {Keyspace.FORMAT - 1, Keyspace.FORMAT + 1})
-  void rejectsAnotherFormatAndDoesNotRelabelIt(int format) {
+  @Test
+  void rejectsANewerFormatAndDoesNotRelabelIt() {
+    int format = Keyspace.FORMAT + 1;
     writeFormat(format);
     var error = assertThrows(UnknownFormatException.class, this::read);
     assertTrue(error.toString().contains("has format " + format), error.toString());

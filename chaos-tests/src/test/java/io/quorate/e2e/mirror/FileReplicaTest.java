@@ -92,7 +92,7 @@ class FileReplicaTest {
   /** Copies the repository, as rsync would. */
   private void synchronize() throws IOException {
     DurableFiles.deleteTree(copy());
-    for (String part : List.of("backups", "catalog", "objects", "log")) {
+    for (String part : List.of("FORMAT", "backups", "catalog", "objects", "log")) {
       for (Path file : files(repository().resolve(part))) {
         Path target = copy().resolve(repository().relativize(file));
         Files.createDirectories(target.resolveSibling(""));

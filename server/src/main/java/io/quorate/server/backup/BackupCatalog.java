@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * is current. See docs/design/backups.md.
  *
  * <p>Entries of one cluster are ordered by log position, and entries of different clusters by
- * sequence number. Timestamps are used only for backups that predate the catalog.
+ * sequence number. Timestamps are used only for backups whose entry is lost.
  */
 public final class BackupCatalog {
   /** Orders the entries of the backup catalog by when they were written. */
@@ -52,13 +52,9 @@ public final class BackupCatalog {
       return damage.isEmpty();
     }
 
-    /**
-     * Returns whether this unreadable backup may be newer than the given catalog entry. A backup
-     * that has no catalog entry and uses a different encryption key was created before the catalog
-     * existed, so it is older than every stored entry.
-     */
+    /** Returns whether this unreadable backup may be newer than the given catalog entry. */
     public boolean mayBeNewerThan(CatalogEntry entry) {
-      return !(otherKey() && entry.sequence() > 0) && id.compareTo(entry.id()) > 0;
+      return id.compareTo(entry.id()) > 0;
     }
   }
 

@@ -3,6 +3,7 @@ package io.quorate.server.backup;
 import io.quorate.engine.StateVerification;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.repository.Repository;
+import io.quorate.server.backup.repository.RepositoryFormat;
 import io.quorate.server.backup.repository.Sha256;
 import io.quorate.server.peer.Manifest;
 import io.quorate.server.peer.ManifestFile;
@@ -106,7 +107,9 @@ public final class BackupJob {
    */
   public Result run(Source from) throws IOException, InterruptedException {
     Repository repository = store.repository();
+    RepositoryFormat.check(repository);
     try (Closeable _ = repository.lock(Repository.Operation.BACKUP)) {
+      RepositoryFormat.mark(repository);
       for (BackupStore.Listed listed : store.list(checkedCatalog())) {
         if (listed.backup() != null && listed.isRestorable()) {
           listed.backup().files().forEach(file -> storedFiles.put(file.file(), file));

@@ -13,7 +13,6 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.repository.Repository;
 import io.quorate.server.peer.ManifestFile;
 import io.quorate.store.Keyspace;
-import io.quorate.store.UnknownFormatException;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -29,8 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param groupId the identity of the cluster; a new cluster restored from the backup gets a
  *     different one
  * @param node the node that was backed up
- * @param user the operating-system user who created the backup; null for scheduled and older
- *     backups
+ * @param user the operating-system user who created the backup; null for scheduled backups
  * @param index the index of the last log entry that the backup includes
  * @param timeMs the cluster time of that entry
  * @param digest the state digest at that index, which every node had there and which was recomputed
@@ -110,11 +108,7 @@ public record BackupManifest(
 
   /** Refuses a backup whose data this version cannot read. */
   public void requireSupportedVersion() {
-    if (stateFormat != Keyspace.FORMAT) {
-      throw RequestException.refused(
-          UnknownFormatException.describe("backup " + id, stateFormat, Keyspace.FORMAT));
-    }
-    if (entryVersion > Entry.VERSION) {
+    if (stateFormat > Keyspace.FORMAT || entryVersion > Entry.VERSION) {
       throw RequestException.refused(
           "backup %s was created by a newer version of Quorate; use that version to restore it"
               .formatted(id));

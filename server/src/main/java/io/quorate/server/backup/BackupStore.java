@@ -8,6 +8,7 @@ import io.quorate.server.backup.repository.BackupCipher;
 import io.quorate.server.backup.repository.EncryptedRepository;
 import io.quorate.server.backup.repository.FileRepository;
 import io.quorate.server.backup.repository.Repository;
+import io.quorate.server.backup.repository.RepositoryFormat;
 import io.quorate.server.backup.repository.S3Repository;
 import io.quorate.server.backup.repository.ScratchDirectory;
 import io.quorate.server.backup.repository.Sha256;
@@ -43,10 +44,7 @@ public final class BackupStore {
   static final Pattern MANIFEST =
       Pattern.compile(MANIFESTS + "([0-9-]+)\\.([0-9a-f]{" + HASH_DIGITS + "})\\.json");
 
-  /**
-   * A placeholder key ID for an encrypted backup that was created before the repository had a
-   * catalog.
-   */
+  /** A placeholder key ID for an encrypted backup whose catalog entry is lost. */
   private static final String UNKNOWN_KEY = "?";
 
   private final Repository repository;
@@ -68,8 +66,7 @@ public final class BackupStore {
    *
    * @param name the object name of its manifest
    * @param backup the manifest, or null if it cannot be read
-   * @param entry the catalog entry, or null if the backup predates the catalog and its manifest
-   *     cannot be read
+   * @param entry the catalog entry, or null if it is lost and the manifest cannot be read
    * @param abandoned whether a restore or a forced promotion left it off the current timeline
    * @param formerKey whether it is unreadable only because the repository's key has since changed;
    *     always false unless the repository was opened with its current key
@@ -127,6 +124,7 @@ public final class BackupStore {
    *
    * @param location a path, or {@code s3://BUCKET/PREFIX}
    * @param keyFile the file that contains the encryption key, or null for no encryption
+   * @throws RequestException REFUSED if a development build or a newer version wrote the repository
    */
   public static BackupStore open(String location, @Nullable Path keyFile, ProgressListener progress)
       throws IOException {
@@ -147,11 +145,11 @@ public final class BackupStore {
         location.startsWith("s3://")
             ? openBucket.apply(location)
             : new FileRepository(Path.of(location));
-    return new BackupStore(
-        keyFile == null
-            ? repository
-            : new EncryptedRepository(repository, BackupCipher.read(keyFile)),
-        progress);
+    if (keyFile != null) {
+      repository = new EncryptedRepository(repository, BackupCipher.read(keyFile));
+    }
+    RepositoryFormat.check(repository);
+    return new BackupStore(repository, progress);
   }
 
   /**
@@ -360,12 +358,10 @@ public final class BackupStore {
     if (last.isPresent() && last.get().sequence() > 0) {
       return last.get().keyId();
     }
-    // Earlier Quorate releases added unencrypted backups to encrypted repositories without a
-    // warning. An unencrypted backup that follows encrypted ones therefore does not prove that
-    // encryption was turned off deliberately.
+    // The catalog is lost, so the manifests must show the key.
     return catalog.unknown().stream()
         .filter(BackupCatalog.Unknown::otherKey)
-        .filter(other -> keyId.isEmpty() || last.map(other::mayBeNewerThan).orElse(true))
+        .filter(other -> last.map(other::mayBeNewerThan).orElse(true))
         .max(Comparator.comparing(BackupCatalog.Unknown::id))
         .map(other -> other.encrypted() ? UNKNOWN_KEY : "")
         .orElse(keyId);

@@ -13,7 +13,7 @@ import java.util.List;
  * history remains readable after a key change. They contain no user data.
  *
  * @param sequence a number higher than that of every entry that existed when this one was written;
- *     0 for a backup that predates the catalog
+ *     0 for a {@linkplain #derive derived} entry
  * @param id the ID of the backup that was created or restored
  * @param manifest the name of that backup's manifest
  * @param created the creation time, in ISO 8601 format
@@ -45,10 +45,7 @@ public record CatalogEntry(
     MANUAL,
     @JsonProperty("scheduled")
     SCHEDULED,
-    /**
-     * A backup created before the repository had a catalog. Such entries are derived from the
-     * manifest and never stored.
-     */
+    /** A backup whose entry is lost or damaged. Such an entry is derived, and never stored. */
     @JsonProperty("unknown")
     UNKNOWN,
     @JsonProperty("restore")

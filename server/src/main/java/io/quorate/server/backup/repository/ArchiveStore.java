@@ -170,6 +170,7 @@ public final class ArchiveStore {
     }
     byte[] content = segment.toByteArray();
     SegmentInfo info = SegmentInfo.of(directory, segment, content, keyId);
+    RepositoryFormat.mark(repository);
     repository.write(info.name(), content);
     lastWritten = info;
     writtenInDirectory++;

@@ -58,6 +58,11 @@ public final class EncryptedRepository implements Repository {
   }
 
   @Override
+  public boolean contains(String name) throws IOException {
+    return delegate.contains(storedName(name));
+  }
+
+  @Override
   public byte[] read(String name) throws IOException {
     var content = new ByteArrayOutputStream();
     decrypt(name, new ByteArrayInputStream(delegate.read(storedName(name))), content);

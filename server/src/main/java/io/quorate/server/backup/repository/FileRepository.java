@@ -12,6 +12,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -72,6 +73,16 @@ public final class FileRepository implements Repository {
       return files.filter(Files::isDirectory).map(it -> prefix + it.getFileName() + "/").toList();
     } catch (NoSuchFileException e) {
       return List.of();
+    }
+  }
+
+  @Override
+  public boolean contains(String name) throws IOException {
+    try {
+      Files.readAttributes(root.resolve(name), BasicFileAttributes.class);
+      return true;
+    } catch (NoSuchFileException e) {
+      return false;
     }
   }
 

@@ -30,6 +30,8 @@ public interface Repository {
   /** Stores a small object atomically, replacing any existing one. Does not need the lock. */
   void write(String name, byte[] content) throws IOException;
 
+  boolean contains(String name) throws IOException;
+
   /** Reads a small object into memory. */
   byte[] read(String name) throws IOException;
 

@@ -247,6 +247,12 @@ public final class S3Repository implements Repository {
         "application/octet-stream");
   }
 
+  /** Lists the name, because some policies answer a request for a missing object with 403. */
+  @Override
+  public boolean contains(String name) throws IOException {
+    return list(name).containsKey(name);
+  }
+
   @Override
   public byte[] read(String name) throws IOException {
     return download(name, () -> client.getObjectAsBytes(object(name)).asByteArrayUnsafe());

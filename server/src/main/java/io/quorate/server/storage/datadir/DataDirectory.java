@@ -55,6 +55,13 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   private static final List<String> IDENTITY_ENTRIES =
       List.of("groups", "members", REMOVED, HALTED);
 
+  /**
+   * The names that show that a node has used a directory. Other files do not, because operators
+   * keep their own there, and the root of a file system has {@code lost+found}.
+   */
+  private static final List<String> DATA_ENTRIES =
+      List.of("node.json", "groups", "mirror", "mirror-promotion", "rollback");
+
   private final Path root;
   private final DirectoryLock lock;
 
@@ -89,13 +96,14 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
       PrivateDirectory.create(root);
       PrivateDirectory.warning(root).ifPresent(LOG::warn);
       // Refuse another format before anything is written, even the lock file.
-      var _ = readRecord(root);
+      checkFormat(root);
       DirectoryLock lock = DirectoryLock.acquire(root);
       try {
         if (DiskSpace.usable(root) < MIN_STARTUP_BYTES) {
           // The ballast file reserves space so that the node can still start on a full disk.
           Files.deleteIfExists(root.resolve("ballast"));
         }
+        mark(root);
         return new DataDirectory(root, lock, loadOrCreateIdentity(root, cluster, name)).prepare();
       } catch (IOException | RuntimeException e) {
         lock.close();
@@ -103,6 +111,30 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
       }
     } catch (IOException e) {
       throw new StartupException("data directory " + root + " is not usable: " + e, e);
+    }
+  }
+
+  /** Throws {@link StartupException} unless the directory is new or has a supported format. */
+  static void checkFormat(Path root) throws IOException {
+    // Look for data first, because a node that is starting writes the marker before its data.
+    boolean hasData = DATA_ENTRIES.stream().anyMatch(name -> Files.exists(root.resolve(name)));
+    Path marker = root.resolve(FormatMarker.NAME);
+    if (Files.exists(marker)) {
+      Optional<String> refusal =
+          FormatMarker.DATA_DIRECTORY.refusal(root, Files.readAllBytes(marker));
+      if (refusal.isPresent()) {
+        throw new StartupException(refusal.get());
+      }
+    } else if (hasData) {
+      throw new StartupException(FormatMarker.DATA_DIRECTORY.missing(root));
+    }
+  }
+
+  /** Durably writes the marker unless it exists. This must precede all data. */
+  static void mark(Path root) throws IOException {
+    Path marker = root.resolve(FormatMarker.NAME);
+    if (Files.notExists(marker)) {
+      DurableFiles.replace(marker, FormatMarker.DATA_DIRECTORY.content());
     }
   }
 
@@ -192,6 +224,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
    */
   private static void moveAside(Path root, Path old) throws IOException {
     DurableFiles.createDirectories(old);
+    mark(old);
     for (String part : IDENTITY_ENTRIES) {
       DurableFiles.moveIfPresent(root.resolve(part), old.resolve(part));
     }
@@ -250,6 +283,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   }
 
   private static Optional<NodeIdentityRecord> readRecord(Path root) throws IOException {
+    checkFormat(root);
     Path file = root.resolve("node.json");
     return Files.exists(file)
         ? Optional.of(NodeIdentityRecord.parse(Files.readAllBytes(file), file))

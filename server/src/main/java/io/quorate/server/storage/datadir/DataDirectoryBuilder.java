@@ -16,7 +16,8 @@ import java.util.Set;
  */
 public final class DataDirectoryBuilder implements AutoCloseable {
   /** The file names that are ignored when checking whether a directory is empty. */
-  private static final Set<String> IGNORED_ENTRIES = Set.of("lost+found", "LOCK");
+  private static final Set<String> IGNORED_ENTRIES =
+      Set.of("lost+found", "LOCK", FormatMarker.NAME, FormatMarker.NAME + ".new");
 
   private final Path root;
   private final DirectoryLock lock;
@@ -44,6 +45,7 @@ public final class DataDirectoryBuilder implements AutoCloseable {
     DirectoryLock lock = DirectoryLock.acquire(root);
     try {
       requireEmpty(root);
+      DataDirectory.mark(root);
       return new DataDirectoryBuilder(root, lock, NodeIdentityRecord.create(cluster, name, null));
     } catch (IOException | RuntimeException e) {
       lock.close();
@@ -73,6 +75,7 @@ public final class DataDirectoryBuilder implements AutoCloseable {
                             + " is not needed"));
       }
     }
+    DataDirectory.checkFormat(root);
   }
 
   public Path root() {
@@ -121,6 +124,7 @@ public final class DataDirectoryBuilder implements AutoCloseable {
         Files.deleteIfExists(root.resolve("node.json"));
         DurableFiles.deleteTree(root.resolve("groups"));
         Files.deleteIfExists(root.resolve("members"));
+        Files.deleteIfExists(root.resolve(FormatMarker.NAME));
         Files.deleteIfExists(root.resolve("LOCK"));
       }
     }

@@ -11,8 +11,6 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.raft.Ballot;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.store.Keyspace;
-import io.quorate.store.UnknownFormatException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.UUID;
@@ -21,8 +19,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * The contents of {@code node.json}. The component names determine the stored JSON field names.
  *
- * @param format the format of the whole data directory, so that a node can refuse it before it
- *     opens or repairs any other file
  * @param nodeId the node's UUID, which is also its Raft peer ID
  * @param created the wall-clock creation time, in ISO 8601 format
  * @param previous the ID of the earlier identity whose log this directory lost, or null
@@ -32,7 +28,6 @@ import org.jspecify.annotations.Nullable;
  * @param promised the highest promotion ballot that this node has promised, or null
  */
 record NodeIdentityRecord(
-    int format,
     String nodeId,
     String cluster,
     String name,
@@ -55,7 +50,6 @@ record NodeIdentityRecord(
   /** Creates the record of a new node, which has a random ID and has not joined a cluster yet. */
   static NodeIdentityRecord create(String cluster, String name, @Nullable String previous) {
     return new NodeIdentityRecord(
-        Keyspace.FORMAT,
         UUID.randomUUID().toString(),
         cluster,
         name,
@@ -68,17 +62,16 @@ record NodeIdentityRecord(
 
   NodeIdentityRecord withFormed(GroupSpec group) {
     return new NodeIdentityRecord(
-        format, nodeId, cluster, name, created, previous, group, former, promised);
+        nodeId, cluster, name, created, previous, group, former, promised);
   }
 
   NodeIdentityRecord withPromised(Ballot ballot) {
-    return new NodeIdentityRecord(
-        format, nodeId, cluster, name, created, previous, formed, former, ballot);
+    return new NodeIdentityRecord(nodeId, cluster, name, created, previous, formed, former, ballot);
   }
 
   NodeIdentityRecord withFormer(GroupSpec group) {
     return new NodeIdentityRecord(
-        format, nodeId, cluster, name, created, previous, formed, group, promised);
+        nodeId, cluster, name, created, previous, formed, group, promised);
   }
 
   byte[] toJson() {
@@ -90,19 +83,17 @@ record NodeIdentityRecord(
   }
 
   /**
-   * Parses {@code node.json}. Throws {@link StartupException} if the record is malformed,
-   * incomplete or in an unsupported format.
+   * Parses {@code node.json}. Throws {@link StartupException} if the record is malformed or
+   * incomplete.
    */
   static NodeIdentityRecord parse(byte[] json, Object location) {
     try {
       JsonNode tree = JSON.readTree(new String(json, StandardCharsets.UTF_8));
-      int format = tree.path("format").asInt(0);
-      if (format > 0 && format != Keyspace.FORMAT) {
-        throw new StartupException(
-            UnknownFormatException.describe(location, format, Keyspace.FORMAT));
-      }
       NodeIdentityRecord record = JSON.treeToValue(tree, NodeIdentityRecord.class);
-      if (format < 1 || record.nodeId == null || record.cluster == null || record.name == null) {
+      if (record == null
+          || record.nodeId == null
+          || record.cluster == null
+          || record.name == null) {
         throw new StartupException(
             location + " is incomplete: " + tree + "; restore it" + REJOIN_ADVICE);
       }

@@ -508,6 +508,20 @@ class S3RepositoryTest {
   }
 
   @Test
+  void aBucketWithoutAMarkerIsRefusedUntouched() throws Exception {
+    try (var node = new SourceNode(temp.resolve("n2"))) {
+      node.put("key", "value");
+      backup(openStore(), node);
+      repository.delete("FORMAT");
+      Set<String> before = Set.copyOf(objects.keySet());
+      denied = "(PUT|DELETE) .*";
+      var refusal = assertThrows(RequestException.class, () -> backup(openStore(), node));
+      assertTrue(refusal.error().getMessage().contains("development build"));
+      assertEquals(before, objects.keySet());
+    }
+  }
+
+  @Test
   void aLockExpiresIfItIsNotRenewed() throws Exception {
     try (var node = new SourceNode(temp.resolve("n2"))) {
       node.put("key", "value");

@@ -14,7 +14,6 @@ import io.quorate.server.raft.Ballot;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
-import io.quorate.store.Keyspace;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -226,17 +225,10 @@ class DataDirectoryTest {
   }
 
   @Test
-  void rejectsANewerFormat() throws IOException {
-    Path data = Files.createDirectories(temp.resolve("data"));
-    Files.writeString(data.resolve("node.json"), "{\"format\":99,\"something\":\"new\"}");
-    String message = startupError(this::open);
-    assertTrue(message.contains("format 99") && message.contains("newer"), message);
-  }
-
-  @Test
   void rejectsAnUnreadableRecordWithoutReplacingIt() throws IOException {
-    Path data = Files.createDirectories(temp.resolve("data"));
-    for (String text : List.of("", "{\"format\":1", "{\"format\":" + Keyspace.FORMAT + "}", "[]")) {
+    open().close();
+    Path data = temp.resolve("data");
+    for (String text : List.of("", "{\"name\":", "{}", "[]")) {
       Files.writeString(data.resolve("node.json"), text);
       assertThrows(StartupException.class, this::open, text);
       assertEquals(text, Files.readString(data.resolve("node.json")));

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.quorate.store.Keyspace;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
@@ -18,7 +17,7 @@ class NodeRecordFormatTest {
     String stored =
         """
         {
-          "format": %d, "node_id": "id-1", "cluster": "shop", "name": "n1",
+          "node_id": "id-1", "cluster": "shop", "name": "n1",
           "created": "2026-12-26T18:05:32Z", "previous": "id-0",
           "formed": {
             "group_id": "group", "epoch": 3,
@@ -38,8 +37,7 @@ class NodeRecordFormatTest {
           "former": {"group_id": "group", "epoch": 1, "peers": []},
           "promised": {"epoch": 4, "id": "epoch-4"}
         }
-        """
-            .formatted(Keyspace.FORMAT);
+        """;
     byte[] written = NodeIdentityRecord.parse(stored.getBytes(UTF_8), "node.json").toJson();
     var json = new ObjectMapper();
     assertEquals(json.readTree(stored), json.readTree(written));
