@@ -12,9 +12,9 @@ import org.apache.ratis.util.TimeDuration;
  * on.
  *
  * <p>In Ratis 3.3.0 the timeouts are fixed while a Raft member runs, so on an overloaded machine
- * every leader is deposed by the next election (docs/design/membership.md). No upstream issue is
- * known. Tested by {@code AdjustableElectionTimeoutsTest}. This class can be removed when Ratis
- * rereads {@code raft.server.rpc.timeout} for each election.
+ * every leader is deposed by the next election (docs/design/membership.md). Tested by {@code
+ * AdjustableElectionTimeoutsTest}. This class can be removed when Ratis rereads {@code
+ * raft.server.rpc.timeout} for each election.
  */
 public final class AdjustableElectionTimeouts implements DivisionProperties {
   private final DivisionProperties configured;
@@ -36,8 +36,8 @@ public final class AdjustableElectionTimeouts implements DivisionProperties {
    * adjustable ones. Call before the member takes part in any election.
    */
   public static void install(RaftServer.Division division) {
-    PrivateFieldAccessor.<DivisionProperties>replace(
-        division, division.getClass(), "divisionProperties", AdjustableElectionTimeouts::new);
+    PrivateField.DIVISION_PROPERTIES.<DivisionProperties>replace(
+        division, AdjustableElectionTimeouts::new);
   }
 
   /**

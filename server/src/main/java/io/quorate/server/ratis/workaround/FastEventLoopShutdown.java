@@ -1,7 +1,6 @@
 package io.quorate.server.ratis.workaround;
 
 import java.lang.reflect.Proxy;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerRpc;
@@ -9,9 +8,9 @@ import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 
 /**
  * Speeds up the shutdown of Ratis' Netty event loops when a server closes. Ratis 3.3.0 waits until
- * they have been idle for two seconds, although it has already closed everything that uses them. No
- * upstream issue is known. Tested by {@code SingleVoterTest}. This class can be removed when Ratis
- * uses a shorter quiet period.
+ * they have been idle for two seconds, although it has already closed everything that uses them.
+ * Tested by {@code SingleVoterTest}. This class can be removed when Ratis uses a shorter quiet
+ * period.
  */
 public final class FastEventLoopShutdown {
   /**
@@ -30,10 +29,8 @@ public final class FastEventLoopShutdown {
    */
   public static void install(RaftServer server) {
     RaftServerRpc rpc = server.getServerRpc();
-    for (String fieldName : List.of("serverWorkers", "serverBosses")) {
-      PrivateFieldAccessor.replace(
-          rpc, rpc.getClass(), fieldName, FastEventLoopShutdown::withShortQuietPeriod);
-    }
+    PrivateField.SERVER_WORKERS.replace(rpc, FastEventLoopShutdown::withShortQuietPeriod);
+    PrivateField.SERVER_BOSSES.replace(rpc, FastEventLoopShutdown::withShortQuietPeriod);
   }
 
   /**

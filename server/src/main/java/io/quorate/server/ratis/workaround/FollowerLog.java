@@ -5,7 +5,6 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.impl.VoteFile;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.segmented.LogBarrier;
-import org.apache.ratis.util.DataQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,8 +68,7 @@ public interface FollowerLog {
       public void afterQueuedWrites(Runnable task) {
         RaftServer.Division current = division.get();
         if (current != null) {
-          Object writer = PrivateFieldAccessor.of(current.getRaftLog(), "fileLogWorker");
-          LogBarrier.offer((DataQueue<?>) PrivateFieldAccessor.of(writer, "queue"), task);
+          LogBarrier.offer(current.getRaftLog(), task);
         }
       }
 

@@ -15,8 +15,7 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
  * pauses after each rejection, so it would walk back through the log at ten entries per second
  * while the follower receives nothing.
  *
- * <p>No upstream issue is known. Tested by {@code NextIndexBackoffFixTest} and {@code
- * FollowerMismatchTest}.
+ * <p>Tested by {@code NextIndexBackoffFixTest} and {@code FollowerMismatchTest}.
  */
 public final class NextIndexBackoffFix implements ServerInterceptor {
   private final FollowerLog log;

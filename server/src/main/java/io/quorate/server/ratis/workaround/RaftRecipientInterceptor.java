@@ -33,8 +33,7 @@ import org.jspecify.annotations.Nullable;
  *       starting, after which the start fails permanently because the storage stays locked.
  * </ul>
  *
- * <p>No upstream issue is known. Tested by {@code RaftRecipientInterceptorTest} and {@code
- * RaftServerHostTest}.
+ * <p>Tested by {@code RaftRecipientInterceptorTest} and {@code RaftServerHostTest}.
  */
 public final class RaftRecipientInterceptor implements ServerInterceptor {
   private final ByteString self;

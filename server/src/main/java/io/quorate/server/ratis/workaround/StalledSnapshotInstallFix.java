@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A follower cannot install the snapshot on its own, because only the notification carries the
  * membership changes that the snapshot covers.
  *
- * <p>No upstream issue is known. Tested by {@code PendingSnapshotTest}.
+ * <p>Tested by {@code PendingSnapshotTest}.
  */
 public final class StalledSnapshotInstallFix implements ServerInterceptor {
   private static final long NONE = RaftLog.INVALID_LOG_INDEX;
@@ -73,12 +73,11 @@ public final class StalledSnapshotInstallFix implements ServerInterceptor {
     // The casts are safe, because they match the declared types of Ratis' private fields.
     @SuppressWarnings("unchecked")
     static Installation of(RaftServer.Division division) {
-      Object handler = PrivateFieldAccessor.of(division, "snapshotInstallationHandler");
+      Object handler = PrivateField.SNAPSHOT_HANDLER.get(division);
       return new Installation(
           division,
-          (AtomicLong) PrivateFieldAccessor.of(handler, "inProgressInstallSnapshotIndex"),
-          (AtomicReference<TermIndex>)
-              PrivateFieldAccessor.of(handler, "installedSnapshotTermIndex"));
+          (AtomicLong) PrivateField.SNAPSHOT_IN_PROGRESS.get(handler),
+          (AtomicReference<TermIndex>) PrivateField.SNAPSHOT_INSTALLED.get(handler));
     }
   }
 

@@ -1,17 +1,10 @@
 /**
- * Workarounds for defects and limitations of Ratis 3.3.0. Each class addresses one of them, and
- * names the upstream issue and the tests that fail without the workaround. After a Ratis upgrade,
- * remove each class whose tests pass without it.
+ * Workarounds for defects and limitations of Ratis 3.3.0. Those that need package-private access
+ * are in Ratis' own packages, and {@link io.quorate.server.ratis.workaround.PrivateField} lists the
+ * private fields that they use.
  *
- * <p>Workarounds that need package-private access are in Ratis' own packages: {@link
- * org.apache.ratis.server.impl.DurableStorage}, {@link
- * org.apache.ratis.server.impl.CaughtUpMarker}, {@link
- * org.apache.ratis.server.impl.TransientTransactions}, {@link
- * org.apache.ratis.server.impl.PromotedLearner}, {@link org.apache.ratis.server.impl.VoteFile},
- * {@link org.apache.ratis.server.leader.SnapshotNotice}, {@link
- * org.apache.ratis.server.raftlog.segmented.BoundedLogCache}, {@link
- * org.apache.ratis.server.raftlog.segmented.LogBarrier}, {@link
- * org.apache.ratis.grpc.server.PeerConnections} and {@link org.apache.ratis.util.AwaitForSignal}.
+ * <p>docs/design/ratis-workarounds.md lists each workaround with its symptom and its test, and with
+ * its upstream issue in the few cases where one is known.
  */
 @NullMarked
 package io.quorate.server.ratis.workaround;

@@ -1,6 +1,6 @@
 package org.apache.ratis.grpc.server;
 
-import io.quorate.server.ratis.workaround.PrivateFieldAccessor;
+import io.quorate.server.ratis.workaround.PrivateField;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Queue;
@@ -29,13 +29,12 @@ import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 import org.apache.ratis.util.NettyUtils;
 import org.apache.ratis.util.PeerProxyMap;
 import org.apache.ratis.util.function.CheckedFunction;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Manages Ratis' connections to the other nodes, and allows a peer's address to change. Ratis 3.3.0
  * uses the first address that it sees for the lifetime of the server (docs/design/membership.md).
- * No upstream issue is known. Tested by {@code MovedNodesIT}. This class is in Ratis' package
- * because the connections are not public. Thread-safe.
+ * Tested by {@code MovedNodesIT}. This class is in Ratis' package because the connections are not
+ * public. Thread-safe.
  */
 public final class PeerConnections {
   private final PeerProxyMap<GrpcServerProtocolClient> connections;
@@ -66,22 +65,21 @@ public final class PeerConnections {
     this.connectEarly = connectEarly;
     int window = GrpcConfigKeys.flowControlWindow(server.getProperties(), _ -> {}).getSizeInt();
     this.connections = ((GrpcServicesImpl) server.getServerRpc()).getProxies();
-    PrivateFieldAccessor.<CheckedFunction<RaftPeer, GrpcServerProtocolClient, IOException>>replace(
-        connections,
-        PeerProxyMap.class,
-        "createProxy",
-        dial ->
-            peer -> {
-              RaftPeer current = withCurrentAddress(peer);
-              GrpcServerProtocolClient client = dial.apply(current);
-              replaceChannels(
-                  client, channels.apply(current.getAddress()).flowControlWindow(window));
-              clients.add(client);
-              return configure(
-                  client,
-                  compress,
-                  bytesSent.computeIfAbsent(peer.getId().toString(), _ -> new LongAdder()));
-            });
+    PrivateField.CLIENT_FACTORY
+        .<CheckedFunction<RaftPeer, GrpcServerProtocolClient, IOException>>replace(
+            connections,
+            dial ->
+                peer -> {
+                  RaftPeer current = withCurrentAddress(peer);
+                  GrpcServerProtocolClient client = dial.apply(current);
+                  replaceChannels(
+                      client, channels.apply(current.getAddress()).flowControlWindow(window));
+                  clients.add(client);
+                  return configure(
+                      client,
+                      compress,
+                      bytesSent.computeIfAbsent(peer.getId().toString(), _ -> new LongAdder()));
+                });
   }
 
   /**
@@ -89,7 +87,7 @@ public final class PeerConnections {
    * for its channel builder, so the settings that it applies are repeated here.
    */
   private void replaceChannels(GrpcServerProtocolClient client, NettyChannelBuilder builder) {
-    if (read(client, "pool") != null) {
+    if (PrivateField.STUB_POOL.find(client) != null) {
       throw new IllegalStateException("Ratis' stub pool is not supported, because it bypasses TLS");
     }
     builder.proxyDetector(_ -> null).disableRetry();
@@ -97,32 +95,24 @@ public final class PeerConnections {
       // gRPC treats a timeout of more than 30 days as none.
       builder.idleTimeout(365, TimeUnit.DAYS);
     }
-    if (read(client, "eventLoopGroup") instanceof EventLoopGroup group) {
+    if (PrivateField.CLIENT_EVENT_LOOPS.find(client) instanceof EventLoopGroup group) {
       builder.channelType(NettyUtils.getSocketChannelClass(group)).eventLoopGroup(group);
     }
-    ManagedChannel channel = replaceChannel(client, "channel", builder);
-    set(client, "asyncStub", RaftServerProtocolServiceGrpc.newStub(channel));
-    set(client, "blockingStub", RaftServerProtocolServiceGrpc.newBlockingStub(channel));
-    if (read(client, "hbChannel") != null) {
-      ManagedChannel heartbeats = replaceChannel(client, "hbChannel", builder);
-      set(client, "hbAsyncStub", RaftServerProtocolServiceGrpc.newStub(heartbeats));
+    ManagedChannel channel = replaceChannel(client, PrivateField.CHANNEL, builder);
+    PrivateField.ASYNC_STUB.set(client, RaftServerProtocolServiceGrpc.newStub(channel));
+    PrivateField.BLOCKING_STUB.set(client, RaftServerProtocolServiceGrpc.newBlockingStub(channel));
+    if (PrivateField.HEARTBEAT_CHANNEL.find(client) != null) {
+      ManagedChannel heartbeats = replaceChannel(client, PrivateField.HEARTBEAT_CHANNEL, builder);
+      PrivateField.HEARTBEAT_STUB.set(client, RaftServerProtocolServiceGrpc.newStub(heartbeats));
     }
   }
 
   private static ManagedChannel replaceChannel(
-      GrpcServerProtocolClient client, String field, NettyChannelBuilder builder) {
+      GrpcServerProtocolClient client, PrivateField field, NettyChannelBuilder builder) {
     ManagedChannel channel = builder.build();
-    ((ManagedChannel) PrivateFieldAccessor.of(client, field)).shutdownNow();
-    set(client, field, channel);
+    ((ManagedChannel) field.get(client)).shutdownNow();
+    field.set(client, channel);
     return channel;
-  }
-
-  private static @Nullable Object read(GrpcServerProtocolClient client, String field) {
-    return PrivateFieldAccessor.read(client, GrpcServerProtocolClient.class, field);
-  }
-
-  private static void set(GrpcServerProtocolClient client, String field, Object value) {
-    PrivateFieldAccessor.replace(client, GrpcServerProtocolClient.class, field, _ -> value);
   }
 
   /**
@@ -131,10 +121,8 @@ public final class PeerConnections {
    */
   private static GrpcServerProtocolClient configure(
       GrpcServerProtocolClient client, boolean compress, LongAdder sent) {
-    PrivateFieldAccessor.<RaftServerProtocolServiceStub>replace(
+    PrivateField.ASYNC_STUB.<RaftServerProtocolServiceStub>replace(
         client,
-        GrpcServerProtocolClient.class,
-        "asyncStub",
         stub ->
             (compress ? stub.withCompression("gzip") : stub)
                 .withInterceptors(new WireCounter(sent)));
@@ -220,7 +208,7 @@ public final class PeerConnections {
   }
 
   private static Stream<ManagedChannel> channels(GrpcServerProtocolClient client) {
-    return Stream.of("channel", "hbChannel")
-        .flatMap(field -> Stream.ofNullable((ManagedChannel) read(client, field)));
+    return Stream.of(PrivateField.CHANNEL, PrivateField.HEARTBEAT_CHANNEL)
+        .flatMap(field -> Stream.ofNullable((ManagedChannel) field.find(client)));
   }
 }

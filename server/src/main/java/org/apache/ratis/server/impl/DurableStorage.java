@@ -3,7 +3,7 @@ package org.apache.ratis.server.impl;
 import io.quorate.server.ratis.log.LogSegmentFile;
 import io.quorate.server.ratis.log.OfflineLogEditor;
 import io.quorate.server.ratis.log.TruncationMarker;
-import io.quorate.server.ratis.workaround.PrivateFieldAccessor;
+import io.quorate.server.ratis.workaround.PrivateField;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -35,10 +35,8 @@ public final class DurableStorage {
     // left entries only in the page cache.
     DurableFiles.syncAll(directory);
     DurableMetadataFile.install(division.getRaftStorage());
-    PrivateFieldAccessor.<MemoizedSupplier<RaftLog>>replace(
+    PrivateField.LOG.<MemoizedSupplier<RaftLog>>replace(
         ((RaftServerImpl) division).getState(),
-        ServerState.class,
-        "log",
         original ->
             MemoizedSupplier.valueOf(
                 () -> {

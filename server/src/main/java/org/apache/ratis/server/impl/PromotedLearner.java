@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * until its process is killed. This interceptor stops the thread before a configuration entry
  * reaches Ratis. It is in Ratis' package because the thread is not publicly accessible.
  *
- * <p>No upstream issue is known. Tested by {@code PromotedLearnerTest}.
+ * <p>Tested by {@code PromotedLearnerTest}.
  */
 public final class PromotedLearner implements ServerInterceptor {
   private final Supplier<RaftServer.@Nullable Division> division;

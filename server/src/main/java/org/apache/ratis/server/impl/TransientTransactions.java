@@ -1,6 +1,6 @@
 package org.apache.ratis.server.impl;
 
-import io.quorate.server.ratis.workaround.PrivateFieldAccessor;
+import io.quorate.server.ratis.workaround.PrivateField;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.statemachine.TransactionContext;
@@ -11,7 +11,7 @@ import org.apache.ratis.util.MemoizedSupplier;
  * each appended entry, and holds both until the entry is applied, regardless of the log cache's
  * limits. A follower that appends faster than it applies then runs out of memory. Quorate stores
  * nothing in these contexts, so this class discards them, and Ratis creates another one when it
- * applies the entry. No upstream issue is known.
+ * applies the entry.
  *
  * <p>This class is in Ratis' package because the transaction manager is not public. Tested by
  * {@code ApplyBacklogTest}.
@@ -23,11 +23,7 @@ public final class TransientTransactions extends TransactionManager {
 
   /** Replaces the transaction manager of a division that has not started yet. */
   public static void install(RaftServer.Division division) {
-    PrivateFieldAccessor.<TransactionManager>replace(
-        division,
-        RaftServerImpl.class,
-        "transactionManager",
-        _ -> new TransientTransactions(division.getId()));
+    PrivateField.TRANSACTION_MANAGER.set(division, new TransientTransactions(division.getId()));
   }
 
   @Override

@@ -11,7 +11,7 @@ import org.apache.ratis.server.util.ServerStringUtils;
  * remains a candidate permanently although its election has been aborted. This class is in Ratis'
  * package because neither condition is publicly visible.
  *
- * <p>No upstream issue is known. Tested by {@code UnwrittenVoteTest}.
+ * <p>Tested by {@code UnwrittenVoteTest}.
  */
 public final class VoteFile {
   private VoteFile() {}

@@ -1,6 +1,6 @@
 package org.apache.ratis.server.storage;
 
-import io.quorate.server.ratis.workaround.PrivateFieldAccessor;
+import io.quorate.server.ratis.workaround.PrivateField;
 import io.quorate.store.DurableFiles;
 import java.io.File;
 import java.io.IOException;
@@ -31,11 +31,8 @@ public final class DurableMetadataFile extends RaftStorageMetadataFileImpl {
         new DurableMetadataFile(
             ((RaftStorageImpl) storage).getStorageDir().getMetaFile(),
             storage.getMetadataFile().getMetadata());
-    PrivateFieldAccessor.<AtomicReference<RaftStorageMetadataFileImpl>>replace(
-        PrivateFieldAccessor.of(storage, "metaFile"),
-        RaftStorageImpl.MetaFile.class,
-        "ref",
-        _ -> new AtomicReference<>(replacement));
+    PrivateField.META_FILE_REFERENCE.set(
+        PrivateField.META_FILE.get(storage), new AtomicReference<>(replacement));
   }
 
   @Override

@@ -1,6 +1,6 @@
 package org.apache.ratis.server.raftlog.segmented;
 
-import io.quorate.server.ratis.workaround.PrivateFieldAccessor;
+import io.quorate.server.ratis.workaround.PrivateField;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Enforces the limit on the number of cached log segments. Ratis 3.3.0 evicts at most one segment
  * with unapplied or unreplicated entries per run of its eviction thread. If several segments fill
- * up between two runs, the cache grows with the backlog. No upstream issue is known.
+ * up between two runs, the cache grows with the backlog.
  *
  * <p>This class is in Ratis' package because the segment list is not public. Tested by {@code
  * ApplyBacklogTest}.
@@ -25,11 +25,8 @@ public final class BoundedLogCache implements CacheInvalidationPolicy {
 
   /** Replaces the eviction policy of a log. */
   public static void install(RaftLog log) {
-    PrivateFieldAccessor.<CacheInvalidationPolicy>replace(
-        PrivateFieldAccessor.of(log, "cache"),
-        SegmentedRaftLogCache.class,
-        "evictionPolicy",
-        BoundedLogCache::new);
+    PrivateField.EVICTION_POLICY.<CacheInvalidationPolicy>replace(
+        PrivateField.LOG_CACHE.get(log), BoundedLogCache::new);
   }
 
   /** Adds the newest unused segments to Ratis' own choice, until the limit is met. */

@@ -2,7 +2,7 @@ package org.apache.ratis.server.raftlog.segmented;
 
 import io.quorate.server.ratis.log.LogSegmentFile;
 import io.quorate.server.ratis.log.TruncationMarker;
-import io.quorate.server.ratis.workaround.PrivateFieldAccessor;
+import io.quorate.server.ratis.workaround.PrivateField;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,7 +13,6 @@ import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog.Task;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogCache.SegmentFileInfo;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogCache.TruncationSegments;
 import org.apache.ratis.util.DataBlockingQueue;
-import org.apache.ratis.util.DataQueue;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
@@ -50,13 +49,12 @@ public final class DurableLogQueue extends DataBlockingQueue<Task> {
 
   /** Wraps the queue of a log that has just been opened and that no other thread uses yet. */
   public static void install(RaftLog log, Path directory) {
-    Object writer = PrivateFieldAccessor.of(log, "fileLogWorker");
-    PrivateFieldAccessor.<DataBlockingQueue<Task>>replace(
-        writer, writer.getClass(), "queue", queue -> new DurableLogQueue(queue, directory));
+    PrivateField.WRITER_QUEUE.<DataBlockingQueue<Task>>replace(
+        PrivateField.LOG_WRITER.get(log), queue -> new DurableLogQueue(queue, directory));
     // The log writer thread may already be waiting on the original queue, so its next task would
     // bypass this wrapper and miss the added fsyncs. Enqueue a no-op task, so that no real write
     // is affected.
-    LogBarrier.offer((DataQueue<?>) PrivateFieldAccessor.of(writer, "queue"), () -> {});
+    LogBarrier.offer(log, () -> {});
   }
 
   @Override
@@ -96,7 +94,7 @@ public final class DurableLogQueue extends DataBlockingQueue<Task> {
 
   /**
    * Returns the simple name of the task's class. The classes are private, so {@code instanceof}
-   * cannot be used.
+   * cannot be used. {@code PrivateFieldTest} checks the names.
    */
   private static String kind(Task task) {
     return task.getClass().getSimpleName();
@@ -128,7 +126,7 @@ public final class DurableLogQueue extends DataBlockingQueue<Task> {
 
     private void closeSegment() throws IOException {
       task.execute();
-      long start = (Long) PrivateFieldAccessor.of(task, "startIndex");
+      long start = (Long) PrivateField.FINALIZED_START_INDEX.get(task);
       Path closed = LogSegmentFile.closedPath(directory, start, task.getEndIndex());
       // The closed segment may not exist, because Ratis deletes an empty segment instead of closing
       // it.
@@ -139,7 +137,7 @@ public final class DurableLogQueue extends DataBlockingQueue<Task> {
     }
 
     private void truncate() throws IOException {
-      var segments = (TruncationSegments) PrivateFieldAccessor.of(task, "segments");
+      var segments = (TruncationSegments) PrivateField.TRUNCATED_SEGMENTS.get(task);
       SegmentFileInfo shortened = segments.getToTruncate();
       long lastKept =
           shortened != null

@@ -1,5 +1,7 @@
 package org.apache.ratis.server.raftlog.segmented;
 
+import io.quorate.server.ratis.workaround.PrivateField;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.DataQueue;
 
 /**
@@ -16,12 +18,12 @@ public final class LogBarrier extends SegmentedRaftLog.Task {
   /**
    * Enqueues a barrier. Does nothing if the queue is full.
    *
-   * @param queue the log writer's task queue
    * @param onReached the callback to run on the writer thread; it is skipped if the log has already
    *     failed
    */
   @SuppressWarnings("unchecked")
-  public static void offer(DataQueue<?> queue, Runnable onReached) {
+  public static void offer(RaftLog log, Runnable onReached) {
+    Object queue = PrivateField.WRITER_QUEUE.get(PrivateField.LOG_WRITER.get(log));
     ((DataQueue<SegmentedRaftLog.Task>) queue).offer(new LogBarrier(onReached));
   }
 
