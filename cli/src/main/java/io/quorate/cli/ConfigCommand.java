@@ -3,6 +3,7 @@ package io.quorate.cli;
 import io.quorate.client.QuorateException;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.ConfigExplainer;
+import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.WriteRate;
 import io.quorate.server.security.CertificateExpiry;
@@ -100,7 +101,7 @@ final class ConfigCommand extends CommandGroup {
     private static boolean isListening(NodeConfig node) {
       try (var socket = new Socket()) {
         socket.connect(
-            new InetSocketAddress(node.advertiseHost(), node.listen().grpcPort()),
+            new InetSocketAddress(node.advertiseHost(), node.get(NetworkSettings.GRPC_PORT)),
             CONNECT_TIMEOUT_MS);
         return true;
       } catch (IOException e) {

@@ -6,6 +6,7 @@ import io.quorate.server.api.StartupException;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.LogFormat;
 import io.quorate.server.config.MemoryBudget;
+import io.quorate.server.config.MonitoringSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.ProcessMemory;
 import io.quorate.server.logging.OutputCapture;
@@ -97,14 +98,14 @@ public final class Main {
       }
       return 2;
     }
-    ServerLogging.install(config.logFormat(), config.node().name());
+    ServerLogging.install(config.get(MonitoringSettings.LOG_FORMAT), config.nodeName());
     if (config.isDevelopment()) {
       LOG.warn(
           "no settings were given, so this is a single development node: its data is not"
               + " replicated, and only this machine can reach it. The data directory is {}",
-          config.node().dataDir());
+          config.dataDir());
     }
-    SystemPropertyDefaults.setNativeLibraryDirectory(config.node().dataDir());
+    SystemPropertyDefaults.setNativeLibraryDirectory(config.dataDir());
     config.memory().ifPresent(Main::monitorMemory);
     if (config.advertisesUnreachableAddress()) {
       LOG.warn(
@@ -124,7 +125,7 @@ public final class Main {
       return reportStartupFailure(e);
     } catch (RuntimeException e) {
       // The caller would print the exception as plain text.
-      if (config.logFormat() == LogFormat.JSON) {
+      if (config.get(MonitoringSettings.LOG_FORMAT) == LogFormat.JSON) {
         LOG.error("cannot start: {}", e.getMessage(), e);
         return e instanceof ConfigException ? 2 : 1;
       }

@@ -24,9 +24,9 @@ public final class ServerNodes {
   public static ServerNode create(NodeConfig config, UnaryOperator<KvApi> kvDecorator)
       throws IOException {
     if (config.isDevelopment()) {
-      DevelopmentDirectoryCheck.check(config.node().dataDir(), config.cluster());
+      DevelopmentDirectoryCheck.check(config.dataDir(), config.cluster());
     }
-    return config.mirror().isEnabled() || MirrorPromotionFile.existsIn(config.node().dataDir())
+    return config.isMirror() || MirrorPromotionFile.existsIn(config.dataDir())
         ? PromotableNode.create(config, kvDecorator)
         : new Node(config, kvDecorator);
   }

@@ -23,6 +23,7 @@ import io.quorate.proto.v1.GetPolicyRequest;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.WhoAmIRequest;
 import io.quorate.server.concurrent.CloseableStack;
+import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.Node;
 import io.quorate.server.rpc.GrpcErrorMapper;
@@ -87,7 +88,7 @@ class AuthServiceTest {
                 "replication.role",
                 "replica",
                 "replication.primary_address",
-                "127.0.0.1:" + primary.listen().grpcPort()));
+                "127.0.0.1:" + primary.get(NetworkSettings.GRPC_PORT)));
     Node replicaNode = start(replica);
     AuthBlockingStub viaReplica = connect(replica, "admin");
     assertFails(ErrorCode.PERMISSION_DENIED, () -> policy(connect(replica, "alice")));
@@ -158,7 +159,8 @@ class AuthServiceTest {
             .keyManager(ca.issueClient(user, expires).keyManager())
             .build();
     ManagedChannel channel =
-        Grpc.newChannelBuilderForAddress("127.0.0.1", node.listen().grpcPort(), credentials)
+        Grpc.newChannelBuilderForAddress(
+                "127.0.0.1", node.get(NetworkSettings.GRPC_PORT), credentials)
             .build();
     resources.add(channel::shutdownNow);
     return AuthGrpc.newBlockingStub(channel).withDeadlineAfter(2, TimeUnit.MINUTES);

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.server.api.KvApi;
 import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.Node;
 import java.io.IOException;
@@ -52,7 +53,7 @@ class FatalErrorTest {
       fail.set(true);
 
       await().until(() -> get(config, "/livez").statusCode() == 503);
-      await().untilAsserted(() -> assertPortClosed(config.listen().raftPort()));
+      await().untilAsserted(() -> assertPortClosed(config.get(NetworkSettings.RAFT_PORT)));
       assertTrue(get(config, "/livez").body().contains("injected"));
       assertEquals(503, get(config, "/readyz").statusCode());
       assertEquals("halted", node.status().getState());
@@ -60,7 +61,7 @@ class FatalErrorTest {
       assertEquals(Optional.empty(), other.notReadyReason());
       assertSame(hostHandler, Thread.getDefaultUncaughtExceptionHandler());
     }
-    assertPortClosed(config.listen().httpPort());
+    assertPortClosed(config.get(NetworkSettings.HTTP_PORT));
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.quorate.command.Result;
 import io.quorate.command.SessionOperation;
 import io.quorate.engine.Engine;
 import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.config.StorageSettings;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -50,9 +51,10 @@ final class PreloadedEngine implements AutoCloseable {
   }
 
   private void flushIfDue() {
-    var settings = ServerDefaults.CONFIG.state();
-    if (engine.unflushedBytes() >= settings.flushBytes()
-        || System.nanoTime() - lastFlushNanos >= settings.flushInterval().toNanos()) {
+    var config = ServerDefaults.CONFIG;
+    if (engine.unflushedBytes() >= config.get(StorageSettings.FLUSH_BYTES)
+        || System.nanoTime() - lastFlushNanos
+            >= config.get(StorageSettings.FLUSH_INTERVAL).toNanos()) {
       engine.flush();
       lastFlushNanos = System.nanoTime();
     }

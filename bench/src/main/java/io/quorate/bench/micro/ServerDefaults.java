@@ -1,6 +1,7 @@
 package io.quorate.bench.micro;
 
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.StorageSettings;
 import io.quorate.store.StoreOptions;
 import java.util.Map;
 
@@ -17,12 +18,12 @@ public final class ServerDefaults {
 
   /** Returns the store options that the server derives from its default configuration. */
   public static StoreOptions store() {
-    var memtable = CONFIG.state().memtable();
+    var memtable = CONFIG.get(StorageSettings.MEMTABLE);
     return new StoreOptions(
         memtable,
         memtable,
-        CONFIG.state().blockCache(),
-        CONFIG.state().recordCache(),
+        CONFIG.get(StorageSettings.BLOCK_CACHE),
+        CONFIG.get(StorageSettings.RECORD_CACHE),
         StoreOptions.DEFAULT.maxOpenFiles(),
         StoreOptions.DEFAULT.backgroundJobs());
   }

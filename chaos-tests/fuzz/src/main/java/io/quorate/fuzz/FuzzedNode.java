@@ -24,6 +24,7 @@ import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.Node;
 import io.quorate.tls.TrustAnchors;
@@ -161,13 +162,16 @@ final class FuzzedNode {
     } else {
       context = certificates.sslContext(role.user());
     }
-    return context.getSocketFactory().createSocket(Workspace.HOST, config.listen().httpPort());
+    return context
+        .getSocketFactory()
+        .createSocket(Workspace.HOST, config.get(NetworkSettings.HTTP_PORT));
   }
 
   String openApiDocument() throws Exception {
     var uri =
         URI.create(
-            "https://%s:%d/openapi.json".formatted(Workspace.HOST, config.listen().httpPort()));
+            "https://%s:%d/openapi.json"
+                .formatted(Workspace.HOST, config.get(NetworkSettings.HTTP_PORT)));
     try (var http =
         HttpClient.newBuilder().sslContext(certificates.sslContext(Role.ADMIN.user())).build()) {
       return http.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString()).body();

@@ -14,7 +14,7 @@ import io.quorate.server.backup.BackupJob;
 import io.quorate.server.backup.BackupManifest;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.CatalogEntry;
-import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.BackupSettings;
 import io.quorate.server.peer.BackupSnapshotDownloader;
 import java.time.Duration;
 import java.util.Comparator;
@@ -59,7 +59,7 @@ final class BackupCreateCommand extends ClientCommand {
       description =
           "Limits copying, storing and verifying to this many MiB per second in total; 0 means no"
               + " limit (default: ${DEFAULT-VALUE}).")
-  private int maxRate = NodeConfig.Backup.DEFAULT_MIB_PER_SECOND;
+  private int maxRate = BackupSettings.DEFAULT_MIB_PER_SECOND;
 
   @Override
   protected int run(QuorateClient client) throws Exception {

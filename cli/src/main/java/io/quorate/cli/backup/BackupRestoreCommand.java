@@ -149,7 +149,7 @@ final class BackupRestoreCommand extends Subcommand {
 
   private int restoreNewCluster() throws IOException {
     var node = NodeConfig.load(config, terminal().environment(), settings);
-    var directory = node.node().dataDir();
+    var directory = node.dataDir();
     // A node that has its data must be able to start while the repository is unreachable.
     if (once != null && Files.exists(directory.resolve("node.json")))
       return skip(directory + " already belongs to a node");

@@ -26,7 +26,7 @@ public final class SettingTables {
   private static <T> List<String> row(Setting<T> key) {
     return List.of(
         "`" + key.name() + "`",
-        key.equals(SettingCatalog.MEMORY_BUDGET)
+        key.equals(NodeSettings.MEMORY_BUDGET)
             ? "detected"
             : formatDefault(key, key.defaultValue()),
         key.type().expected().replaceFirst(" such as \\w+ \\(units .*", ""),
@@ -43,7 +43,7 @@ public final class SettingTables {
               + (ci.equals(lan) ? "" : "; ci: " + print(key, ci));
       case SettingDefault.ByBudget<T> share ->
           "from memory.budget; without a budget: " + formatDefault(key, share.withoutBudget());
-      case SettingDefault.ByRole<T>(SettingDefault<T> without, SettingDefault<T> with) ->
+      case SettingDefault.ByRole<T>(SettingDefault<T> without, SettingDefault<T> with, _) ->
           formatDefault(key, without) + "; with a role: " + formatDefault(key, with);
       case SettingDefault.Derived<T> derived -> "from " + derived.description();
     };

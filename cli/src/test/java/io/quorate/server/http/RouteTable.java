@@ -2,7 +2,7 @@ package io.quorate.server.http;
 
 import static java.util.stream.Collectors.joining;
 
-import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
 import java.lang.reflect.Proxy;
@@ -28,7 +28,7 @@ public final class RouteTable {
             access,
             Duration.ZERO,
             0,
-            NodeConfig.Limits.DEFAULT_CONNECTIONS,
+            NetworkSettings.DEFAULT_CONNECTIONS,
             "",
             0,
             true,

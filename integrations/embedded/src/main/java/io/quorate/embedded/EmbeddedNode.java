@@ -42,7 +42,7 @@ public final class EmbeddedNode implements AutoCloseable {
 
   /** {@return the name of this node in its cluster} */
   public String name() {
-    return config.node().name();
+    return config.nodeName();
   }
 
   /** {@return the {@code host:port} to which clients and joining nodes connect} */

@@ -238,7 +238,7 @@ public final class EmbeddedNodeBuilder {
   private EmbeddedNode start(CloseableStack resources) throws IOException, InterruptedException {
     NodeConfig config = config(dataDir == null ? createTemporaryDirectory(resources) : dataDir);
     ServerNode node = resources.add(ServerNodes.create(config, UnaryOperator.identity()));
-    String name = config.node().name();
+    String name = config.nodeName();
     QuorateClient client =
         resources.add(
             NodeClients.builder(config, node.security())
@@ -305,12 +305,10 @@ public final class EmbeddedNodeBuilder {
       effective.put(MEMBERS, name + "=" + joinAddress);
     }
     NodeConfig config = NodeConfig.load(null, Map.of(), effective);
-    if (effective.containsKey(MEMBERS)
-        || effective.containsKey(ROLE)
-        || config.mirror().isEnabled()) {
+    if (effective.containsKey(MEMBERS) || effective.containsKey(ROLE) || config.isMirror()) {
       return config;
     }
-    effective.put(MEMBERS, config.node().name() + "=" + config.grpcAddress());
+    effective.put(MEMBERS, config.nodeName() + "=" + config.grpcAddress());
     return NodeConfig.load(null, Map.of(), effective);
   }
 

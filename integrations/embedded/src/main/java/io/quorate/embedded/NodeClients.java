@@ -4,6 +4,7 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateClientBuilder;
 import io.quorate.client.TlsOptions;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.security.TransportSecurity;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -18,14 +19,19 @@ final class NodeClients {
 
   static QuorateClientBuilder builder(NodeConfig config, TransportSecurity security) {
     QuorateClientBuilder builder = QuorateClient.builder();
-    NodeConfig.Tls files = config.tls();
-    if (files.mode().dialsTls()) {
+    if (config.get(SecuritySettings.TLS_MODE).dialsTls()) {
       builder.tls(
           TlsOptions.systemRoots()
               .withTrustManagers(new CurrentAnchors(security))
               .withClientCertificate(
-                  files.peerCert().or(files::cert).orElseThrow(),
-                  files.peerKey().or(files::key).orElseThrow()));
+                  config
+                      .get(SecuritySettings.TLS_PEER_CERT)
+                      .or(() -> config.get(SecuritySettings.TLS_CERT))
+                      .orElseThrow(),
+                  config
+                      .get(SecuritySettings.TLS_PEER_KEY)
+                      .or(() -> config.get(SecuritySettings.TLS_KEY))
+                      .orElseThrow()));
     }
     return builder;
   }

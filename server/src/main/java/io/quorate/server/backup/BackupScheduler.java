@@ -7,6 +7,7 @@ import io.quorate.proto.v1.BackupStatus;
 import io.quorate.server.api.ExceptionMessages;
 import io.quorate.server.backup.repository.RepositoryLockedException;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.config.BackupSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
@@ -60,7 +61,7 @@ public final class BackupScheduler implements AutoCloseable {
    */
   private static final Duration RECHECK_INTERVAL = Duration.ofHours(1);
 
-  final NodeConfig.Backup config;
+  final NodeConfig config;
   final Supplier<Optional<NodeState>> nodeStates;
   final Environment environment;
 
@@ -120,12 +121,15 @@ public final class BackupScheduler implements AutoCloseable {
     void run() throws InterruptedException;
   }
 
-  private record Production(NodeConfig.Backup config, SnapshotServer snapshots)
-      implements Environment {
+  private record Production(NodeConfig config, SnapshotServer snapshots) implements Environment {
     @Override
     public BackupStore open() throws IOException {
-      @Nullable Path keyFile = config.keyFile().isEmpty() ? null : Path.of(config.keyFile());
-      return BackupStore.open(config.repository(), keyFile, ProgressListener.NONE);
+      @Nullable Path keyFile =
+          config.get(BackupSettings.KEY_FILE).isEmpty()
+              ? null
+              : Path.of(config.get(BackupSettings.KEY_FILE));
+      return BackupStore.open(
+          config.get(BackupSettings.REPOSITORY), keyFile, ProgressListener.NONE);
     }
 
     @Override
@@ -144,15 +148,13 @@ public final class BackupScheduler implements AutoCloseable {
    * @param nodeStates supplies this node's current state, or empty while it has no data to back up
    */
   public BackupScheduler(
-      NodeConfig.Backup config,
-      SnapshotServer snapshots,
-      Supplier<Optional<NodeState>> nodeStates) {
+      NodeConfig config, SnapshotServer snapshots, Supplier<Optional<NodeState>> nodeStates) {
     this(config, nodeStates, new Production(config, snapshots), InstantSource.system());
   }
 
   /** Creates a scheduler with another environment and clock, for tests. */
   public BackupScheduler(
-      NodeConfig.Backup config,
+      NodeConfig config,
       Supplier<Optional<NodeState>> nodeStates,
       Environment environment,
       InstantSource clock) {
@@ -168,7 +170,7 @@ public final class BackupScheduler implements AutoCloseable {
    * configured.
    */
   public void start() {
-    if (!config.repository().isEmpty()) {
+    if (!config.get(BackupSettings.REPOSITORY).isEmpty()) {
       thread.start();
     }
   }
@@ -178,13 +180,13 @@ public final class BackupScheduler implements AutoCloseable {
    * not block.
    */
   public Optional<BackupStatus> status() {
-    if (config.repository().isEmpty()) {
+    if (config.get(BackupSettings.REPOSITORY).isEmpty()) {
       return Optional.empty();
     }
     BackupStatus.Builder status =
         BackupStatus.newBuilder()
-            .setRepository(config.repository())
-            .setIntervalMs(config.interval().toMillis())
+            .setRepository(config.get(BackupSettings.REPOSITORY))
+            .setIntervalMs(config.get(BackupSettings.INTERVAL).toMillis())
             .setFailures(failures.get())
             .setError(error)
             .setRefusal(refusal);
@@ -236,8 +238,8 @@ public final class BackupScheduler implements AutoCloseable {
   }
 
   private void run() {
-    Duration interval = min(config.interval().dividedBy(20), MAX_POLL_INTERVAL);
-    Duration maxRetry = min(config.interval(), MAX_RETRY_INTERVAL);
+    Duration interval = min(config.get(BackupSettings.INTERVAL).dividedBy(20), MAX_POLL_INTERVAL);
+    Duration maxRetry = min(config.get(BackupSettings.INTERVAL), MAX_RETRY_INTERVAL);
     Duration pause = interval;
     try {
       while (true) {
@@ -333,7 +335,7 @@ public final class BackupScheduler implements AutoCloseable {
       failures.incrementAndGet();
       // Open the repository again for the next attempt, because the key file may have changed.
       store = null;
-      LOG.warn("scheduled backup to {} failed: {}", config.repository(), error);
+      LOG.warn("scheduled backup to {} failed: {}", config.get(BackupSettings.REPOSITORY), error);
       return false;
     }
     return true;
@@ -346,7 +348,7 @@ public final class BackupScheduler implements AutoCloseable {
     BackupStore repository = store;
     if (!repository.repository().isInitialized()) {
       refusal = "";
-      throw notInitialized(config.repository());
+      throw notInitialized(config.get(BackupSettings.REPOSITORY));
     }
     return repository;
   }
@@ -381,7 +383,9 @@ public final class BackupScheduler implements AutoCloseable {
     }
     BackupJob.Result created =
         environment.run(
-            repository, nodeState.source(), BackupJob.Options.scheduled(config.bytesPerSecond()));
+            repository,
+            nodeState.source(),
+            BackupJob.Options.scheduled(config.get(BackupSettings.RATE)));
     latest = created.entry();
     notDueAt = clock.instant();
     if (requested != null && request.compareAndSet(requested, null)) {
@@ -390,11 +394,11 @@ public final class BackupScheduler implements AutoCloseable {
     LOG.info(
         "created backup {} in {}: {} bytes, of which {} were uploaded",
         created.backup().id(),
-        config.repository(),
+        config.get(BackupSettings.REPOSITORY),
         created.backup().sizeBytes(),
         created.copiedBytes());
     pingMonitor();
-    if (config.retention() > 0) {
+    if (config.get(BackupSettings.RETENTION) > 0) {
       prune(repository, created.backup());
     }
   }
@@ -411,12 +415,12 @@ public final class BackupScheduler implements AutoCloseable {
     CatalogEntry found = findLatest(repository, catalog, nodeState, now);
     latest = found;
     if (found != null
-        && now.isBefore(found.time().plus(config.interval()))
+        && now.isBefore(found.time().plus(config.get(BackupSettings.INTERVAL)))
         && !hasWrongTimeline(catalog, nodeState)) {
       notDueAt = now;
       return false;
     }
-    Duration delay = min(config.interval().dividedBy(20), MAX_DELAY_PER_RANK);
+    Duration delay = min(config.get(BackupSettings.INTERVAL).dividedBy(20), MAX_DELAY_PER_RANK);
     return !now.isBefore(notDueAt.plus(delay.multipliedBy(nodeState.rank())));
   }
 
@@ -466,7 +470,8 @@ public final class BackupScheduler implements AutoCloseable {
   private void prune(BackupStore repository, BackupManifest created) throws IOException {
     List<String> unreadable;
     try {
-      unreadable = repository.pruneScheduled(config.retention(), created).unreadable();
+      unreadable =
+          repository.pruneScheduled(config.get(BackupSettings.RETENTION), created).unreadable();
     } catch (RepositoryLockedException e) {
       throw e;
     } catch (IOException | RuntimeException e) {
@@ -479,7 +484,7 @@ public final class BackupScheduler implements AutoCloseable {
       LOG.warn(
           "{} has backups that this node cannot read and does not prune: {}; remove them with"
               + " `quorate backup prune --unreadable`",
-          config.repository(),
+          config.get(BackupSettings.REPOSITORY),
           String.join(", ", unreadable));
     }
   }
@@ -493,12 +498,14 @@ public final class BackupScheduler implements AutoCloseable {
    * request is only logged.
    */
   private void pingMonitor() throws InterruptedException {
-    if (config.pingUrl().isEmpty()) {
+    if (config.get(BackupSettings.PING_URL).isEmpty()) {
       return;
     }
     try (HttpClient client = HttpClient.newBuilder().connectTimeout(REPORT_TIMEOUT).build()) {
       HttpRequest request =
-          HttpRequest.newBuilder(URI.create(config.pingUrl())).timeout(REPORT_TIMEOUT).build();
+          HttpRequest.newBuilder(URI.create(config.get(BackupSettings.PING_URL)))
+              .timeout(REPORT_TIMEOUT)
+              .build();
       int status = client.send(request, BodyHandlers.discarding()).statusCode();
       if (status >= 400) {
         LOG.warn("the backup succeeded, but backup.ping_url returned status {}", status);
@@ -506,7 +513,7 @@ public final class BackupScheduler implements AutoCloseable {
     } catch (IOException | IllegalArgumentException e) {
       LOG.warn(
           "the backup succeeded, but calling backup.ping_url failed: {}",
-          e.toString().replace(config.pingUrl(), "(hidden)"));
+          e.toString().replace(config.get(BackupSettings.PING_URL), "(hidden)"));
     }
   }
 

@@ -8,6 +8,7 @@ import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.ExceptionMessages;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.config.BackupSettings;
 import io.quorate.server.security.CommandText;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -54,7 +55,7 @@ public final class ManualBackups implements BackupApi {
    */
   public ManualBackups(BackupScheduler scheduler, Supplier<NodeStatus> self) {
     this.scheduler = scheduler;
-    this.repository = scheduler.config.repository();
+    this.repository = scheduler.config.get(BackupSettings.REPOSITORY);
     this.self = self;
   }
 
@@ -104,7 +105,7 @@ public final class ManualBackups implements BackupApi {
 
   @Override
   public String command() {
-    String keyFile = scheduler.config.keyFile();
+    String keyFile = scheduler.config.get(BackupSettings.KEY_FILE);
     return CommandText.of(
         "backup",
         "create",
@@ -146,7 +147,7 @@ public final class ManualBackups implements BackupApi {
       if (refusal.isPresent()) {
         throw RequestException.refused(refusal.get());
       }
-      var options = new BackupJob.Options(false, false, scheduler.config.bytesPerSecond());
+      var options = new BackupJob.Options(false, false, scheduler.config.get(BackupSettings.RATE));
       BackupJob.Result result = scheduler.environment.run(store, node.source(), options);
       String id = result.backup().id();
       String message =

@@ -3,6 +3,7 @@ package io.quorate.server.backup;
 import static java.util.stream.Collectors.joining;
 
 import io.quorate.engine.StateView;
+import io.quorate.server.config.BackupSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.storage.state.LocalState;
 import java.io.IOException;
@@ -24,11 +25,7 @@ public final class RepositoryOwnership {
 
   /** Returns why a cluster must not write to the repository, or empty if it may. */
   public static Optional<String> refusal(
-      NodeConfig.Backup config,
-      BackupStore store,
-      BackupCatalog catalog,
-      String groupId,
-      LocalState state)
+      NodeConfig config, BackupStore store, BackupCatalog catalog, String groupId, LocalState state)
       throws IOException {
     Set<String> known = new TreeSet<>();
     Set<String> owners = new TreeSet<>();
@@ -38,7 +35,9 @@ public final class RepositoryOwnership {
         owners.add(backup.groupId());
       }
     }
-    if (config.sharedRepository() || owners.contains(groupId) || known.equals(Set.of(groupId))) {
+    if (config.get(BackupSettings.SHARED_REPOSITORY)
+        || owners.contains(groupId)
+        || known.equals(Set.of(groupId))) {
       return Optional.empty();
     }
     owners.addAll(store.archive().groups());
@@ -54,7 +53,7 @@ public final class RepositoryOwnership {
     return Optional.of(
         "backup repository %s belongs to another cluster (ID %s), so this cluster is neither backed up nor archived. If this cluster should have that cluster's data, restore it into empty data directories; otherwise, change backup.repository, or set backup.shared_repository to true"
             .formatted(
-                config.repository(),
+                config.get(BackupSettings.REPOSITORY),
                 owners.stream().map(BackupStore::shortId).collect(joining(", "))));
   }
 

@@ -4,6 +4,7 @@ import io.quorate.command.Entry;
 import io.quorate.proto.internal.v1.Identity;
 import io.quorate.server.config.IntendedRole;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.NodeSettings;
 import io.quorate.server.raft.PeerAddress;
 import java.util.Collections;
 import java.util.List;
@@ -63,17 +64,17 @@ public record NodeProfile(
   public static NodeProfile of(NodeConfig config, IntendedRole intended, String version) {
     SortedMap<String, String> members = new TreeMap<>();
     config.members().forEach(member -> members.put(member.name(), member.address()));
-    config.replication().primary().ifPresent(address -> members.put(address, address));
+    config.primaryAddress().ifPresent(address -> members.put(address, address));
     return new NodeProfile(
         config.cluster(),
-        config.node().name(),
+        config.nodeName(),
         config.grpcAddress(),
         config.raftAddress(),
         config.httpAddress(),
         members,
         intended.configName(),
         version,
-        config.membership().allowBootstrap());
+        config.get(NodeSettings.ALLOW_BOOTSTRAP));
   }
 
   public boolean isInitialMember() {

@@ -18,7 +18,7 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
    * before its next heartbeat.
    */
   Duration minDetectionTime() {
-    return config.raft().electionTimeoutMin().minus(config.raft().heartbeatInterval());
+    return config.get(ElectionSettings.TIMEOUT_MIN).minus(config.raftHeartbeatInterval());
   }
 
   /**
@@ -26,7 +26,7 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
    * per election timeout, so detection can take up to two timeouts.
    */
   Duration maxDetectionTime() {
-    return config.raft().electionTimeoutMax().multipliedBy(2);
+    return config.get(ElectionSettings.TIMEOUT_MAX).multipliedBy(2);
   }
 
   int voters() {
@@ -42,14 +42,14 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
    * snapshot.
    */
   Duration maxOutageCoveredByLog() {
-    if (config.mirror().isEnabled()) {
-      return timeToFill(config.mirror().logRetentionBytes(), rate.bytesPerSecond());
+    if (config.isMirror()) {
+      return timeToFill(config.get(MirrorSettings.LOG_RETENTION_BYTES), rate.bytesPerSecond());
     }
     return Collections.min(
         List.of(
-            config.raft().logRetentionTime(),
-            timeToFill(config.raft().logRetentionBytes(), rate.bytesPerSecond()),
-            timeToFill(config.replication().logSize(), rate.operationsPerSecond())));
+            config.get(StorageSettings.LOG_RETENTION_TIME),
+            timeToFill(config.get(StorageSettings.LOG_RETENTION_BYTES), rate.bytesPerSecond()),
+            timeToFill(config.get(ReplicationSettings.LOG_SIZE), rate.operationsPerSecond())));
   }
 
   private static Duration timeToFill(long limit, long perSecond) {
@@ -61,27 +61,26 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
    * of the JVM's heap and its threads.
    */
   long memoryBytes() {
-    return config.state().memtable()
-        + config.state().blockCache()
-        + config.state().recordCache()
+    return config.get(StorageSettings.MEMTABLE)
+        + config.get(StorageSettings.BLOCK_CACHE)
+        + config.get(StorageSettings.RECORD_CACHE)
         + config.logCacheBytes()
-        + config.proposals().maxQueueBytes()
+        + config.get(RequestSettings.MAX_QUEUE_BYTES)
         + TuningConstants.TRANSFER_MEMORY_BYTES;
   }
 
   String text() {
-    return config.mirror().isEnabled() ? mirrorText() : memberText();
+    return config.isMirror() ? mirrorText() : memberText();
   }
 
   private String mirrorText() {
-    NodeConfig.Mirror mirror = config.mirror();
     String source =
-        mirror.upstreams().isEmpty()
+        config.upstreams().isEmpty()
             ? """
             Mirror     This node is a file-based replica of %s. It never contacts the cluster, so
                        it serves only eventual and token reads, and rejects writes.\
             """
-                .formatted(mirror.repository())
+                .formatted(config.get(MirrorSettings.REPOSITORY))
             : """
             Mirror     This node follows %s. It serves reads, rejects writes,
                        and never counts toward a quorum or a write concern.
@@ -92,12 +91,12 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
                        can be offline for %s and still catch up without a full sync.\
             """
                 .formatted(
-                    String.join(", or else ", mirror.upstreams()),
-                    mirror.fallback()
+                    String.join(", or else ", config.upstreams()),
+                    config.get(MirrorSettings.FALLBACK)
                         ? "it follows the nodes above them, and then any member"
                         : "it waits for one, because mirror.fallback is false",
-                    UnitParser.print(config.replication().maxLag()),
-                    UnitParser.print(mirror.logRetentionBytes()),
+                    UnitParser.print(config.get(ReplicationSettings.MAX_LAG)),
+                    UnitParser.print(config.get(MirrorSettings.LOG_RETENTION_BYTES)),
                     UnitParser.print(rate.bytesPerSecond()),
                     rounded(maxOutageCoveredByLog()));
     return """
@@ -122,17 +121,17 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
                %s
     """
         .formatted(
-            config.replication().hasPrimary() ? replicas() : detection(),
-            UnitParser.print(config.disk().stallTimeout()),
-            config.replication().hasPrimary() ? failuresWithPrimary() : failures(),
-            UnitParser.print(config.raft().logRetentionBytes()),
-            String.format(Locale.ROOT, "%,d", config.replication().logSize()),
-            UnitParser.print(config.raft().logRetentionTime()),
+            config.hasPrimary() ? replicas() : detection(),
+            UnitParser.print(config.get(StorageSettings.STALL_TIMEOUT)),
+            config.hasPrimary() ? failuresWithPrimary() : failures(),
+            UnitParser.print(config.get(StorageSettings.LOG_RETENTION_BYTES)),
+            String.format(Locale.ROOT, "%,d", config.get(ReplicationSettings.LOG_SIZE)),
+            UnitParser.print(config.get(StorageSettings.LOG_RETENTION_TIME)),
             writeRate(),
             rounded(maxOutageCoveredByLog()),
             memoryReport().map(MemoryReport::text).orElseGet(this::memoryWithoutBudget),
             encryption(),
-            config.auth().required()
+            config.get(SecuritySettings.AUTH_REQUIRED)
                 ? "Access control is always enforced."
                 : "Access control is enforced only after `quorate auth enable`.");
   }
@@ -160,7 +159,7 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
   }
 
   private String encryption() {
-    return switch (config.tls().mode()) {
+    return switch (config.get(SecuritySettings.TLS_MODE)) {
       case DISABLED -> "TLS is disabled: anyone who can reach the ports can act as a node.";
       case ALLOW ->
           "The ports accept TLS and plaintext, and this node connects to others with plaintext.";
@@ -178,26 +177,25 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
         .formatted(
             UnitParser.print(minDetectionTime()),
             UnitParser.print(maxDetectionTime()),
-            UnitParser.print(config.raft().electionTimeoutMax()),
-            config.election().fastFailover()
+            UnitParser.print(config.get(ElectionSettings.TIMEOUT_MAX)),
+            config.get(ElectionSettings.FAST_FAILOVER)
                 ? "A crashed leader process is detected as soon as its sockets close."
                 : "election.fast_failover is off.");
   }
 
   private String replicas() {
-    NodeConfig.Replication replication = config.replication();
     return """
     Replicas   A replica is reported as lagging when it is more than %s behind, and receives no reads when more than %s
                behind. It is reported as disconnected after %s without a response.\
     """
         .formatted(
-            UnitParser.print(replication.lagThreshold()),
-            UnitParser.print(replication.maxLag()),
-            UnitParser.print(replication.replicaTimeout()));
+            UnitParser.print(config.get(ReplicationSettings.LAG_THRESHOLD)),
+            UnitParser.print(config.get(ReplicationSettings.MAX_LAG)),
+            UnitParser.print(config.get(ReplicationSettings.REPLICA_TIMEOUT)));
   }
 
   private String failuresWithPrimary() {
-    int requiredReplicas = config.replication().writeQuorumSize() - 1;
+    int requiredReplicas = config.writeQuorumSize() - 1;
     String writes =
         requiredReplicas == 0
             ? """
@@ -209,10 +207,10 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
                        reachable, writes are rejected%s.\
             """
                 .formatted(
-                    config.replication().mode().configName(),
+                    config.get(ReplicationSettings.MODE).configName(),
                     requiredReplicas,
                     requiredReplicas == 1 ? "" : "s",
-                    config.replication().mode() == ReplicationMode.SEMI_SYNC
+                    config.get(ReplicationSettings.MODE) == ReplicationMode.SEMI_SYNC
                         ? "; until the first replica has caught up, the primary accepts them alone"
                         : ", even right after first startup");
     return """
@@ -224,11 +222,11 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
   }
 
   private String failures() {
-    if (config.node().role() == IntendedRole.WITNESS) {
+    if (config.get(NodeSettings.ROLE) == IntendedRole.WITNESS) {
       return "This node is a witness: it votes but stores no data, so that one of two data nodes"
           + " may fail.";
     }
-    ReplicationRole role = config.replication().role();
+    ReplicationRole role = config.get(ReplicationSettings.ROLE);
     if (role != ReplicationRole.NONE) {
       return """
       %s
@@ -272,18 +270,18 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
   ObjectNode json() {
     ObjectNode json = JsonNodeFactory.instance.objectNode();
     memoryReport().ifPresent(report -> json.set("memory", report.json()));
-    if (config.mirror().isEnabled()) {
+    if (config.isMirror()) {
       return json.put("mirror", true)
           .put("write_bytes_per_second", rate.bytesPerSecond())
           .put("outage_covered_seconds", maxOutageCoveredByLog().toSeconds());
     }
-    if (config.replication().hasPrimary()) {
-      json.put("replicas_awaited", config.replication().writeQuorumSize() - 1);
+    if (config.hasPrimary()) {
+      json.put("replicas_awaited", config.writeQuorumSize() - 1);
     }
     return json.put("detected_min_ms", minDetectionTime().toMillis())
         .put("detected_max_ms", maxDetectionTime().toMillis())
-        .put("step_down_ms", config.raft().electionTimeoutMax().toMillis())
-        .put("stall_timeout_ms", config.disk().stallTimeout().toMillis())
+        .put("step_down_ms", config.get(ElectionSettings.TIMEOUT_MAX).toMillis())
+        .put("stall_timeout_ms", config.get(StorageSettings.STALL_TIMEOUT).toMillis())
         .put("voters", voters())
         .put("failures_tolerated", failuresTolerated())
         .put("write_bytes_per_second", rate.bytesPerSecond())

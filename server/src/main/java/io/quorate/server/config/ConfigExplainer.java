@@ -40,7 +40,7 @@ public final class ConfigExplainer {
     }
     settings.warnings().forEach(warning -> text.append('\n').append(warning));
     return text.append(settings.warnings().isEmpty() ? "\n" : "\n\n")
-        .append(new ConfigAnalysis(NodeConfig.of(settings, sources), rate).text())
+        .append(new ConfigAnalysis(new NodeConfig(settings, sources), rate).text())
         .toString();
   }
 
@@ -67,7 +67,7 @@ public final class ConfigExplainer {
           .put("meaning", key.description());
     }
     settings.warnings().forEach(document.putArray("warnings")::add);
-    document.set("meaning", new ConfigAnalysis(NodeConfig.of(settings, sources), rate).json());
+    document.set("meaning", new ConfigAnalysis(new NodeConfig(settings, sources), rate).json());
     return document;
   }
 

@@ -4,30 +4,25 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The configuration file, environment variables and flags from which a node's settings are loaded.
- * All instances compare as equal, so that two configurations with the same values are equal
- * regardless of their sources.
+ *
+ * @param overrides the values of {@code --set} flags, by key
+ * @param isDevelopment whether the overrides are the {@link DevelopmentSettings}
  */
-public final class ConfigSources {
-  private final @Nullable Path file;
-  private final Map<String, String> environment;
-  private final Map<String, String> overrides;
-  private final ProcessMemory process;
-  private final boolean development;
-  private final @Nullable ResolvedSettings resolved;
+record ConfigSources(
+    @Nullable Path file,
+    Map<String, String> environment,
+    Map<String, String> overrides,
+    ProcessMemory process,
+    boolean isDevelopment) {
+  ConfigSources {
+    environment = Map.copyOf(environment);
+    overrides = Map.copyOf(overrides);
+  }
 
-  /**
-   * Creates the sources from copies of the given maps.
-   *
-   * @param file the YAML configuration file, or null if there is none
-   * @param environment all environment variables; unknown ones that start with {@code QUORATE_} are
-   *     errors
-   * @param overrides the values of {@code --set} flags, by key
-   */
   ConfigSources(
       @Nullable Path file, Map<String, String> environment, Map<String, String> overrides) {
     this(file, environment, overrides, ProcessMemory.UNKNOWN);
@@ -38,43 +33,11 @@ public final class ConfigSources {
       Map<String, String> environment,
       Map<String, String> overrides,
       ProcessMemory process) {
-    this(file, environment, overrides, process, false, null);
+    this(file, environment, overrides, process, false);
   }
 
-  private ConfigSources(
-      @Nullable Path file,
-      Map<String, String> environment,
-      Map<String, String> overrides,
-      ProcessMemory process,
-      boolean development,
-      @Nullable ResolvedSettings resolved) {
-    this.development = development;
-    this.process = process;
-    this.resolved = resolved;
-    this.file = file;
-    this.environment = Map.copyOf(environment);
-    this.overrides = Map.copyOf(overrides);
-  }
-
-  /** Returns the sources of a development node, whose settings take the place of the flags. */
   static ConfigSources development(ProcessMemory process) {
-    return new ConfigSources(null, Map.of(), DevelopmentSettings.values(), process, true, null);
-  }
-
-  boolean isDevelopment() {
-    return development;
-  }
-
-  @Nullable Path file() {
-    return file;
-  }
-
-  Map<String, String> environment() {
-    return environment;
-  }
-
-  ProcessMemory process() {
-    return process;
+    return new ConfigSources(null, Map.of(), DevelopmentSettings.values(), process, true);
   }
 
   /** Returns a copy with further settings, which take precedence over all others. */
@@ -84,20 +47,6 @@ public final class ConfigSources {
     return new ConfigSources(file, environment, all, process);
   }
 
-  /** Returns a copy that remembers the settings that these sources have yielded. */
-  ConfigSources resolvedTo(ResolvedSettings settings) {
-    return new ConfigSources(file, environment, overrides, process, development, settings);
-  }
-
-  List<EffectiveSetting> effectiveSettings() {
-    ResolvedSettings settings = Objects.requireNonNull(resolved);
-    return SettingCatalog.ALL.stream()
-        .map(
-            key ->
-                new EffectiveSetting(key.name(), settings.print(key), settings.source(key).text()))
-        .toList();
-  }
-
   List<RawSettingValue> flags() {
     return overrides.entrySet().stream()
         .map(
@@ -105,17 +54,7 @@ public final class ConfigSources {
                 new RawSettingValue(
                     set.getKey(),
                     set.getValue(),
-                    development ? SettingSource.DEVELOPMENT : SettingSource.flag(set.getKey())))
+                    isDevelopment ? SettingSource.DEVELOPMENT : SettingSource.flag(set.getKey())))
         .toList();
-  }
-
-  @Override
-  public boolean equals(@Nullable Object other) {
-    return other instanceof ConfigSources;
-  }
-
-  @Override
-  public int hashCode() {
-    return 0;
   }
 }

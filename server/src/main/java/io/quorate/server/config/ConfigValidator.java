@@ -1,7 +1,32 @@
 package io.quorate.server.config;
 
+import static io.quorate.server.config.NetworkSettings.ADVERTISE_HOST;
+import static io.quorate.server.config.NetworkSettings.GRPC_PORT;
+import static io.quorate.server.config.NetworkSettings.HTTP_PORT;
+import static io.quorate.server.config.NetworkSettings.INSECURE;
+import static io.quorate.server.config.NetworkSettings.LISTEN_HOST;
+import static io.quorate.server.config.NetworkSettings.RAFT_PORT;
+import static io.quorate.server.config.NodeSettings.MEMBERS;
+import static io.quorate.server.config.NodeSettings.MEMORY_BUDGET;
+import static io.quorate.server.config.ReplicationSettings.AUTO_FAILOVER;
+import static io.quorate.server.config.ReplicationSettings.PRIMARY_ADDRESS;
+import static io.quorate.server.config.ReplicationSettings.REPLICA_TIMEOUT;
+import static io.quorate.server.config.ReplicationSettings.SYNC_QUORUM;
 import static io.quorate.server.config.SecuritySettings.*;
+import static io.quorate.server.config.SecuritySettings.AUTH_REQUIRED;
+import static io.quorate.server.config.SecuritySettings.TLS_CA;
+import static io.quorate.server.config.SecuritySettings.TLS_CERT;
+import static io.quorate.server.config.SecuritySettings.TLS_KEY;
+import static io.quorate.server.config.SecuritySettings.TLS_MODE;
+import static io.quorate.server.config.SecuritySettings.TLS_PEER_CA;
+import static io.quorate.server.config.SecuritySettings.TLS_PEER_CERT;
+import static io.quorate.server.config.SecuritySettings.TLS_PEER_KEY;
 import static io.quorate.server.config.SettingCatalog.*;
+import static io.quorate.server.config.StorageSettings.BLOCK_CACHE;
+import static io.quorate.server.config.StorageSettings.FLUSH_BYTES;
+import static io.quorate.server.config.StorageSettings.LOG_SEGMENT_SIZE;
+import static io.quorate.server.config.StorageSettings.MEMTABLE;
+import static io.quorate.server.config.StorageSettings.RECORD_CACHE;
 
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -43,10 +68,11 @@ final class ConfigValidator {
   }
 
   private void checkArchive() {
-    if (areResolved(BACKUP_ARCHIVE, BACKUP_REPOSITORY)
-        && get(BACKUP_ARCHIVE)
-        && get(BACKUP_REPOSITORY).isEmpty()) {
-      addProblem(BACKUP_ARCHIVE, "requires backup.repository, a directory or s3://BUCKET/PREFIX");
+    if (areResolved(BackupSettings.ARCHIVE, BackupSettings.REPOSITORY)
+        && get(BackupSettings.ARCHIVE)
+        && get(BackupSettings.REPOSITORY).isEmpty()) {
+      addProblem(
+          BackupSettings.ARCHIVE, "requires backup.repository, a directory or s3://BUCKET/PREFIX");
     }
   }
 
@@ -82,7 +108,7 @@ final class ConfigValidator {
               + " the other nodes can reach");
     }
     Map<Integer, Setting<?>> ports = new HashMap<>();
-    for (Setting<Integer> key : PORTS) {
+    for (Setting<Integer> key : List.of(GRPC_PORT, RAFT_PORT, HTTP_PORT)) {
       Setting<?> other = areResolved(key) ? ports.putIfAbsent(get(key), key) : null;
       if (other != null) {
         addProblem(key, other.name() + " uses the same port (" + settings.source(other) + ")");
@@ -120,7 +146,7 @@ final class ConfigValidator {
 
   /** Returns whether a file was named explicitly, rather than inherited from another setting. */
   private boolean isSet(Setting<Optional<Path>> file) {
-    return settings.explicit().contains(file.name()) && get(file).isPresent();
+    return settings.isExplicit(file) && get(file).isPresent();
   }
 
   private void checkMembers() {
@@ -129,18 +155,18 @@ final class ConfigValidator {
     }
     checkUnique("name", InitialMember::name);
     checkUnique("address", InitialMember::address);
-    if (!areResolved(NODE_NAME, ADVERTISE_HOST, LISTEN_GRPC_PORT, NODE_ROLE)) {
+    if (!areResolved(NodeSettings.NAME, ADVERTISE_HOST, GRPC_PORT, NodeSettings.ROLE)) {
       return;
     }
     InitialMember self =
         get(MEMBERS).stream()
-            .filter(member -> member.name().equals(get(NODE_NAME)))
+            .filter(member -> member.name().equals(get(NodeSettings.NAME)))
             .findFirst()
             .orElse(null);
     if (self == null) {
       return;
     }
-    String address = HostNames.address(get(ADVERTISE_HOST), get(LISTEN_GRPC_PORT));
+    String address = HostNames.address(get(ADVERTISE_HOST), get(GRPC_PORT));
     if (!self.address().equals(address)) {
       addProblem(
           MEMBERS,
@@ -150,19 +176,25 @@ final class ConfigValidator {
               + address
               + " (advertise_host, listen.grpc_port)");
     }
-    if (get(NODE_ROLE) != IntendedRole.VOTER) {
+    if (get(NodeSettings.ROLE) != IntendedRole.VOTER) {
       addProblem(
-          NODE_ROLE, "must be voter, because this node is listed in members, the initial voters");
+          NodeSettings.ROLE,
+          "must be voter, because this node is listed in members, the initial voters");
     }
   }
 
   private void checkRole() {
     if (!areResolved(
-        REPLICATION_ROLE, PRIMARY_ADDRESS, REPLICATION_MODE, MEMBERS, NODE_ROLE, AUTO_FAILOVER)) {
+        ReplicationSettings.ROLE,
+        PRIMARY_ADDRESS,
+        ReplicationSettings.MODE,
+        MEMBERS,
+        NodeSettings.ROLE,
+        AUTO_FAILOVER)) {
       return;
     }
     boolean hasPrimaryAddress = get(PRIMARY_ADDRESS).isPresent();
-    switch (get(REPLICATION_ROLE)) {
+    switch (get(ReplicationSettings.ROLE)) {
       case NONE -> {
         if (hasPrimaryAddress) {
           addProblem(
@@ -186,7 +218,7 @@ final class ConfigValidator {
         }
       }
       case REPLICA, WITNESS -> {
-        String role = print(REPLICATION_ROLE);
+        String role = print(ReplicationSettings.ROLE);
         if (!hasPrimaryAddress) {
           addProblem(
               PRIMARY_ADDRESS,
@@ -198,22 +230,23 @@ final class ConfigValidator {
               "a %s discovers the members through replication.primary_address: remove members"
                   .formatted(role));
         }
-        if ((get(REPLICATION_ROLE) == ReplicationRole.WITNESS)
-            != (get(NODE_ROLE) == IntendedRole.WITNESS)) {
+        if ((get(ReplicationSettings.ROLE) == ReplicationRole.WITNESS)
+            != (get(NodeSettings.ROLE) == IntendedRole.WITNESS)) {
           addProblem(
-              NODE_ROLE, "conflicts with replication.role %s: remove this setting".formatted(role));
+              NodeSettings.ROLE,
+              "conflicts with replication.role %s: remove this setting".formatted(role));
         }
-        if (get(NODE_ROLE) == IntendedRole.VOTER && !get(AUTO_FAILOVER)) {
+        if (get(NodeSettings.ROLE) == IntendedRole.VOTER && !get(AUTO_FAILOVER)) {
           addProblem(
-              NODE_ROLE,
+              NodeSettings.ROLE,
               "a replica does not vote: remove this setting, or set replication.auto_failover to"
                   + " true");
         }
       }
     }
-    if (get(REPLICATION_MODE) == ReplicationMode.CONSENSUS) {
+    if (get(ReplicationSettings.MODE) == ReplicationMode.CONSENSUS) {
       addProblem(
-          REPLICATION_MODE,
+          ReplicationSettings.MODE,
           "must be async, semi-sync or sync for a primary and its replicas; for consensus remove"
               + " replication.role and list the voters in members");
     }
@@ -234,37 +267,37 @@ final class ConfigValidator {
     String conflict =
         "applies only to members, but %s makes this node a mirror: remove one of them";
     checkEquals(MEMBERS, List.of(), conflict.formatted(mirror));
-    checkEquals(REPLICATION_ROLE, ReplicationRole.NONE, conflict.formatted(mirror));
-    checkEquals(NODE_ROLE, IntendedRole.VOTER, conflict.formatted(mirror));
-    if (areResolved(ADVERTISE_HOST, LISTEN_GRPC_PORT)
-        && get(upstreams)
-            .equals(List.of(new Address(get(ADVERTISE_HOST), get(LISTEN_GRPC_PORT))))) {
+    checkEquals(ReplicationSettings.ROLE, ReplicationRole.NONE, conflict.formatted(mirror));
+    checkEquals(NodeSettings.ROLE, IntendedRole.VOTER, conflict.formatted(mirror));
+    if (areResolved(ADVERTISE_HOST, GRPC_PORT)
+        && get(upstreams).equals(List.of(new Address(get(ADVERTISE_HOST), get(GRPC_PORT))))) {
       addProblem(upstreams, "names only this node itself: list a member or another mirror");
     }
   }
 
   private <T> void checkEquals(Setting<T> key, T expected, String expectation) {
-    if (areResolved(key)
-        && settings.explicit().contains(key.name())
-        && !get(key).equals(expected)) {
+    if (areResolved(key) && settings.isExplicit(key) && !get(key).equals(expected)) {
       addProblem(key, expectation);
     }
   }
 
   private void checkReplicas() {
-    if (areResolved(REPLICATION_MODE, SYNC_QUORUM)
-        && get(REPLICATION_MODE) != ReplicationMode.SYNC
+    if (areResolved(ReplicationSettings.MODE, SYNC_QUORUM)
+        && get(ReplicationSettings.MODE) != ReplicationMode.SYNC
         && get(SYNC_QUORUM) > 1) {
       addProblem(
           SYNC_QUORUM,
           "applies only in sync mode, but replication.mode is "
-              + print(REPLICATION_MODE)
+              + print(ReplicationSettings.MODE)
               + ": set the mode to sync, or remove this setting");
     }
-    if (areResolved(REPLICA_HEARTBEAT, REPLICA_TIMEOUT)
-        && get(REPLICA_HEARTBEAT).multipliedBy(2).compareTo(get(REPLICA_TIMEOUT)) > 0) {
+    if (areResolved(ReplicationSettings.HEARTBEAT_INTERVAL, REPLICA_TIMEOUT)
+        && get(ReplicationSettings.HEARTBEAT_INTERVAL)
+                .multipliedBy(2)
+                .compareTo(get(REPLICA_TIMEOUT))
+            > 0) {
       addProblem(
-          REPLICA_HEARTBEAT,
+          ReplicationSettings.HEARTBEAT_INTERVAL,
           "must be at most half of replication.replica_timeout "
               + print(REPLICA_TIMEOUT)
               + ", so that one late heartbeat does not mark a replica as disconnected");
@@ -281,20 +314,23 @@ final class ConfigValidator {
   }
 
   private void checkRaft() {
-    if (areResolved(ELECTION_TIMEOUT_MIN, ELECTION_TIMEOUT_MAX)
-        && get(ELECTION_TIMEOUT_MAX).compareTo(get(ELECTION_TIMEOUT_MIN)) <= 0) {
+    if (areResolved(ElectionSettings.TIMEOUT_MIN, ElectionSettings.TIMEOUT_MAX)
+        && get(ElectionSettings.TIMEOUT_MAX).compareTo(get(ElectionSettings.TIMEOUT_MIN)) <= 0) {
       addProblem(
-          ELECTION_TIMEOUT_MAX,
+          ElectionSettings.TIMEOUT_MAX,
           "must be above raft.election_timeout_min "
-              + print(ELECTION_TIMEOUT_MIN)
+              + print(ElectionSettings.TIMEOUT_MIN)
               + ", because identical timeouts cause repeated split votes");
     }
-    if (areResolved(HEARTBEAT_INTERVAL, ELECTION_TIMEOUT_MIN)
-        && get(HEARTBEAT_INTERVAL).multipliedBy(2).compareTo(get(ELECTION_TIMEOUT_MIN)) >= 0) {
+    if (areResolved(ElectionSettings.HEARTBEAT_INTERVAL, ElectionSettings.TIMEOUT_MIN)
+        && get(ElectionSettings.HEARTBEAT_INTERVAL)
+                .multipliedBy(2)
+                .compareTo(get(ElectionSettings.TIMEOUT_MIN))
+            >= 0) {
       addProblem(
-          HEARTBEAT_INTERVAL,
+          ElectionSettings.HEARTBEAT_INTERVAL,
           "must be below half of raft.election_timeout_min "
-              + print(ELECTION_TIMEOUT_MIN)
+              + print(ElectionSettings.TIMEOUT_MIN)
               + ", so that one late heartbeat does not trigger an election");
     }
   }
@@ -302,12 +338,12 @@ final class ConfigValidator {
   private void checkSizes() {
     checkAtMost(
         LOG_SEGMENT_SIZE,
-        LOG_RETENTION_BYTES,
+        StorageSettings.LOG_RETENTION_BYTES,
         2,
         "the log is purged one segment at a time and retains at least two segments");
     checkAtMost(
         FLUSH_BYTES,
-        LOG_RETENTION_BYTES,
+        StorageSettings.LOG_RETENTION_BYTES,
         1,
         "the log must retain all entries that have not been flushed");
   }

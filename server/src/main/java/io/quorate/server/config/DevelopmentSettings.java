@@ -32,16 +32,16 @@ final class DevelopmentSettings {
     return Map.of(
         // With the default cluster name, this node would join a cluster that has lost its member
         // at this address.
-        SettingCatalog.CLUSTER.name(), "development",
-        SettingCatalog.NODE_NAME.name(), "n1",
+        NodeSettings.CLUSTER.name(), "development",
+        NodeSettings.NAME.name(), "n1",
         // This is also the default directory of a primary or a replica. If such a node loses its
         // environment variables, it fails to start instead of serving an empty store.
-        SettingCatalog.NODE_DATA_DIR.name(), Path.of("quorate-7400").toAbsolutePath().toString(),
-        SettingCatalog.LISTEN_HOST.name(), HostNames.LOOPBACK,
-        SettingCatalog.LISTEN_BASE_PORT.name(), "7400",
-        SettingCatalog.MEMBERS.name(), "n1=" + HostNames.address(HostNames.LOOPBACK, 7400),
-        SettingCatalog.REPLICATION_ROLE.name(), "none",
-        SettingCatalog.PRIMARY_ADDRESS.name(), "",
-        SettingCatalog.BOOTSTRAP_DELAY.name(), "0s");
+        NodeSettings.DATA_DIR.name(), Path.of("quorate-7400").toAbsolutePath().toString(),
+        NetworkSettings.LISTEN_HOST.name(), HostNames.LOOPBACK,
+        NetworkSettings.BASE_PORT.name(), "7400",
+        NodeSettings.MEMBERS.name(), "n1=" + HostNames.address(HostNames.LOOPBACK, 7400),
+        ReplicationSettings.ROLE.name(), "none",
+        ReplicationSettings.PRIMARY_ADDRESS.name(), "",
+        NodeSettings.BOOTSTRAP_DELAY.name(), "0s");
   }
 }

@@ -82,9 +82,8 @@ final class LitestreamSettings {
   /** Translates one key, and returns whether it is the location of the replica. */
   private boolean translate(RawSettingValue given, String key) {
     switch (key) {
-      case "path" -> set(SettingCatalog.NODE_DATA_DIR, given.text(), given);
-      case "replica.sync-interval" ->
-          set(SettingCatalog.BACKUP_ARCHIVE_INTERVAL, given.text(), given);
+      case "path" -> set(NodeSettings.DATA_DIR, given.text(), given);
+      case "replica.sync-interval" -> set(BackupSettings.ARCHIVE_INTERVAL, given.text(), given);
       case "replica.name" -> {}
       case "replica.path" -> {
         archiveTo(given.text(), given);
@@ -118,8 +117,8 @@ final class LitestreamSettings {
   }
 
   private void archiveTo(String repository, RawSettingValue given) {
-    set(SettingCatalog.BACKUP_REPOSITORY, repository, given);
-    set(SettingCatalog.BACKUP_ARCHIVE, "true", given);
+    set(BackupSettings.REPOSITORY, repository, given);
+    set(BackupSettings.ARCHIVE, "true", given);
   }
 
   private void set(Setting<?> setting, String text, RawSettingValue given) {

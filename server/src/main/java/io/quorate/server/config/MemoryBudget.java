@@ -26,16 +26,16 @@ public record MemoryBudget(
 
   /** Returns the split of the resolved settings, or empty if the node has no budget. */
   static Optional<MemoryBudget> of(ResolvedSettings settings, ProcessMemory process) {
-    long total = settings.get(SettingCatalog.MEMORY_BUDGET);
+    long total = settings.get(NodeSettings.MEMORY_BUDGET);
     return total == 0
         ? Optional.empty()
         : Optional.of(
             new MemoryBudget(
                 total,
                 process.heapBytes(total),
-                settings.get(SettingCatalog.MEMTABLE),
-                settings.get(SettingCatalog.BLOCK_CACHE),
-                settings.get(SettingCatalog.RECORD_CACHE)));
+                settings.get(StorageSettings.MEMTABLE),
+                settings.get(StorageSettings.BLOCK_CACHE),
+                settings.get(StorageSettings.RECORD_CACHE)));
   }
 
   static long defaultHeap(long total) {

@@ -1,8 +1,8 @@
 package io.quorate.server.config;
 
 /**
- * A consistent set of default timeouts and sizes for one kind of deployment. The values in {@link
- * SettingCatalog} can be overridden; those in {@link TuningConstants} cannot.
+ * A consistent set of default timeouts and sizes for one kind of deployment. The defaults of
+ * settings can be overridden; the values in {@link TuningConstants} cannot.
  */
 public enum Preset {
   /**

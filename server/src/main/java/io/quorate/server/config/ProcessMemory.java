@@ -132,7 +132,7 @@ public final class ProcessMemory {
             ? Math.max(availableBytes, MemoryBudget.MIN_BYTES)
             : Math.min(share, machineBytes);
     return new RawSettingValue(
-        SettingCatalog.MEMORY_BUDGET.name(),
+        NodeSettings.MEMORY_BUDGET.name(),
         UnitParser.print(bytes / MIB * MIB),
         new SettingSource(isLimited ? "container limit" : "share of the machine"));
   }

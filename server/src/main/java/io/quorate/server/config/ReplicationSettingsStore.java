@@ -69,13 +69,13 @@ public final class ReplicationSettingsStore {
     }
     throwIfAny(problems);
     try {
-      new StoredNodeConfig(config.node().dataDir()).saveSettings(configured);
+      new StoredNodeConfig(config.dataDir()).saveSettings(configured);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
     return new Reply(
         true,
-        next.get(SettingCatalog.REPLICATION_ROLE) == ReplicationRole.PRIMARY ? "Master" : "Replica",
+        next.get(ReplicationSettings.ROLE) == ReplicationRole.PRIMARY ? "Master" : "Replica",
         "Replication configured successfully. Server restart required.");
   }
 
@@ -147,7 +147,7 @@ public final class ReplicationSettingsStore {
   }
 
   private static String roleName(ReplicationRole role) {
-    return SettingCatalog.REPLICATION_ROLE.type().print().apply(role);
+    return ReplicationSettings.ROLE.type().print().apply(role);
   }
 
   private static void throwIfAny(List<String> problems) {

@@ -1,72 +1,63 @@
 package io.quorate.server.config;
 
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the value and source of every setting. {@link SettingResolver} populates it, and it is not
  * modified afterward.
  */
 final class ResolvedSettings {
-  // The map is keyed by name rather than by Setting, because the first call to a record's
-  // generated hashCode method adds 7 ms to startup.
-  private final Map<String, Object> values = new HashMap<>();
-  private final Map<String, SettingSource> sources = new HashMap<>();
-  private final Set<String> explicit = new HashSet<>();
+  private record Entry(Object value, SettingSource source, boolean explicit) {}
 
+  // An array rather than a map, because some settings are read for every request.
+  private final @Nullable Entry[] entries = new Entry[SettingCatalog.ALL.size()];
   private final List<String> warnings;
 
-  /**
-   * Creates an empty set of values.
-   *
-   * @param warnings warnings about settings that have no effect
-   */
   ResolvedSettings(List<String> warnings) {
     this.warnings = warnings;
   }
 
+  /** Returns the warnings about settings that have no effect. */
   List<String> warnings() {
     return warnings;
   }
 
-  <T> void put(Setting<T> key, T value, SettingSource source) {
-    values.put(key.name(), value);
-    sources.put(key.name(), source);
+  <T> void putExplicit(Setting<T> key, T value, SettingSource source) {
+    entries[key.index] = new Entry(value, source, true);
   }
 
-  /**
-   * Records that the operator set this key explicitly, so its value does not come from a default or
-   * a preset.
-   */
-  void markExplicit(Setting<?> key) {
-    explicit.add(key.name());
+  <T> void putDefault(Setting<T> key, T value, SettingSource source) {
+    entries[key.index] = new Entry(value, source, false);
   }
 
-  Set<String> explicit() {
-    return Set.copyOf(explicit);
-  }
-
+  /** Returns whether the setting has been resolved to a valid value. */
   boolean has(Setting<?> key) {
-    return values.containsKey(key.name());
+    return entries[key.index] != null;
   }
 
-  // The unchecked cast is safe, because put() stores only values of the setting's type.
+  // The unchecked cast is safe, because only values of the setting's type are stored.
   @SuppressWarnings("unchecked")
   <T> T get(Setting<T> key) {
-    return (T)
-        Objects.requireNonNull(values.get(key.name()), () -> key.name() + " is not resolved yet");
+    return (T) entry(key).value();
   }
 
   SettingSource source(Setting<?> key) {
-    return Objects.requireNonNull(sources.get(key.name()));
+    return entry(key).source();
+  }
+
+  /** Returns whether the operator has set the value, as opposed to a default or a preset. */
+  boolean isExplicit(Setting<?> key) {
+    return entry(key).explicit();
   }
 
   /** Formats the value of a setting as it would be written in the configuration file. */
   <T> String print(Setting<T> key) {
     return key.type().print().apply(get(key));
+  }
+
+  private Entry entry(Setting<?> key) {
+    return Objects.requireNonNull(entries[key.index], key.name());
   }
 }

@@ -21,8 +21,13 @@ sealed interface SettingDefault<T> {
     }
   }
 
-  /** A default that depends on whether {@code replication.role} is set. */
-  record ByRole<T>(SettingDefault<T> withoutRole, SettingDefault<T> withRole)
+  /**
+   * A default that depends on whether {@code replication.role} is set.
+   *
+   * @param includesMirrors whether a mirror, which has no role, also uses {@code withRole}
+   */
+  record ByRole<T>(
+      SettingDefault<T> withoutRole, SettingDefault<T> withRole, boolean includesMirrors)
       implements SettingDefault<T> {
     SettingDefault<T> of(ReplicationRole role) {
       return role == ReplicationRole.NONE ? withoutRole : withRole;
@@ -38,8 +43,8 @@ sealed interface SettingDefault<T> {
       implements SettingDefault<T> {}
 
   /**
-   * A default computed from other settings, which must come earlier in {@link SettingCatalog#ALL}.
-   * {@code description} describes the derivation to users, for example "listen.base_port + 1".
+   * A default computed from other settings, which must not depend on it in turn. {@code
+   * description} describes the derivation to users, for example "listen.base_port + 1".
    */
   record Derived<T>(
       List<Setting<?>> dependencies, String description, Function<ResolvedSettings, T> compute)

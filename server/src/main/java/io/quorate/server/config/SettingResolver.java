@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -11,6 +12,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Resolves the value of every setting. In order of precedence, the sources are flags, environment
@@ -36,8 +38,7 @@ final class SettingResolver {
     this.environment = environment(sources, true);
     this.file = path == null ? Map.of() : byKey(YamlFile.read(path, problems).values());
     Map<String, RawSettingValue> others = environment(sources, false);
-    boolean isPrimaryOrReplica =
-        isSet(SettingCatalog.REPLICATION_ROLE) || !isSet(SettingCatalog.MEMBERS);
+    boolean isPrimaryOrReplica = isSet(ReplicationSettings.ROLE) || !isSet(NodeSettings.MEMBERS);
     this.withoutPrefix = isPrimaryOrReplica ? others : Map.of();
     if (!isPrimaryOrReplica) {
       others
@@ -86,46 +87,30 @@ final class SettingResolver {
     return new SettingResolver(sources).settings(dataDirectory -> configured);
   }
 
-  /**
-   * Resolves a setting that depends on no other, and ignores all problems. Returns empty if its
-   * value is invalid.
-   */
+  /** Resolves one setting, and ignores all problems. Returns empty if its value is invalid. */
   static <T> Optional<T> resolveAlone(ConfigSources sources, Setting<T> key) {
-    ResolvedSettings settings = new ResolvedSettings(List.of());
-    new SettingResolver(sources).resolve(key, settings);
-    return settings.has(key) ? Optional.of(settings.get(key)) : Optional.empty();
+    Pass pass = new SettingResolver(sources).new Pass();
+    return pass.resolve(key) ? Optional.of(pass.settings.get(key)) : Optional.empty();
   }
 
   private ResolvedSettings settings(Function<StoredNodeConfig, List<RawSettingValue>> configured) {
-    ResolvedSettings others = resolveUpToDataDir();
-    if (others.has(SettingCatalog.NODE_DATA_DIR)) {
+    // The saved settings are in the data directory, so a first pass finds it. Its problems are
+    // discarded, because the second pass finds them again.
+    Pass first = new Pass();
+    if (first.resolve(NodeSettings.DATA_DIR)) {
+      ResolvedSettings others = first.settings;
       addSavedSettings(
-          others, configured.apply(new StoredNodeConfig(others.get(SettingCatalog.NODE_DATA_DIR))));
+          others, configured.apply(new StoredNodeConfig(others.get(NodeSettings.DATA_DIR))));
     }
     checkNames();
-    ResolvedSettings settings = new ResolvedSettings(warnings);
-    SettingCatalog.ALL.forEach(key -> resolve(key, settings));
-    ConfigValidator.check(settings, process, problems);
+    Pass pass = new Pass();
+    SettingCatalog.ALL.forEach(pass::resolve);
+    problems.addAll(pass.invalid);
+    ConfigValidator.check(pass.settings, process, problems);
     if (!problems.isEmpty()) {
       throw new ConfigException(problems);
     }
-    return settings;
-  }
-
-  /**
-   * Resolves only the settings up to {@code node.data_dir}, which is needed to find the saved
-   * settings.
-   */
-  private ResolvedSettings resolveUpToDataDir() {
-    int before = problems.size();
-    ResolvedSettings settings = new ResolvedSettings(List.of());
-    SettingCatalog.ALL
-        .subList(0, SettingCatalog.ALL.indexOf(SettingCatalog.NODE_DATA_DIR) + 1)
-        .forEach(key -> resolve(key, settings));
-    // Discard the problems found here. They would otherwise be reported twice, because these
-    // settings are resolved again with all the others.
-    problems.subList(before, problems.size()).clear();
-    return settings;
+    return pass.settings;
   }
 
   /**
@@ -136,13 +121,13 @@ final class SettingResolver {
   private void addSavedSettings(ResolvedSettings others, List<RawSettingValue> settings) {
     if (!settings.isEmpty()) {
       configured = byKey(settings);
-      String dataDirKey = SettingCatalog.NODE_DATA_DIR.name();
+      String dataDirKey = NodeSettings.DATA_DIR.name();
       configured.put(
           dataDirKey,
           new RawSettingValue(
               dataDirKey,
-              others.print(SettingCatalog.NODE_DATA_DIR),
-              others.source(SettingCatalog.NODE_DATA_DIR)));
+              others.print(NodeSettings.DATA_DIR),
+              others.source(NodeSettings.DATA_DIR)));
     }
   }
 
@@ -164,69 +149,91 @@ final class SettingResolver {
     return List.of(flags, environment, withoutPrefix, configured, file, detected);
   }
 
-  private <T> void resolve(Setting<T> key, ResolvedSettings settings) {
-    for (Map<String, RawSettingValue> layer : layers()) {
-      RawSettingValue given = layer.get(key.name());
-      if (given != null) {
-        parse(key, given, settings);
-        settings.markExplicit(key);
-        return;
-      }
-    }
-    applyDefault(key, key.defaultValue(), settings);
-  }
+  /** Resolves each setting at most once, after the settings on which its default depends. */
+  private final class Pass {
+    final ResolvedSettings settings = new ResolvedSettings(warnings);
+    final List<String> invalid = new ArrayList<>();
+    private final Set<Setting<?>> visited = new HashSet<>();
 
-  private <T> void parse(Setting<T> key, RawSettingValue given, ResolvedSettings settings) {
-    try {
-      settings.put(key, key.type().parse().apply(given.text().strip()), given.source());
-    } catch (IllegalArgumentException | ArithmeticException e) {
-      problems.add(
-          "%s: expected %s, found \"%s\" (%s)"
-              .formatted(
-                  key.name(),
-                  e instanceof SettingSyntaxException ? e.getMessage() : key.type().expected(),
-                  SettingTypes.mayContainSecrets(key.type()) ? SettingTypes.HIDDEN : given.text(),
-                  given.source()));
-    }
-  }
-
-  private <T> void applyDefault(
-      Setting<T> key, SettingDefault<T> defaultValue, ResolvedSettings settings) {
-    switch (defaultValue) {
-      case SettingDefault.Constant<T>(T value) -> settings.put(key, value, SettingSource.DEFAULT);
-      case SettingDefault.ByPreset<T> byPreset when settings.has(SettingCatalog.PRESET) -> {
-        Preset preset = settings.get(SettingCatalog.PRESET);
-        settings.put(key, byPreset.of(preset), SettingSource.preset(preset));
-      }
-      case SettingDefault.ByBudget<T> byBudget
-          when settings.has(SettingCatalog.PRESET)
-              && settings.has(SettingCatalog.MEMORY_BUDGET) -> {
-        applyDefault(key, byBudget.withoutBudget(), settings);
-        long budget = settings.get(SettingCatalog.MEMORY_BUDGET);
-        if (budget > 0) {
-          T share = byBudget.share().apply(budget, settings.get(key));
-          settings.put(key, share, new SettingSource(SettingCatalog.MEMORY_BUDGET.name()));
+    /** Returns whether the setting has a valid value. */
+    <T> boolean resolve(Setting<T> key) {
+      if (visited.add(key)) {
+        RawSettingValue given = given(key);
+        if (given != null) {
+          parse(key, given);
+        } else {
+          applyDefault(key, key.defaultValue());
         }
       }
-      case SettingDefault.ByRole<T> byRole
-          when SettingCatalog.IDENTITY.contains(key) && MirrorSettings.isMirror(settings) ->
-          applyDefault(key, byRole.withRole(), settings);
-      case SettingDefault.ByRole<T> byRole when settings.has(SettingCatalog.REPLICATION_ROLE) ->
-          applyDefault(key, byRole.of(settings.get(SettingCatalog.REPLICATION_ROLE)), settings);
-      case SettingDefault.Derived<T> derived
-          when derived.dependencies().stream().allMatch(settings::has) ->
-          settings.put(
-              key, derived.compute().apply(settings), new SettingSource(derived.description()));
-      case SettingDefault.Required<T> _ ->
-          problems.add(
-              "%s: required but not set; set it in the file, as %s or with --set %s=…"
-                  .formatted(key.name(), key.environmentName(), key.name()));
-      case SettingDefault.ByPreset<T> _,
-          SettingDefault.ByBudget<T> _,
-          SettingDefault.ByRole<T> _,
-          // This default depends on another setting that is missing or invalid, and that problem
-          // has already been reported.
-          SettingDefault.Derived<T> _ -> {}
+      return settings.has(key);
+    }
+
+    private @Nullable RawSettingValue given(Setting<?> key) {
+      for (Map<String, RawSettingValue> layer : layers()) {
+        RawSettingValue given = layer.get(key.name());
+        if (given != null) {
+          return given;
+        }
+      }
+      return null;
+    }
+
+    private <T> void parse(Setting<T> key, RawSettingValue given) {
+      try {
+        settings.putExplicit(key, key.type().parse().apply(given.text().strip()), given.source());
+      } catch (IllegalArgumentException | ArithmeticException e) {
+        invalid.add(
+            "%s: expected %s, found \"%s\" (%s)"
+                .formatted(
+                    key.name(),
+                    e instanceof SettingSyntaxException ? e.getMessage() : key.type().expected(),
+                    SettingTypes.mayContainSecrets(key.type()) ? SettingTypes.HIDDEN : given.text(),
+                    given.source()));
+      }
+    }
+
+    private <T> void applyDefault(Setting<T> key, SettingDefault<T> defaultValue) {
+      switch (defaultValue) {
+        case SettingDefault.Constant<T>(T value) ->
+            settings.putDefault(key, value, SettingSource.DEFAULT);
+        case SettingDefault.ByPreset<T> byPreset when resolve(NodeSettings.PRESET) -> {
+          Preset preset = settings.get(NodeSettings.PRESET);
+          settings.putDefault(key, byPreset.of(preset), SettingSource.preset(preset));
+        }
+        case SettingDefault.ByBudget<T> byBudget
+            when resolve(NodeSettings.PRESET) && resolve(NodeSettings.MEMORY_BUDGET) -> {
+          applyDefault(key, byBudget.withoutBudget());
+          long budget = settings.get(NodeSettings.MEMORY_BUDGET);
+          if (budget > 0) {
+            T share = byBudget.share().apply(budget, settings.get(key));
+            settings.putDefault(key, share, new SettingSource(NodeSettings.MEMORY_BUDGET.name()));
+          }
+        }
+        case SettingDefault.ByRole<T> byRole when byRole.includesMirrors() && isMirror() ->
+            applyDefault(key, byRole.withRole());
+        case SettingDefault.ByRole<T> byRole when resolve(ReplicationSettings.ROLE) ->
+            applyDefault(key, byRole.of(settings.get(ReplicationSettings.ROLE)));
+        case SettingDefault.Derived<T> derived
+            when derived.dependencies().stream().allMatch(this::resolve) ->
+            settings.putDefault(
+                key, derived.compute().apply(settings), new SettingSource(derived.description()));
+        case SettingDefault.Required<T> _ ->
+            invalid.add(
+                "%s: required but not set; set it in the file, as %s or with --set %s=…"
+                    .formatted(key.name(), key.environmentName(), key.name()));
+        case SettingDefault.ByPreset<T> _,
+            SettingDefault.ByBudget<T> _,
+            SettingDefault.ByRole<T> _,
+            // This default depends on another setting that is missing or invalid, and that problem
+            // has already been reported.
+            SettingDefault.Derived<T> _ -> {}
+      }
+    }
+
+    private boolean isMirror() {
+      resolve(MirrorSettings.UPSTREAMS);
+      resolve(MirrorSettings.REPOSITORY);
+      return MirrorSettings.isMirror(settings);
     }
   }
 }

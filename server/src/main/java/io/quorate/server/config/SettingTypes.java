@@ -1,5 +1,6 @@
 package io.quorate.server.config;
 
+import java.math.BigDecimal;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,6 +13,10 @@ import java.util.stream.Stream;
 
 /** Defines the value types of settings, with their parsers and valid ranges. */
 final class SettingTypes {
+  static final long KIB = 1L << 10;
+  static final long MIB = 1L << 20;
+  static final long GIB = 1L << 30;
+
   static final SettingType<String> NAME =
       new SettingType<>("", Function.identity(), Function.identity())
           .where(
@@ -71,6 +76,13 @@ final class SettingTypes {
               text -> text.matches("[A-Za-z0-9._-]{0,63}"));
 
   static final SettingType<Integer> PORT = integer(1, 65_535);
+
+  static final SettingType<Double> RATIO =
+      new SettingType<Double>(
+              "",
+              text -> new BigDecimal(text).doubleValue(),
+              value -> BigDecimal.valueOf(value).stripTrailingZeros().toPlainString())
+          .where("a number from 0 to 1, such as 0.01", value -> value >= 0 && value <= 1);
 
   static final SettingType<Path> PATH =
       new SettingType<>("", Path::of, (Path path) -> path.toAbsolutePath().normalize().toString())
@@ -189,6 +201,15 @@ final class SettingTypes {
             "a size from %s to %s such as 64MiB (units B, KiB, MiB, GiB, TiB)"
                 .formatted(UnitParser.print(min), UnitParser.print(max)),
             value -> value >= min && value <= max);
+  }
+
+  /** Returns a type for sizes in bytes that fit in an {@code int}. */
+  static SettingType<Integer> size(long min, long max) {
+    SettingType<Long> bytes = bytes(min, max);
+    return new SettingType<>(
+        bytes.expected(),
+        text -> Math.toIntExact(bytes.parse().apply(text)),
+        value -> bytes.print().apply((long) value));
   }
 
   static SettingType<Duration> duration(Duration min, Duration max) {

@@ -12,7 +12,8 @@ import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.NodeThreads;
-import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.ClientLimits;
+import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.rpc.CallerInterceptor;
 import io.quorate.server.rpc.GroupIdentityInterceptor;
 import io.quorate.server.rpc.GrpcErrorMapper;
@@ -73,7 +74,7 @@ public final class GrpcServer {
         host,
         port,
         messageBytes,
-        NodeConfig.Limits.DEFAULT_CONNECTIONS,
+        NetworkSettings.DEFAULT_CONNECTIONS,
         errors,
         () -> "this node is starting",
         TransportSecurity.DISABLED,
@@ -88,7 +89,7 @@ public final class GrpcServer {
       String host,
       int port,
       int messageBytes,
-      NodeConfig.ClientLimits connections,
+      ClientLimits connections,
       GrpcErrorMapper errors,
       Supplier<String> unavailableReason,
       TransportSecurity security,

@@ -1,7 +1,12 @@
 package io.quorate.server.http;
 
+import io.quorate.server.config.ClientLimits;
 import io.quorate.server.config.EffectiveSetting;
+import io.quorate.server.config.MonitoringSettings;
+import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.ReplicationSettings;
+import io.quorate.server.config.RequestSettings;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
 import java.time.Duration;
@@ -27,7 +32,7 @@ public record HttpConfig(
     AccessControl access,
     Duration clientTimeout,
     int maxBodyBytes,
-    NodeConfig.ClientLimits connections,
+    ClientLimits connections,
     String replicationAddress,
     long replicationLogSize,
     boolean console,
@@ -38,19 +43,21 @@ public record HttpConfig(
       NodeConfig config, TransportSecurity security, Authorizer authorizer) {
     List<String> hosts =
         Stream.concat(
-                Stream.of(config.advertiseHost()), config.listen().httpAllowedHosts().stream())
+                Stream.of(config.advertiseHost()),
+                config.get(NetworkSettings.HTTP_ALLOWED_HOSTS).stream())
             .toList();
     return new HttpConfig(
-        config.listen().host(),
-        config.listen().httpPort(),
+        config.get(NetworkSettings.LISTEN_HOST),
+        config.get(NetworkSettings.HTTP_PORT),
         security,
-        new AccessControl(authorizer, config.isLocal(), config.insecure(), hosts),
+        new AccessControl(
+            authorizer, config.isLocal(), config.get(NetworkSettings.INSECURE), hosts),
         DEFAULT_CLIENT_TIMEOUT,
-        config.limits().messageBytes(),
-        config.limits().connections(),
+        config.get(RequestSettings.MESSAGE_BYTES),
+        config.connectionLimits(),
         config.bindAddress(),
-        config.replication().logSize(),
-        config.consoleEnabled(),
+        config.get(ReplicationSettings.LOG_SIZE),
+        config.get(MonitoringSettings.CONSOLE_ENABLED),
         config.effectiveSettings());
   }
 }

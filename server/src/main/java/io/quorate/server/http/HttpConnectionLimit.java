@@ -5,7 +5,7 @@ import com.google.common.collect.Multiset;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.LimitExceededException;
-import io.quorate.server.config.NodeConfig.ClientLimits;
+import io.quorate.server.config.ClientLimits;
 import io.quorate.server.security.ClientLimiter;
 import io.quorate.server.storage.disk.FileDescriptorBudget;
 import java.io.IOException;

@@ -139,8 +139,7 @@ final class MirrorAdmin implements ClusterApi, AuthApi, NodeHandlers {
     String leader = source.topology().getLeader();
     return RequestException.refused(
         "%s is a mirror, not a member of the cluster; send this request to a member%s"
-            .formatted(
-                mirror.config().node().name(), leader.isEmpty() ? "" : ", such as " + leader));
+            .formatted(mirror.config().nodeName(), leader.isEmpty() ? "" : ", such as " + leader));
   }
 
   @Override

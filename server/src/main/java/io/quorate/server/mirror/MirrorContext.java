@@ -22,7 +22,7 @@ record MirrorContext(
   UpstreamNode self() {
     return UpstreamNode.newBuilder()
         .setNodeId(directory.nodeId())
-        .setName(config.node().name())
+        .setName(config.nodeName())
         .setAddress(config.grpcAddress())
         .build();
   }

@@ -7,6 +7,7 @@ import io.quorate.proto.v1.PromoteMirrorReply;
 import io.quorate.server.backup.ClusterOrigin;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.NodeSettings;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.datadir.GroupDirectory;
@@ -62,15 +63,15 @@ final class MirrorConversion {
 
   /** Completes a committed promotion. Does nothing if there is none, or if it is complete. */
   static void finish(NodeConfig config) throws IOException {
-    Path root = config.node().dataDir();
+    Path root = config.dataDir();
     Optional<PromoteMirrorReply> promotion = MirrorPromotionFile.read(root);
     if (promotion.isEmpty() || Files.notExists(DataDirectory.mirrorDirectory(root).root())) {
       return;
     }
-    try (var directory = DataDirectory.open(root, config.cluster(), config.node().name())) {
+    try (var directory = DataDirectory.open(root, config.cluster(), config.nodeName())) {
       String groupId = promotion.get().getGroupId();
       if (directory.enteredGroup().isEmpty()) {
-        NodeProfile profile = NodeProfile.of(config, config.node().role(), "");
+        NodeProfile profile = NodeProfile.of(config, config.get(NodeSettings.ROLE), "");
         var self = GroupSpec.Member.of(profile.address(directory.nodeId()), true);
         directory.recordInitialMembers(List.of(profile.name()));
         directory.enter(new GroupSpec(groupId, 1, List.of(self)));

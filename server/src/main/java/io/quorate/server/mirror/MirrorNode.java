@@ -85,8 +85,8 @@ public final class MirrorNode extends AbstractNode {
     super(config);
     try (var _ = fatalErrors.enter()) {
       this.kvDecorator = kvDecorator;
-      String name = config.node().name();
-      Path dataDir = config.node().dataDir();
+      String name = config.nodeName();
+      Path dataDir = config.dataDir();
       directory.requireNoMemberData();
       this.disk = resources.add(DiskSpaceMonitor.start(config));
       this.state =
@@ -104,7 +104,7 @@ public final class MirrorNode extends AbstractNode {
           new MirrorContext(
               config, directory, state, disk, channels, rollbacks, reporter, descendants);
       this.source =
-          config.mirror().upstreams().isEmpty()
+          config.upstreams().isEmpty()
               ? new RepositorySource(context)
               : new UpstreamSource(context);
       resources.add(source);
@@ -218,7 +218,7 @@ public final class MirrorNode extends AbstractNode {
       resources.add(new PeriodicTask("quorate-readiness", REFRESH_INTERVAL, this::refresh));
       LOG.info(
           "{} is up as a mirror: gRPC {}, HTTP {}",
-          config.node().name(),
+          config.nodeName(),
           config.grpcAddress(),
           config.httpAddress());
     }
@@ -241,7 +241,7 @@ public final class MirrorNode extends AbstractNode {
         (writes, _, _) ->
             Collections.nCopies(
                 writes.size(), CompletableFuture.<WriteReply>failedFuture(source.readOnlyError()));
-    var embedding = new EmbeddingReads(reads, resources.add(new Embedders(config.embedder())));
+    var embedding = new EmbeddingReads(reads, resources.add(new Embedders(config)));
     KvApi api = metrics.metered(kvDecorator.apply(new KvApi(rejectWrites, embedding, this::watch)));
     if (!source.confirmsReads()) {
       api = new KvApi(api.writes(), new EventualByDefault(api.reads()), api.watches());
@@ -258,7 +258,7 @@ public final class MirrorNode extends AbstractNode {
     if (!source.confirmsReads()) {
       return CompletableFuture.failedFuture(
           RequestException.refused(
-              config.node().name()
+              config.nodeName()
                   + " is a file-based replica, which loads backups and does not follow changes;"
                   + " watch a member or a mirror"));
     }

@@ -134,7 +134,7 @@ final class MirrorPromoter implements AutoCloseable {
   private void requirePromotable() {
     requireUsableData();
     try {
-      RaftPortCheck.check(config.asPromotedMirror().listen());
+      RaftPortCheck.check(config.asPromotedMirror());
     } catch (StartupException | ConfigException e) {
       throw refused("it could not start as a member: " + e.getMessage());
     }
@@ -158,7 +158,7 @@ final class MirrorPromoter implements AutoCloseable {
   }
 
   private PromoteMirrorReply commit(PromoteMirrorReply.Builder reply) {
-    Path root = config.node().dataDir();
+    Path root = config.dataDir();
     long generation = state.local().generation();
     reply.setGroupId(UUID.randomUUID().toString());
     try {
@@ -209,7 +209,7 @@ final class MirrorPromoter implements AutoCloseable {
             .formatted(config.grpcAddress()));
     warnings.add(
         "The new cluster has one voter. To add more, start nodes with empty data directories and members: %s=%s."
-            .formatted(config.node().name(), config.grpcAddress()));
+            .formatted(config.nodeName(), config.grpcAddress()));
     if (security.mirrorCertificateWarning().isPresent()) {
       warnings.add(
           "Other nodes cannot join until this node's mirror certificate is replaced with a node"
@@ -219,7 +219,7 @@ final class MirrorPromoter implements AutoCloseable {
   }
 
   private RequestException refused(String reason) {
-    return RequestException.refused(config.node().name() + " was not promoted: " + reason);
+    return RequestException.refused(config.nodeName() + " was not promoted: " + reason);
   }
 
   /** Waits for a promotion in progress, which uses the data directory. */

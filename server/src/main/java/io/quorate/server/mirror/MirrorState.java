@@ -15,6 +15,7 @@ import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.StorageSettings;
 import io.quorate.server.node.group.StateMachineRecovery;
 import io.quorate.server.replication.snapshot.LocalSnapshotProvider;
 import io.quorate.server.replication.snapshot.SnapshotServer;
@@ -136,9 +137,12 @@ final class MirrorState implements AutoCloseable {
       throw new StartupException(
           recordFile + " is missing, so the cluster of the data is unknown; " + RESET_ADVICE);
     }
-    NodeConfig.State settings = config.state();
     resources.add(
-        new StateFlusher(local, settings.flushBytes(), settings.flushInterval(), disk::spareBytes));
+        new StateFlusher(
+            local,
+            config.get(StorageSettings.FLUSH_BYTES),
+            config.get(StorageSettings.FLUSH_INTERVAL),
+            disk::spareBytes));
     resources.add(new PeriodicTask("quorate-mirror-record", SAVE_INTERVAL, this::saveConfirmation));
   }
 

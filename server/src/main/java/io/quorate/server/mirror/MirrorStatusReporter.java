@@ -12,6 +12,9 @@ import io.quorate.proto.v1.Topology;
 import io.quorate.proto.v1.TopologyNode;
 import io.quorate.server.api.TopologySource;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.NodeSettings;
+import io.quorate.server.config.ReplicationSettings;
+import io.quorate.server.config.RequestSettings;
 import io.quorate.server.http.NodeHealth;
 import io.quorate.server.node.Version;
 import io.quorate.server.request.read.ConfirmedReadIndex;
@@ -70,7 +73,7 @@ final class MirrorStatusReporter implements NodeHealth, TopologySource {
 
   @Override
   public String notServingMessage() {
-    return config.node().name() + " is not serving: " + closedReason().orElse("starting");
+    return config.nodeName() + " is not serving: " + closedReason().orElse("starting");
   }
 
   @Override
@@ -101,7 +104,7 @@ final class MirrorStatusReporter implements NodeHealth, TopologySource {
       return Optional.of("no leader has confirmed this mirror's data yet");
     }
     long ageMs = point.ageMs(System.nanoTime());
-    return ageMs <= config.replication().maxLag().toMillis()
+    return ageMs <= config.get(ReplicationSettings.MAX_LAG).toMillis()
         ? Optional.empty()
         : Optional.of(
             "this mirror's data is up to %d ms old, which exceeds replication.max_lag"
@@ -117,12 +120,12 @@ final class MirrorStatusReporter implements NodeHealth, TopologySource {
     TermIndex applied = state.applied();
     var status =
         MirrorStatus.newBuilder()
-            .setName(config.node().name())
+            .setName(config.nodeName())
             .setNodeId(nodeId)
             .setAddress(config.grpcAddress())
             .setHttp(config.httpAddress())
-            .setRegion(config.node().region())
-            .setReadWeight(config.reads().weight())
+            .setRegion(config.get(NodeSettings.REGION))
+            .setReadWeight(config.get(RequestSettings.READ_WEIGHT))
             .setVersion(Version.TEXT)
             .setLastEntryMs(state.lastEntryMs())
             .setServesReads(obstacle().isEmpty());
@@ -206,7 +209,7 @@ final class MirrorStatusReporter implements NodeHealth, TopologySource {
         .setEpoch(TermHistory.epochOf(applied.term()))
         .setTerm(applied.term())
         .setCommitIndex(Math.max(0, applied.index()))
-        .setReportedBy(config.node().name())
+        .setReportedBy(config.nodeName())
         .setReason(reason);
   }
 

@@ -48,7 +48,7 @@ record MirrorUpstream(
 
   @Override
   public Optional<String> refusal() {
-    String name = context.config().node().name();
+    String name = context.config().nodeName();
     return context.state().hasData()
         ? context.state().notServingReason().map(reason -> name + " is not serving: " + reason)
         : Optional.of(
@@ -91,7 +91,7 @@ record MirrorUpstream(
               if (!status.getLeader().isEmpty()
                   && (latest == null || latest.ageMs(System.nanoTime()) > RECENT_MS)) {
                 throw RequestException.unavailable(
-                    context.config().node().name() + " has not caught up with the leader");
+                    context.config().nodeName() + " has not caught up with the leader");
               }
               return status;
             });

@@ -41,7 +41,7 @@ public final class PromotableNode implements ServerNode {
   /** Creates a mirror, or a member if the data directory shows that the mirror was promoted. */
   public static ServerNode create(NodeConfig config, UnaryOperator<KvApi> kvDecorator)
       throws IOException {
-    if (MirrorPromotionFile.existsIn(config.node().dataDir())) {
+    if (MirrorPromotionFile.existsIn(config.dataDir())) {
       return member(config, kvDecorator);
     }
     var mirror = new MirrorNode(config, kvDecorator);
@@ -53,7 +53,7 @@ public final class PromotableNode implements ServerNode {
 
   private static Node member(NodeConfig config, UnaryOperator<KvApi> kvDecorator)
       throws IOException {
-    NodeConfig promoted = config.mirror().isEnabled() ? config.asPromotedMirror() : config;
+    NodeConfig promoted = config.isMirror() ? config.asPromotedMirror() : config;
     MirrorConversion.finish(promoted);
     return new Node(promoted, kvDecorator);
   }

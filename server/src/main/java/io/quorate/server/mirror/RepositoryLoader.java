@@ -13,7 +13,10 @@ import io.quorate.server.backup.repository.ArchiveChain;
 import io.quorate.server.backup.restore.CompleteCopyFinder;
 import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.backup.restore.RestorePlan;
+import io.quorate.server.config.BackupSettings;
+import io.quorate.server.config.MirrorSettings;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.StorageSettings;
 import io.quorate.server.shipping.ShippingException;
 import io.quorate.server.storage.disk.DiskSpace;
 import io.quorate.server.storage.disk.DiskSpaceMonitor;
@@ -66,14 +69,14 @@ final class RepositoryLoader {
     if (openFailed || state.local().diskFullReason().isPresent()) {
       state.reopen();
     }
-    String keyFile = config.backup().keyFile();
+    String keyFile = config.get(BackupSettings.KEY_FILE);
     BackupStore all =
         BackupStore.open(
-                config.mirror().repository(),
+                config.get(MirrorSettings.REPOSITORY),
                 keyFile.isEmpty() ? null : Path.of(keyFile),
                 (_, _, _) -> requireRunning())
-            .onNode(config.node().name());
-    String clusterId = config.mirror().clusterId();
+            .onNode(config.nodeName());
+    String clusterId = config.get(MirrorSettings.CLUSTER_ID);
     BackupStore store = clusterId.isEmpty() ? all : all.ofCluster(clusterId);
     TermIndex before = state.applied();
     return CompleteCopyFinder.load(store, (plan, skipped) -> load(store, plan, skipped, before));
@@ -195,7 +198,7 @@ final class RepositoryLoader {
   private void copy(BackupStore store, RestorePlan plan) throws IOException {
     Path copy = state.directory().restored();
     try {
-      new RestoreJob(store, plan).copyTo(copy, config.disk().minFreeBytes());
+      new RestoreJob(store, plan).copyTo(copy, config.get(StorageSettings.MIN_FREE_BYTES));
       state.replace(plan.backup().groupId(), Checkpoint.read(copy), () -> {});
       fullCopies.increment();
     } finally {

@@ -10,6 +10,7 @@ import io.quorate.server.api.ReloadResult;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.CoalescingSignal;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.config.MirrorSettings;
 import io.quorate.server.request.read.ConfirmedReadIndex;
 import io.quorate.server.request.read.RequestCoalescer;
 import io.quorate.server.shipping.Upstream;
@@ -52,8 +53,8 @@ final class RepositorySource implements MirrorSource {
 
   RepositorySource(MirrorContext context) {
     this.state = context.state();
-    this.name = context.config().node().name();
-    this.repository = context.config().mirror().repository();
+    this.name = context.config().nodeName();
+    this.repository = context.config().get(MirrorSettings.REPOSITORY);
     this.loader = new RepositoryLoader(context, () -> closed);
     state.keepReplacedDataForScans();
   }

@@ -6,6 +6,7 @@ import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.TopologyNode;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.config.MirrorSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.peer.LogShippingClient;
 import io.quorate.status.MirrorReports;
@@ -41,7 +42,7 @@ final class UpstreamSelector {
   private record Backoff(Duration delay, Deadline until) {}
 
   private final MirrorContext context;
-  private final NodeConfig.Mirror settings;
+  private final NodeConfig config;
   private final LogShippingClient client;
   private final Map<String, Backoff> backoffs = new HashMap<>();
 
@@ -52,7 +53,7 @@ final class UpstreamSelector {
 
   UpstreamSelector(MirrorContext context, LogShippingClient client) {
     this.context = context;
-    this.settings = context.config().mirror();
+    this.config = context.config();
     this.client = client;
   }
 
@@ -69,7 +70,7 @@ final class UpstreamSelector {
     probes.clear();
     nextProbe = Deadline.after(PROBE_INTERVAL);
     List<String> first =
-        Stream.concat(preferred.stream(), settings.upstreams().stream()).distinct().toList();
+        Stream.concat(preferred.stream(), config.upstreams().stream()).distinct().toList();
     List<String> rest = all().stream().filter(address -> !first.contains(address)).toList();
     return context.state().needsFullSync()
         ? Stream.concat(first.stream(), rest.stream()).map(List::of).toList()
@@ -78,8 +79,9 @@ final class UpstreamSelector {
 
   /** Returns the configured upstreams and then the fallbacks. Any thread may call this method. */
   List<String> all() {
-    List<String> fallbacks = settings.fallback() ? context.state().record().fallbacks() : List.of();
-    return Stream.concat(settings.upstreams().stream(), fallbacks.stream()).distinct().toList();
+    List<String> fallbacks =
+        config.get(MirrorSettings.FALLBACK) ? context.state().record().fallbacks() : List.of();
+    return Stream.concat(config.upstreams().stream(), fallbacks.stream()).distinct().toList();
   }
 
   /** Stores the path and the members as fallbacks, so that they are also known after a restart. */
@@ -145,7 +147,7 @@ final class UpstreamSelector {
             .collect(Collectors.toSet());
     return (stale
             ? all().stream()
-            : settings.upstreams().stream().takeWhile(it -> !it.equals(current)))
+            : config.upstreams().stream().takeWhile(it -> !it.equals(current)))
         .filter(address -> !address.equals(current) && !below.contains(address))
         .filter(address -> !backoffs.containsKey(address) || backoffs.get(address).until().isPast())
         .toList();

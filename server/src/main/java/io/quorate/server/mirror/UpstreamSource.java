@@ -16,6 +16,8 @@ import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.CoalescingSignal;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.config.MirrorSettings;
+import io.quorate.server.config.ReplicationSettings;
 import io.quorate.server.peer.LogShippingClient;
 import io.quorate.server.request.read.ConfirmedReadIndex;
 import io.quorate.server.request.read.ReadIndexResolver;
@@ -94,7 +96,8 @@ final class UpstreamSource implements MirrorSource {
     this.state = context.state();
     this.log =
         new MirrorLog(
-            state.directory().root().resolve("log"), context.config().mirror().logRetentionBytes());
+            state.directory().root().resolve("log"),
+            context.config().get(MirrorSettings.LOG_RETENTION_BYTES));
     this.client =
         new LogShippingClient(context.channels(), context.directory().nodeId(), bytesReceived::add);
     this.selector = new UpstreamSelector(context, client);
@@ -157,7 +160,7 @@ final class UpstreamSource implements MirrorSource {
       }
       if (preferred.isEmpty() || !activity.state().equals(MirrorReports.FOLLOWING)) {
         // The jitter keeps two mirrors that name each other from retrying in lockstep.
-        Duration delay = context.config().replication().reconnectDelay();
+        Duration delay = context.config().get(ReplicationSettings.RECONNECT_DELAY);
         pause(delay.multipliedBy(ThreadLocalRandom.current().nextInt(50, 100)).dividedBy(100));
       }
     }
@@ -253,9 +256,7 @@ final class UpstreamSource implements MirrorSource {
       LOG.warn("stopped following {} at {}: {}", address, state.applied(), end.getMessage());
     }
     // An upstream that has just failed may be unresponsive, so try the others before it.
-    return context.config().mirror().upstreams().stream()
-        .filter(it -> !it.equals(address))
-        .toList();
+    return context.config().upstreams().stream().filter(it -> !it.equals(address)).toList();
   }
 
   /** Replaces the data with a snapshot. Returns the reason if that fails. */
@@ -385,7 +386,7 @@ final class UpstreamSource implements MirrorSource {
     return RequestException.unavailable(
         "mirror %s has no path to a member: %s"
             .formatted(
-                context.config().node().name(),
+                context.config().nodeName(),
                 now.state().equals(MirrorReports.FOLLOWING)
                     ? "its upstream is disconnected"
                     : now.reason().isEmpty() ? "it is " + now.state() : now.reason()));
@@ -411,7 +412,7 @@ final class UpstreamSource implements MirrorSource {
               throw RequestException.unavailable(
                   "mirror %s received no status from %s: %s"
                       .formatted(
-                          context.config().node().name(),
+                          context.config().nodeName(),
                           current.address(),
                           ExceptionCauses.of(failure).getMessage()));
             });
@@ -428,7 +429,7 @@ final class UpstreamSource implements MirrorSource {
     return RequestException.notLeader(
         leader,
         "%s is a read-only mirror; send writes to the leader%s"
-            .formatted(context.config().node().name(), leader.isEmpty() ? "" : " at " + leader));
+            .formatted(context.config().nodeName(), leader.isEmpty() ? "" : " at " + leader));
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.FatalErrorHandler;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.metrics.NodeMetrics;
 import io.quorate.server.metrics.TlsMetrics;
 import io.quorate.server.security.AuditFile;
@@ -61,8 +62,7 @@ public abstract class AbstractNode implements ServerNode, PolicyConfirmation.Api
       this.security = loadCertificates(config);
       this.tracing = resources.add(Tracing.start(config, Version.TEXT));
       this.directory =
-          resources.add(
-              DataDirectory.open(config.node().dataDir(), config.cluster(), config.node().name()));
+          resources.add(DataDirectory.open(config.dataDir(), config.cluster(), config.nodeName()));
     } catch (RuntimeException e) {
       resources.close();
       throw e;
@@ -81,12 +81,16 @@ public abstract class AbstractNode implements ServerNode, PolicyConfirmation.Api
 
   /** Opens the audit log, and starts to enforce the given access control policy. */
   protected final Authorizer startAuthorizer(AuthPolicySource policies) throws IOException {
-    AuditLog audit = resources.add(new AuditFile(config.audit(), config.node().name())).log();
+    var auditFile =
+        new AuditFile(
+            config.get(SecuritySettings.AUDIT_PATH),
+            config.get(SecuritySettings.AUDIT_MAX_BYTES),
+            config.nodeName());
+    AuditLog audit = resources.add(auditFile).log();
     var confirmation = new PolicyConfirmation(config, security, this);
     var authorizer =
-        new Authorizer(
-            policies::current, config.auth(), audit, InstantSource.system(), confirmation);
-    EnforcementLog.start(policies, config.auth().required());
+        new Authorizer(policies::current, config, audit, InstantSource.system(), confirmation);
+    EnforcementLog.start(policies, config.get(SecuritySettings.AUTH_REQUIRED));
     resources.add(authorizer.startRevocationChecks(policies));
     return authorizer;
   }
@@ -97,7 +101,7 @@ public abstract class AbstractNode implements ServerNode, PolicyConfirmation.Api
    */
   public final String nodeMetrics(DiskSpaceMonitor disk) {
     String cluster = config.cluster();
-    String name = config.node().name();
+    String name = config.nodeName();
     return NodeMetrics.scrape(cluster, name, Version.TEXT, notReadyReason().isEmpty(), disk.usage())
         + (security.mode().acceptsTls()
             ? TlsMetrics.scrape(cluster, name, security.expiries(), security)
@@ -181,6 +185,6 @@ public abstract class AbstractNode implements ServerNode, PolicyConfirmation.Api
     } finally {
       resources.close();
     }
-    LOG.info("{} has stopped", config.node().name());
+    LOG.info("{} has stopped", config.nodeName());
   }
 }

@@ -17,8 +17,10 @@ import io.quorate.server.cluster.bootstrap.DiscoveryService;
 import io.quorate.server.cluster.bootstrap.DuplicateIdentityCheck;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.config.ElectionSettings;
 import io.quorate.server.config.IntendedRole;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.NodeSettings;
 import io.quorate.server.grpc.NodeService;
 import io.quorate.server.grpc.SnapshotEndpoints;
 import io.quorate.server.node.group.Group;
@@ -119,7 +121,7 @@ public final class Node extends AbstractNode {
       this.disk = resources.add(DiskSpaceMonitor.start(config));
       this.serving = new NodeServingState(this, profile, bootstrap, authorizer, disk);
       this.peers = new PeerVerifier(security, serving::knownMembers, authorizer::deniedPeer);
-      Path dataDir = config.node().dataDir();
+      Path dataDir = config.dataDir();
       this.snapshots =
           resources.add(new SnapshotServer(dataDir, groups::snapshots, TransferConfig.of(config)));
       SnapshotEndpoints snapshotEndpoints = resources.add(new SnapshotEndpoints(snapshots));
@@ -134,11 +136,11 @@ public final class Node extends AbstractNode {
       this.servers = new NodeServers(this, authorizer, serving, admin);
       servers.grpc.add(nodes.verifiedBy(peers, servers.errors));
       servers.serveCopies(snapshots, this::shipper, peers);
-      this.backups = new BackupScheduler(config.backup(), snapshots, serving::backupTurn);
+      this.backups = new BackupScheduler(config, snapshots, serving::backupTurn);
       servers.http.enableBackups(new ManualBackups(backups, serving::status));
       this.archiver =
           new Archiver(
-              config.backup(),
+              config,
               profile.name(),
               () -> serving.member().map(Group::archiveSource),
               backups,
@@ -161,7 +163,7 @@ public final class Node extends AbstractNode {
   @Override
   public void listen() throws IOException {
     NativeTransport.warning().ifPresent(LOG::warn);
-    RaftPortCheck.check(config.listen());
+    RaftPortCheck.check(config);
     servers.startGrpc();
   }
 
@@ -179,7 +181,7 @@ public final class Node extends AbstractNode {
   }
 
   private void joinAndServe() throws IOException, InterruptedException {
-    bootstrap.onListening(config.membership().bootstrapDelay());
+    bootstrap.onListening(config.get(NodeSettings.BOOTSTRAP_DELAY));
     servers.startHttp();
     admin.hooks.start();
     String halted = serving.retiredReason().orElse(null);
@@ -214,7 +216,7 @@ public final class Node extends AbstractNode {
                     .ifPresent(this::haltPersistently)));
     resources.add(backups).start();
     resources.add(archiver).start();
-    if (config.election().warmUp()) {
+    if (config.get(ElectionSettings.WARM_UP)) {
       warmUp = resources.add(FailoverJitWarmup.start(directory.warmUpDirectory(), this::canWarmUp));
     }
   }
@@ -274,7 +276,7 @@ public final class Node extends AbstractNode {
    */
   private static IntendedRole intendedRole(NodeConfig config, DataDirectory directory)
       throws IOException {
-    IntendedRole configured = config.node().role();
+    IntendedRole configured = config.get(NodeSettings.ROLE);
     Optional<GroupSpec> formed = directory.enteredGroup();
     if (formed.isEmpty()) {
       return configured;
@@ -352,7 +354,7 @@ public final class Node extends AbstractNode {
         .group()
         .ifPresent(
             running -> {
-              running.transferLeadership(config.election().transferTimeout());
+              running.transferLeadership(config.get(ElectionSettings.TRANSFER_TIMEOUT));
               servers.grpc.setServing(false);
             });
   }

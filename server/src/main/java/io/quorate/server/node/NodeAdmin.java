@@ -23,6 +23,7 @@ import io.quorate.server.cluster.election.LeadershipHooks;
 import io.quorate.server.concurrent.BlockingWaits;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.ReplicationSettings;
 import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.node.group.Group;
 import io.quorate.server.peer.PromotionClient;
@@ -83,8 +84,8 @@ final class NodeAdmin implements NodeHandlers {
     this.hooks =
         resources.add(
             new LeadershipHooks(
-                config.replication().onPromotion(),
-                config.replication().onDemotion(),
+                config.get(ReplicationSettings.ON_PROMOTION),
+                config.get(ReplicationSettings.ON_DEMOTION),
                 profile,
                 directory.promotedMarker(),
                 serving::observeRole));

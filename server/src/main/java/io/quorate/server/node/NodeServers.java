@@ -6,7 +6,10 @@ import io.quorate.server.api.GroupIdentities;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.TopologySource;
 import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.RequestSettings;
+import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.grpc.AuthService;
 import io.quorate.server.grpc.ClusterService;
 import io.quorate.server.grpc.GrpcLockService;
@@ -57,13 +60,13 @@ public final class NodeServers {
     this.authorizer = authorizer;
     this.health = health;
     this.handlers = handlers;
-    this.errors = new GrpcErrorMapper(config.node().name());
+    this.errors = new GrpcErrorMapper(config.nodeName());
     this.grpc =
         new GrpcServer(
-            config.listen().host(),
-            config.listen().grpcPort(),
-            config.limits().messageBytes(),
-            config.limits().connections(),
+            config.get(NetworkSettings.LISTEN_HOST),
+            config.get(NetworkSettings.GRPC_PORT),
+            config.get(RequestSettings.MESSAGE_BYTES),
+            config.connectionLimits(),
             errors,
             health::notServingMessage,
             node.security,
@@ -78,7 +81,9 @@ public final class NodeServers {
     if (node.security.mode().acceptsTls()) {
       node.resources.add(
           new PeriodicTask(
-              "quorate-tls-reload", config.tls().reloadInterval(), node.security::poll));
+              "quorate-tls-reload",
+              config.get(SecuritySettings.TLS_RELOAD_INTERVAL),
+              node.security::poll));
     }
     // Client requests have completed by the time this runs. Peer connections never close on their
     // own, so a longer grace period would not help.
@@ -126,8 +131,7 @@ public final class NodeServers {
     var overHttp = new AuthorizedKv(authorizer, api, false);
     var httpApi = new KvApi(overHttp, overHttp, overHttp);
     var service = new KvService(overGrpc, overGrpc, topology, errors);
-    var locks =
-        new LockService(httpApi, api.watches(), config.limits().lockWaits(), epochOfRevision);
+    var locks = new LockService(httpApi, api.watches(), config.lockWaitLimits(), epochOfRevision);
     clients = new ClientServices(service, locks);
     grpc.add(service);
     // The interceptor counts a watch toward the rate limit, like any other call.

@@ -1,6 +1,7 @@
 package io.quorate.server.node;
 
 import io.quorate.server.api.StartupException;
+import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.config.NodeConfig;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -14,9 +15,9 @@ public final class RaftPortCheck {
   private RaftPortCheck() {}
 
   /** Throws {@link StartupException} if the port cannot be opened. */
-  public static void check(NodeConfig.Listen listen) {
-    String host = listen.host();
-    int port = listen.raftPort();
+  public static void check(NodeConfig config) {
+    String host = config.get(NetworkSettings.LISTEN_HOST);
+    int port = config.get(NetworkSettings.RAFT_PORT);
     try (ServerSocket socket = new ServerSocket()) {
       socket.setReuseAddress(true);
       socket.bind(new InetSocketAddress(host, port));

@@ -14,7 +14,9 @@ import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.backup.restore.RestorePlan;
 import io.quorate.server.backup.restore.RestorePlanner;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.config.BackupSettings;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.StorageSettings;
 import io.quorate.server.node.group.Group;
 import io.quorate.server.replication.promotion.PromotionAcceptor;
 import io.quorate.server.storage.datadir.DataDirectory;
@@ -134,7 +136,7 @@ final class ResyncTask implements AutoCloseable {
 
   private String copy(ResyncRequest request, String groupId) throws IOException {
     String id = request.getBackup();
-    String keyFile = config.backup().keyFile();
+    String keyFile = config.get(BackupSettings.KEY_FILE);
     BackupStore backups =
         BackupStore.open(
             request.getRepository(),
@@ -142,7 +144,7 @@ final class ResyncTask implements AutoCloseable {
             (phase, done, total) ->
                 state = state.toBuilder().setBytesReceived(done).setBytesTotal(total).build());
     BackupManifest backup =
-        new BackupFinder(backups.onNode(config.node().name()))
+        new BackupFinder(backups.onNode(config.nodeName()))
             .newest("--id " + id, manifest -> manifest.id().equals(id));
     if (!backup.groupId().equals(groupId)) {
       throw RequestException.refused(
@@ -155,7 +157,9 @@ final class ResyncTask implements AutoCloseable {
       plan = RestorePlanner.atPosition(backups, backup, target);
     }
     new RestoreJob(backups, plan)
-        .copyTo(directory.groupDirectory(groupId).restored(), config.disk().minFreeBytes());
+        .copyTo(
+            directory.groupDirectory(groupId).restored(),
+            config.get(StorageSettings.MIN_FREE_BYTES));
     return "copied backup " + id + (plan.entries() == 0 ? "" : " and replayed it to " + target);
   }
 

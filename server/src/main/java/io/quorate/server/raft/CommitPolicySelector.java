@@ -1,6 +1,7 @@
 package io.quorate.server.raft;
 
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.ReplicationSettings;
 import java.util.function.Supplier;
 
 /**
@@ -16,12 +17,13 @@ public final class CommitPolicySelector implements Supplier<CommitPolicy> {
   private final boolean configuredWithPrimary;
 
   public CommitPolicySelector(
-      Replicator replicator, NodeConfig.Replication config, AutoFailoverCommitPolicy.Peers peers) {
+      Replicator replicator, NodeConfig config, AutoFailoverCommitPolicy.Peers peers) {
     GroupSpec epoch = replicator.origin();
     EffectiveReplicationMode mode = EffectiveReplicationMode.elected(config, epoch);
     this.primary = new PrimaryCommitPolicy(replicator, config);
     this.autoFailover = new AutoFailoverCommitPolicy(replicator, mode, peers);
-    this.hasAutoFailover = (config.autoFailover() || epoch.isElected()) && !mode.isConsensus();
+    this.hasAutoFailover =
+        (config.get(ReplicationSettings.AUTO_FAILOVER) || epoch.isElected()) && !mode.isConsensus();
     this.configuredWithPrimary = config.hasPrimary();
   }
 

@@ -4,6 +4,7 @@ import io.quorate.command.ReplicaSet;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.ReplicationMode;
 import io.quorate.server.config.ReplicationRole;
+import io.quorate.server.config.ReplicationSettings;
 import java.util.Optional;
 
 /**
@@ -23,24 +24,27 @@ public record EffectiveReplicationMode(String name, int syncQuorum) {
    * @param recorded the in-sync set that the cluster has recorded, or empty if there is none yet
    */
   static EffectiveReplicationMode of(
-      NodeConfig.Replication config, GroupSpec epoch, Optional<ReplicaSet> recorded) {
+      NodeConfig config, GroupSpec epoch, Optional<ReplicaSet> recorded) {
     boolean configDecides =
         !epoch.recordsMode()
-            && config.mode() != ReplicationMode.CONSENSUS
-            && config.role() != ReplicationRole.REPLICA
-            && config.role() != ReplicationRole.WITNESS;
+            && config.get(ReplicationSettings.MODE) != ReplicationMode.CONSENSUS
+            && config.get(ReplicationSettings.ROLE) != ReplicationRole.REPLICA
+            && config.get(ReplicationSettings.ROLE) != ReplicationRole.WITNESS;
     return recorded
         .filter(set -> !configDecides && !set.mode().equals(ReplicationMode.CONSENSUS.configName()))
         .map(set -> new EffectiveReplicationMode(set.mode(), set.syncQuorum()))
         .orElseGet(
-            () -> new EffectiveReplicationMode(config.mode().configName(), config.syncQuorum()));
+            () ->
+                new EffectiveReplicationMode(
+                    config.get(ReplicationSettings.MODE).configName(),
+                    config.get(ReplicationSettings.SYNC_QUORUM)));
   }
 
   /**
    * Returns the replication mode of a cluster that elects its leader. Such a cluster keeps the mode
    * that was chosen at the start of the current epoch.
    */
-  public static EffectiveReplicationMode elected(NodeConfig.Replication config, GroupSpec epoch) {
+  public static EffectiveReplicationMode elected(NodeConfig config, GroupSpec epoch) {
     return of(config, epoch, Optional.ofNullable(epoch.lineage()).map(EpochHistory::founding));
   }
 

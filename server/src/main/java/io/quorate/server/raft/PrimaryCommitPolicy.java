@@ -4,6 +4,7 @@ import io.quorate.command.ReplicaSet;
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.ReplicationModeStatus;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.ReplicationSettings;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -15,9 +16,9 @@ import java.util.Set;
  */
 public final class PrimaryCommitPolicy implements CommitPolicy {
   private final Replicator replicator;
-  private final NodeConfig.Replication config;
+  private final NodeConfig config;
 
-  public PrimaryCommitPolicy(Replicator replicator, NodeConfig.Replication config) {
+  public PrimaryCommitPolicy(Replicator replicator, NodeConfig config) {
     this.replicator = replicator;
     this.config = config;
   }
@@ -63,7 +64,7 @@ public final class PrimaryCommitPolicy implements CommitPolicy {
 
   @Override
   public boolean forwardsWrites() {
-    return config.forwardWrites() || replicator.replicas().isEmpty();
+    return config.get(ReplicationSettings.FORWARD_WRITES) || replicator.replicas().isEmpty();
   }
 
   /**

@@ -9,7 +9,6 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.PeriodicTask;
-import io.quorate.server.config.NodeConfig;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -36,7 +35,8 @@ public final class AuditFile implements AutoCloseable {
   private static final long MAX_QUEUED_BYTES = 8 << 20;
   private static final int ROTATED_FILES = 4;
 
-  private final NodeConfig.Audit config;
+  private final Path path;
+  private final long maxBytes;
   private final Queue<byte[]> queue = new ConcurrentLinkedQueue<>();
   private final AtomicLong queuedBytes = new AtomicLong();
   private final AuditLog log;
@@ -49,8 +49,8 @@ public final class AuditFile implements AutoCloseable {
    *
    * @throws StartupException if the file's directory does not exist or is not writable
    */
-  public AuditFile(NodeConfig.Audit config, String node) {
-    Path file = config.path().toAbsolutePath();
+  public AuditFile(Path path, long maxBytes, String node) {
+    Path file = path.toAbsolutePath();
     if (Files.isDirectory(file)
         || !Files.isWritable(Files.exists(file) ? file : file.getParent())) {
       throw StartupException.misconfigured(
@@ -58,7 +58,8 @@ public final class AuditFile implements AutoCloseable {
               + file
               + "; set audit.path to a file in a writable directory");
     }
-    this.config = config;
+    this.path = path;
+    this.maxBytes = maxBytes;
     this.log = new AuditLog(node, this::add);
     this.writer = new PeriodicTask("quorate-audit", RETRY_INTERVAL, this::flush);
   }
@@ -94,7 +95,7 @@ public final class AuditFile implements AutoCloseable {
       failing = false;
     } catch (IOException e) {
       if (!failing) {
-        LOG.warn("cannot write the audit log {}; retrying: {}", config.path(), e.toString());
+        LOG.warn("cannot write the audit log {}; retrying: {}", path, e.toString());
       }
       failing = true;
     }
@@ -105,9 +106,9 @@ public final class AuditFile implements AutoCloseable {
    * that an operator can move or delete it.
    */
   private boolean append() throws IOException {
-    try (var file = FileChannel.open(config.path(), Set.of(CREATE, WRITE, APPEND), ownerOnly())) {
+    try (var file = FileChannel.open(path, Set.of(CREATE, WRITE, APPEND), ownerOnly())) {
       long size = file.size();
-      for (byte[] line; size < config.maxBytes() && (line = queue.peek()) != null; ) {
+      for (byte[] line; size < maxBytes && (line = queue.peek()) != null; ) {
         try {
           for (ByteBuffer buffer = ByteBuffer.wrap(line); buffer.hasRemaining(); ) {
             file.write(buffer);
@@ -119,15 +120,15 @@ public final class AuditFile implements AutoCloseable {
         size += line.length;
         queuedBytes.addAndGet(-queue.remove().length);
       }
-      if (Files.isRegularFile(config.path())) {
+      if (Files.isRegularFile(path)) {
         file.force(false);
       }
-      return !queue.isEmpty() && size >= config.maxBytes();
+      return !queue.isEmpty() && size >= maxBytes;
     }
   }
 
   private FileAttribute<?>[] ownerOnly() {
-    return config.path().getFileSystem().supportedFileAttributeViews().contains("posix")
+    return path.getFileSystem().supportedFileAttributeViews().contains("posix")
         ? new FileAttribute<?>[] {
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))
         }
@@ -143,7 +144,7 @@ public final class AuditFile implements AutoCloseable {
   }
 
   private Path rotated(int age) {
-    return age == 0 ? config.path() : Path.of(config.path() + "." + age);
+    return age == 0 ? path : Path.of(path + "." + age);
   }
 
   /** Writes the remaining records and stops the thread. */

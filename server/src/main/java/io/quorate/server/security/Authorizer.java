@@ -11,6 +11,7 @@ import io.quorate.server.api.Principal;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.SecuritySettings;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Map;
@@ -34,7 +35,8 @@ public final class Authorizer {
   public static final Authorizer DISABLED =
       new Authorizer(
           () -> Optional.of(AuthPolicy.getDefaultInstance()),
-          new NodeConfig.Auth(false, 0, 0),
+          false,
+          new UserLimiter(0, 0),
           AuditLog.NONE,
           InstantSource.system(),
           null);
@@ -72,16 +74,34 @@ public final class Authorizer {
    */
   public Authorizer(
       Supplier<Optional<AuthPolicy>> policies,
-      NodeConfig.Auth config,
+      NodeConfig config,
+      AuditLog audit,
+      InstantSource clock,
+      @Nullable PolicyConfirmation confirmation) {
+    this(
+        policies,
+        config.get(SecuritySettings.AUTH_REQUIRED),
+        new UserLimiter(
+            config.get(SecuritySettings.AUTH_REQUESTS_PER_SECOND),
+            config.get(SecuritySettings.AUTH_MAX_STREAMS)),
+        audit,
+        clock,
+        confirmation);
+  }
+
+  private Authorizer(
+      Supplier<Optional<AuthPolicy>> policies,
+      boolean required,
+      UserLimiter limiter,
       AuditLog audit,
       InstantSource clock,
       @Nullable PolicyConfirmation confirmation) {
     this.confirmation = confirmation;
     this.policies = policies;
-    this.required = config.required();
+    this.required = required;
     this.audit = audit;
     this.clock = clock;
-    this.limiter = new UserLimiter(config);
+    this.limiter = limiter;
   }
 
   /** Starts the thread that closes the streams of callers who have lost their access. */

@@ -4,7 +4,7 @@ import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.server.api.LimitExceededException;
-import io.quorate.server.config.NodeConfig.ClientLimits;
+import io.quorate.server.config.ClientLimits;
 import org.jspecify.annotations.Nullable;
 
 /**

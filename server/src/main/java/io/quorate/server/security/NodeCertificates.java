@@ -3,6 +3,7 @@ package io.quorate.server.security;
 import io.quorate.server.api.Credentials;
 import io.quorate.server.config.InitialMember;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.SecuritySettings;
 import io.quorate.tls.Certificates;
 import io.quorate.tls.CertifiedKey;
 import io.quorate.tls.TlsConfigException;
@@ -31,15 +32,15 @@ public final class NodeCertificates {
   private final X509ExtendedTrustManager clientTrust;
   private final X509ExtendedTrustManager peerTrust;
   private final boolean publiclyIssued;
-  private final NodeConfig.Tls files;
+  private final NodeConfig config;
 
   private NodeCertificates(
-      NodeConfig.Tls files,
+      NodeConfig config,
       CertifiedKey server,
       CertifiedKey peer,
       TrustAnchors clientCa,
       TrustAnchors peerCa) {
-    this.files = files;
+    this.config = config;
     this.server = server;
     this.peer = peer;
     this.clientCa = clientCa;
@@ -56,27 +57,36 @@ public final class NodeCertificates {
    * @throws TlsConfigException if a check fails; the message names the check and the file
    */
   static NodeCertificates load(NodeConfig config) {
-    NodeConfig.Tls files = config.tls();
-    Path serverFile = files.cert().orElseThrow();
-    Path peerFile = files.peerCert().orElse(serverFile);
-    CertifiedKey server = CertifiedKey.load(serverFile, files.key().orElseThrow());
-    CertifiedKey peer = CertifiedKey.load(peerFile, files.peerKey().or(files::key).orElseThrow());
+    Path serverFile = config.get(SecuritySettings.TLS_CERT).orElseThrow();
+    Path peerFile = config.get(SecuritySettings.TLS_PEER_CERT).orElse(serverFile);
+    CertifiedKey server =
+        CertifiedKey.load(serverFile, config.get(SecuritySettings.TLS_KEY).orElseThrow());
+    CertifiedKey peer =
+        CertifiedKey.load(
+            peerFile,
+            config
+                .get(SecuritySettings.TLS_PEER_KEY)
+                .or(() -> config.get(SecuritySettings.TLS_KEY))
+                .orElseThrow());
     TrustAnchors clientCa =
-        files.ca().map(TrustAnchors::load).orElseGet(() -> root(server, serverFile, "tls.ca_path"));
+        config
+            .get(SecuritySettings.TLS_CA)
+            .map(TrustAnchors::load)
+            .orElseGet(() -> root(server, serverFile, "tls.ca_path"));
     TrustAnchors peerCa =
-        files
-            .peerCa()
+        config
+            .get(SecuritySettings.TLS_PEER_CA)
             .map(TrustAnchors::load)
             .orElseGet(() -> root(peer, peerFile, "tls.peer_ca_path"));
     checkServes(server.certificate(), serverFile, config.advertiseHost());
     checkServes(peer.certificate(), peerFile, config.advertiseHost());
-    var loaded = new NodeCertificates(files, server, peer, clientCa, peerCa);
+    var loaded = new NodeCertificates(config, server, peer, clientCa, peerCa);
     if (loaded.publiclyIssued) {
       checkTrusted(
           rejection(loaded.dialAnchors().trustManager(), server.chain(), true),
           server,
           serverFile,
-          files.ca());
+          config.get(SecuritySettings.TLS_CA));
     }
     loaded.checkPeer(config, peerFile);
     return loaded;
@@ -141,13 +151,13 @@ public final class NodeCertificates {
             .or(() -> rejection(peerTrust, peer.chain(), true)),
         peer,
         file,
-        config.tls().peerCa());
+        config.get(SecuritySettings.TLS_PEER_CA));
     List<String> members = config.members().stream().map(InitialMember::name).toList();
-    if (!isFor(certificate, config.node().name(), config.advertiseHost(), members::contains)) {
+    if (!isFor(certificate, config.nodeName(), config.advertiseHost(), members::contains)) {
       throw invalid(
           file,
           "was issued to node %s, but node.name is %s; use this node's own certificate"
-              .formatted(nameOf(certificate), config.node().name()));
+              .formatted(nameOf(certificate), config.nodeName()));
     }
   }
 
@@ -208,16 +218,21 @@ public final class NodeCertificates {
 
   /** Returns the options with which the CLI trusts this node, and presents its certificate. */
   String cliOptions() {
-    Path serverFile = files.cert().orElseThrow();
-    Path peerFile = files.peerCert().orElse(serverFile);
+    Path serverFile = config.get(SecuritySettings.TLS_CERT).orElseThrow();
+    Path peerFile = config.get(SecuritySettings.TLS_PEER_CERT).orElse(serverFile);
     Path ca =
         rejection(clientTrust, server.chain(), true).isEmpty()
-            ? files.ca().orElse(serverFile)
-            : files.peerCa().orElse(peerFile);
+            ? config.get(SecuritySettings.TLS_CA).orElse(serverFile)
+            : config.get(SecuritySettings.TLS_PEER_CA).orElse(peerFile);
     return (publiclyIssued ? "" : option("--cacert", ca) + " ")
         + option("--tls-cert", peerFile)
         + " "
-        + option("--tls-key", files.peerKey().or(files::key).orElseThrow());
+        + option(
+            "--tls-key",
+            config
+                .get(SecuritySettings.TLS_PEER_KEY)
+                .or(() -> config.get(SecuritySettings.TLS_KEY))
+                .orElseThrow());
   }
 
   private static String option(String name, Path file) {

@@ -48,7 +48,7 @@ public record PolicyConfirmation(NodeConfig config, TransportSecurity security, 
         Outcome.NOT_APPLIED,
         "%1$s cannot confirm with a majority of the members that its users and roles are current, so it accepts this request only with its own certificate. On the machine of %1$s, run `quorate %2$s --endpoints %3$s %4$s`"
             .formatted(
-                config.node().name(),
+                config.nodeName(),
                 command,
                 CommandText.quote(config.grpcAddress()),
                 security.certificates().cliOptions()));

@@ -10,6 +10,7 @@ import io.quorate.proto.v1.SecurityStatus;
 import io.quorate.server.api.Credentials;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.config.TlsMode;
 import io.quorate.tls.Certificates;
 import io.quorate.tls.TlsConfigException;
@@ -75,7 +76,7 @@ public final class TransportSecurity {
    * @throws TlsConfigException if a check fails
    */
   public static TransportSecurity load(NodeConfig config) {
-    if (!config.tls().mode().acceptsTls()) {
+    if (!config.get(SecuritySettings.TLS_MODE).acceptsTls()) {
       return new TransportSecurity(null, null);
     }
     NodeCertificates loaded = NodeCertificates.load(config);
@@ -89,7 +90,7 @@ public final class TransportSecurity {
   }
 
   public TlsMode mode() {
-    return config == null ? TlsMode.DISABLED : config.tls().mode();
+    return config == null ? TlsMode.DISABLED : config.get(SecuritySettings.TLS_MODE);
   }
 
   /** Returns the certificates for new connections. TLS must not be disabled. */
@@ -124,7 +125,7 @@ public final class TransportSecurity {
     if (config == null) {
       return;
     }
-    List<HashCode> files = hashFiles(config.tls());
+    List<HashCode> files = hashFiles(config);
     if (!files.equals(loadedFiles) || !reloadError.isEmpty()) {
       try {
         replace(NodeCertificates.load(config));
@@ -162,8 +163,14 @@ public final class TransportSecurity {
   }
 
   /** Hashes contents, because modification times miss symbolic link swaps and quick rewrites. */
-  private static List<HashCode> hashFiles(NodeConfig.Tls tls) {
-    return Stream.of(tls.cert(), tls.key(), tls.ca(), tls.peerCert(), tls.peerKey(), tls.peerCa())
+  private static List<HashCode> hashFiles(NodeConfig config) {
+    return Stream.of(
+            config.get(SecuritySettings.TLS_CERT),
+            config.get(SecuritySettings.TLS_KEY),
+            config.get(SecuritySettings.TLS_CA),
+            config.get(SecuritySettings.TLS_PEER_CERT),
+            config.get(SecuritySettings.TLS_PEER_KEY),
+            config.get(SecuritySettings.TLS_PEER_CA))
         .flatMap(Optional::stream)
         .distinct()
         .map(TransportSecurity::hash)

@@ -3,7 +3,6 @@ package io.quorate.server.security;
 import io.quorate.proto.v1.AuthUser;
 import io.quorate.server.api.LimitExceededException;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.config.NodeConfig;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -19,16 +18,18 @@ final class UserLimiter {
 
   final LongAdder rejections = new LongAdder();
 
-  private final NodeConfig.Auth defaults;
+  private final int defaultRequestsPerSecond;
+  private final int defaultMaxStreams;
   private final Map<String, Usage> users = new ConcurrentHashMap<>();
 
-  UserLimiter(NodeConfig.Auth defaults) {
-    this.defaults = defaults;
+  UserLimiter(int defaultRequestsPerSecond, int defaultMaxStreams) {
+    this.defaultRequestsPerSecond = defaultRequestsPerSecond;
+    this.defaultMaxStreams = defaultMaxStreams;
   }
 
   /** Counts one request, or throws OVERLOADED if the user has exceeded the rate limit. */
   void countRequest(AuthUser user) {
-    long limit = limit(user.getLimits().getRequestsPerSecond(), defaults.requestsPerSecond());
+    long limit = limit(user.getLimits().getRequestsPerSecond(), defaultRequestsPerSecond);
     long waitNanos = limit == 0 ? 0 : usage(user).requests.tryAcquire(limit);
     if (waitNanos > 0) {
       throw reject(user, limit + " requests per second", (int) Math.ceilDiv(waitNanos, 1_000_000L));
@@ -46,7 +47,7 @@ final class UserLimiter {
   }
 
   private Authorizer.Registration open(AuthUser user, AtomicInteger calls, String kind) {
-    long limit = limit(user.getLimits().getMaxStreams(), defaults.maxStreams());
+    long limit = limit(user.getLimits().getMaxStreams(), defaultMaxStreams);
     if (calls.incrementAndGet() > limit && limit > 0) {
       calls.decrementAndGet();
       throw reject(user, limit + " " + kind, CONCURRENCY_RETRY_MS);

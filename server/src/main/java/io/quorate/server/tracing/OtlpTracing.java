@@ -6,6 +6,7 @@ import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.export.BatchSpanProcessor;
 import io.opentelemetry.sdk.trace.samplers.Sampler;
 import io.quorate.server.api.KvApi;
+import io.quorate.server.config.MonitoringSettings;
 import io.quorate.server.config.NodeConfig;
 import java.net.URI;
 import java.time.Duration;
@@ -30,12 +31,11 @@ final class OtlpTracing implements Tracing {
   private final boolean startsTraces;
 
   OtlpTracing(NodeConfig config, String version) {
-    NodeConfig.Tracing settings = config.tracing();
-    this.startsTraces = settings.sampleRatio() > 0;
+    this.startsTraces = config.get(MonitoringSettings.TRACING_SAMPLE_RATIO) > 0;
     this.exporter =
         new MonitoredExporter(
             OtlpHttpSpanExporter.builder()
-                .setEndpoint(tracesUrl(settings.endpoint()))
+                .setEndpoint(tracesUrl(config.get(MonitoringSettings.TRACING_ENDPOINT)))
                 .setTimeout(EXPORT_TIMEOUT)
                 // Retries would block the export thread for many seconds, also during a shutdown.
                 .setRetryPolicy(null)
@@ -46,10 +46,12 @@ final class OtlpTracing implements Tracing {
                 Resource.getDefault().toBuilder()
                     .put("service.name", "quorate")
                     .put("service.namespace", config.cluster())
-                    .put("service.instance.id", config.node().name())
+                    .put("service.instance.id", config.nodeName())
                     .put("service.version", version)
                     .build())
-            .setSampler(Sampler.parentBased(Sampler.traceIdRatioBased(settings.sampleRatio())))
+            .setSampler(
+                Sampler.parentBased(
+                    Sampler.traceIdRatioBased(config.get(MonitoringSettings.TRACING_SAMPLE_RATIO))))
             .addSpanProcessor(
                 BatchSpanProcessor.builder(exporter)
                     .setMaxQueueSize(MAX_QUEUED_SPANS)

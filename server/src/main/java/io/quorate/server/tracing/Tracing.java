@@ -1,6 +1,7 @@
 package io.quorate.server.tracing;
 
 import io.quorate.server.api.KvApi;
+import io.quorate.server.config.MonitoringSettings;
 import io.quorate.server.config.NodeConfig;
 
 /** Traces the reads and writes of one node. Thread-safe. */
@@ -12,7 +13,9 @@ public interface Tracing extends AutoCloseable {
    * @param version the Quorate version to report
    */
   static Tracing start(NodeConfig config, String version) {
-    return config.tracing().endpoint().isEmpty() ? api -> api : new OtlpTracing(config, version);
+    return config.get(MonitoringSettings.TRACING_ENDPOINT).isEmpty()
+        ? api -> api
+        : new OtlpTracing(config, version);
   }
 
   /** Returns an API that traces the reads and writes of the given one, if tracing is on. */

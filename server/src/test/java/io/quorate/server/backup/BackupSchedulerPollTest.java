@@ -13,7 +13,7 @@ import io.quorate.server.backup.repository.FileRepository;
 import io.quorate.server.backup.repository.Repository;
 import io.quorate.server.backup.restore.BackupFinder;
 import io.quorate.server.backup.restore.RestoreJob;
-import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.TestConfigs;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import java.io.IOException;
@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -62,7 +63,7 @@ class BackupSchedulerPollTest {
   @Test
   void prunesOnlyItsOwnBackupsEvenIfTheReportUrlIsUnusable() throws Exception {
     BackupManifest manual = manualBackup();
-    var scheduler = scheduler("hc-ping.com/check");
+    var scheduler = scheduler("http://127.0.0.1:1/check");
     elapsed = INTERVAL.multipliedBy(2);
     for (int i = 0; i < 3; i++) {
       node.put("key", "round " + i);
@@ -201,8 +202,18 @@ class BackupSchedulerPollTest {
 
   private BackupScheduler scheduler(String reportUrl) {
     return new BackupScheduler(
-        new NodeConfig.Backup(
-            "repository", INTERVAL, 1, 0, "", reportUrl, false, Duration.ZERO, false),
+        TestConfigs.of(
+            Map.of(
+                "backup.repository",
+                "repository",
+                "backup.interval",
+                INTERVAL.toHours() + "h",
+                "backup.retention",
+                "1",
+                "backup.rate_bytes_per_second",
+                "0",
+                "backup.ping_url",
+                reportUrl)),
         () -> Optional.of(new BackupScheduler.NodeState(node.asSource(), group, node.state(), 0)),
         new BackupScheduler.Environment() {
           @Override

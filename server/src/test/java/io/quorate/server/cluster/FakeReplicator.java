@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FakeReplicator implements Replicator {
   public static final Duration RECENT = Duration.ofMillis(50);
-  private static final NodeConfig.Replication PRIMARY_CONFIG =
+  private static final NodeConfig PRIMARY_CONFIG =
       config(Map.of("replication.mode", "semi-sync", "replication.role", "primary"));
 
   /** Every requested configuration change, in order, formatted as "voters | learners" by name. */
@@ -102,10 +102,10 @@ public final class FakeReplicator implements Replicator {
   }
 
   /** Returns the replication settings of a node with the given configuration. */
-  public static NodeConfig.Replication config(Map<String, String> settings) {
+  public static NodeConfig config(Map<String, String> settings) {
     var all = new HashMap<>(Map.of("node.name", "a", "node.data_dir", "data"));
     all.putAll(settings);
-    return NodeConfig.load(null, Map.of(), all).replication();
+    return NodeConfig.load(null, Map.of(), all);
   }
 
   @Override

@@ -36,7 +36,7 @@ class DeployExamplesTest {
     }
     assertEquals(nodes, configs.size());
     assertEquals(1, configs.stream().map(NodeConfig::members).distinct().count(), "members differ");
-    assertEquals(nodes, configs.stream().map(config -> config.node().name()).distinct().count());
+    assertEquals(nodes, configs.stream().map(config -> config.nodeName()).distinct().count());
     assertEquals(nodes, configs.getFirst().members().size());
     for (NodeConfig config : configs) {
       assertSecured(config);
@@ -45,8 +45,10 @@ class DeployExamplesTest {
               .members()
               .contains(
                   new InitialMember(
-                      config.node().name(), config.advertiseHost(), config.listen().grpcPort())),
-          config.node().name() + " is not among the members");
+                      config.nodeName(),
+                      config.advertiseHost(),
+                      config.get(NetworkSettings.GRPC_PORT))),
+          config.nodeName() + " is not among the members");
     }
   }
 
@@ -101,8 +103,9 @@ class DeployExamplesTest {
   }
 
   private static void assertSecured(NodeConfig config) {
-    assertEquals(TlsMode.REQUIRE, config.tls().mode());
-    assertTrue(config.auth().required());
-    assertTrue(config.tls().cert().orElseThrow().endsWith(config.node().name() + ".pem"));
+    assertEquals(TlsMode.REQUIRE, config.get(SecuritySettings.TLS_MODE));
+    assertTrue(config.get(SecuritySettings.AUTH_REQUIRED));
+    assertTrue(
+        config.get(SecuritySettings.TLS_CERT).orElseThrow().endsWith(config.nodeName() + ".pem"));
   }
 }

@@ -25,7 +25,7 @@ class DevelopmentSettingsTest {
     assertTrue(config.isDevelopment());
     assertTrue(config.isLocal());
     assertEquals(List.of(new InitialMember("n1", "127.0.0.1", 7400)), config.members());
-    assertEquals(Path.of("quorate-7400").toAbsolutePath(), config.node().dataDir());
+    assertEquals(Path.of("quorate-7400").toAbsolutePath(), config.dataDir());
   }
 
   @ParameterizedTest

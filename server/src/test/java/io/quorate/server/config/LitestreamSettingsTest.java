@@ -28,10 +28,10 @@ class LitestreamSettingsTest {
                 replicas:
                   - url: s3://bucket/needle/vectors.needle
             """);
-    assertEquals(Path.of("/data/vectors.needle"), config.node().dataDir());
-    assertEquals("s3://bucket/needle/vectors.needle", config.backup().repository());
-    assertTrue(config.backup().archive());
-    assertEquals(Duration.ofSeconds(1), config.backup().archiveInterval());
+    assertEquals(Path.of("/data/vectors.needle"), config.dataDir());
+    assertEquals("s3://bucket/needle/vectors.needle", config.get(BackupSettings.REPOSITORY));
+    assertTrue(config.get(BackupSettings.ARCHIVE));
+    assertEquals(Duration.ofSeconds(1), config.get(BackupSettings.ARCHIVE_INTERVAL));
   }
 
   @ParameterizedTest
@@ -44,9 +44,9 @@ class LitestreamSettingsTest {
           {node.data_dir: /d, dbs: [{path: /d, replica: {path: /mnt/b, sync-interval: 10s}}]}
           """)
   void acceptsDirectories(String yaml) throws IOException {
-    NodeConfig.Backup backup = load(yaml).backup();
-    assertEquals("/mnt/b", backup.repository());
-    assertEquals(Duration.ofSeconds(10), backup.archiveInterval());
+    NodeConfig config = load(yaml);
+    assertEquals("/mnt/b", config.get(BackupSettings.REPOSITORY));
+    assertEquals(Duration.ofSeconds(10), config.get(BackupSettings.ARCHIVE_INTERVAL));
   }
 
   @ParameterizedTest

@@ -20,9 +20,9 @@ class MemoryBudgetTest {
   void withoutABudgetThePresetDeterminesTheSizes() {
     NodeConfig config = load(withHeap(256), Map.of());
     assertEquals(Optional.empty(), config.memory());
-    assertEquals(64 * MIB, config.state().memtable());
-    assertEquals(64 * MIB, config.state().blockCache());
-    assertEquals(40 * MIB, config.state().recordCache());
+    assertEquals(64 * MIB, config.get(StorageSettings.MEMTABLE));
+    assertEquals(64 * MIB, config.get(StorageSettings.BLOCK_CACHE));
+    assertEquals(40 * MIB, config.get(StorageSettings.RECORD_CACHE));
   }
 
   @ParameterizedTest
@@ -34,7 +34,7 @@ class MemoryBudgetTest {
       assertEquals(mib * MIB, budget.totalBytes());
       assertTrue(budget.assignedBytes() <= budget.usableBytes(), budget::toString);
       assertTrue(config.logCacheBytes() <= budget.heapBytes() / 8, budget::toString);
-      assertTrue(config.raft().logSegmentSize() >= 4 * MIB, budget::toString);
+      assertTrue(config.get(StorageSettings.LOG_SEGMENT_SIZE) >= 4 * MIB, budget::toString);
     }
   }
 

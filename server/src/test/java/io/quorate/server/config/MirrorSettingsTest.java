@@ -18,7 +18,7 @@ class MirrorSettingsTest {
   void oneSettingMakesANodeAMirror() {
     var settings = Map.of("mirror.upstreams", UPSTREAMS);
     NodeConfig config = NodeConfig.load(null, Map.of(), settings);
-    assertEquals(List.of("127.0.0.1:7500", "localhost:7600"), config.mirror().upstreams());
+    assertEquals(List.of("127.0.0.1:7500", "localhost:7600"), config.upstreams());
     String text = ConfigExplainer.explain(null, Map.of(), settings, WriteRate.ASSUMED);
     assertTrue(text.contains("This node follows 127.0.0.1:7500, or else localhost:7600"), text);
   }

@@ -32,9 +32,9 @@ class NodeConfigTest {
     assertEquals("127.0.0.1:7401", config.raftAddress());
     assertEquals("127.0.0.1:7402", config.httpAddress());
     assertEquals(List.of(), config.members());
-    assertEquals(Duration.ofMillis(150), config.raft().electionTimeoutMin());
-    assertEquals(Duration.ofMillis(300), config.raft().electionTimeoutMax());
-    assertEquals(Duration.ofMillis(50), config.raft().heartbeatInterval());
+    assertEquals(Duration.ofMillis(150), config.get(ElectionSettings.TIMEOUT_MIN));
+    assertEquals(Duration.ofMillis(300), config.get(ElectionSettings.TIMEOUT_MAX));
+    assertEquals(Duration.ofMillis(50), config.raftHeartbeatInterval());
   }
 
   @Test
@@ -48,18 +48,17 @@ class NodeConfigTest {
 
     assertEquals(
         Duration.ofMillis(600),
-        NodeConfig.load(file, environment, flag).raft().electionTimeoutMin());
+        NodeConfig.load(file, environment, flag).get(ElectionSettings.TIMEOUT_MIN));
     assertEquals(
         Duration.ofMillis(500),
-        NodeConfig.load(file, environment, quiet).raft().electionTimeoutMin());
+        NodeConfig.load(file, environment, quiet).get(ElectionSettings.TIMEOUT_MIN));
     assertEquals(
         Duration.ofMillis(400),
-        NodeConfig.load(file, NO_ENVIRONMENT, quiet).raft().electionTimeoutMin());
+        NodeConfig.load(file, NO_ENVIRONMENT, quiet).get(ElectionSettings.TIMEOUT_MIN));
     assertEquals(
         Duration.ofSeconds(1),
         NodeConfig.load(write("preset: wan\n"), NO_ENVIRONMENT, minimal())
-            .raft()
-            .electionTimeoutMin());
+            .get(ElectionSettings.TIMEOUT_MIN));
   }
 
   @Test
@@ -68,7 +67,7 @@ class NodeConfigTest {
         SettingCatalog.ALL.size(),
         SettingCatalog.ALL.stream().map(Setting::environmentName).distinct().count(),
         "two keys share a variable");
-    assertEquals("QUORATE_NODE_DATA_DIR", SettingCatalog.NODE_DATA_DIR.environmentName());
+    assertEquals("QUORATE_NODE_DATA_DIR", NodeSettings.DATA_DIR.environmentName());
     assertTrue(
         SettingCatalog.ALL.stream()
             .noneMatch(key -> EnvironmentSettings.NOT_SETTINGS.contains(key.environmentName())));
@@ -93,7 +92,7 @@ class NodeConfigTest {
   void variablesOfOtherProductsDoNotMakeAVoterAPrimary() {
     Map<String, String> theirs = Map.of("REPLICATION_ROLE", "master", "REPLICATION_LOG_SIZE", "5");
     NodeConfig config = NodeConfig.load(null, theirs, with("members", "n1=127.0.0.1:7400"));
-    assertEquals(ReplicationMode.CONSENSUS, config.replication().mode());
+    assertEquals(ReplicationMode.CONSENSUS, config.get(ReplicationSettings.MODE));
   }
 
   @Test
@@ -102,7 +101,7 @@ class NodeConfigTest {
         NodeConfig.load(write("node: {name: n1, data_dir: /d}\n"), NO_ENVIRONMENT, Map.of());
     NodeConfig dotted =
         NodeConfig.load(write("node.name: n1\nnode.data_dir: /d\n"), NO_ENVIRONMENT, Map.of());
-    assertEquals(nested, dotted);
+    assertEquals(values(nested), values(dotted));
   }
 
   @Test
@@ -150,7 +149,7 @@ class NodeConfigTest {
             "QUORATE_PORT", "tcp://10.0.0.1:7400",
             "QUORATE_N1_PORT_7400_TCP_ADDR", "10.0.0.1",
             "QUORATER", "unrelated");
-    assertEquals("n1", NodeConfig.load(null, environment, minimal()).node().name());
+    assertEquals("n1", NodeConfig.load(null, environment, minimal()).nodeName());
   }
 
   @ParameterizedTest
@@ -299,8 +298,12 @@ class NodeConfigTest {
   @Test
   void anEmptyFileSetsNothing() throws IOException {
     assertEquals(
-        NodeConfig.load(null, NO_ENVIRONMENT, minimal()),
-        NodeConfig.load(write("# nothing\n"), NO_ENVIRONMENT, minimal()));
+        values(NodeConfig.load(null, NO_ENVIRONMENT, minimal())),
+        values(NodeConfig.load(write("# nothing\n"), NO_ENVIRONMENT, minimal())));
+  }
+
+  private static List<String> values(NodeConfig config) {
+    return config.effectiveSettings().stream().map(EffectiveSetting::value).toList();
   }
 
   private static List<String> problems(

@@ -35,13 +35,13 @@ class ReplicationConfigTest {
             QUORATE_REPLICATION_ROLE=master
             QUORATE_REPLICATION_BIND_ADDR=127.0.0.1:15475
             """);
-    assertEquals("127.0.0.1-15475", config.node().name());
-    assertEquals(Path.of("quorate-15475").toAbsolutePath(), config.node().dataDir());
+    assertEquals("127.0.0.1-15475", config.nodeName());
+    assertEquals(Path.of("quorate-15475").toAbsolutePath(), config.dataDir());
     assertEquals("127.0.0.1:15475", config.grpcAddress());
     assertEquals(
         List.of(new InitialMember("127.0.0.1-15475", "127.0.0.1", 15475)), config.members());
-    assertEquals(ReplicationRole.PRIMARY, config.replication().role());
-    assertEquals(ReplicationMode.SEMI_SYNC, config.replication().mode());
+    assertEquals(ReplicationRole.PRIMARY, config.get(ReplicationSettings.ROLE));
+    assertEquals(ReplicationMode.SEMI_SYNC, config.get(ReplicationSettings.MODE));
   }
 
   @Test
@@ -52,8 +52,8 @@ class ReplicationConfigTest {
             QUORATE_REPLICATION_ROLE=witness
             QUORATE_REPLICATION_PRIMARY_ADDRESS=127.0.0.1:15475
             """);
-    assertEquals(Optional.of("127.0.0.1:15475"), config.replication().primary());
-    assertEquals(IntendedRole.WITNESS, config.node().role());
+    assertEquals(Optional.of("127.0.0.1:15475"), config.primaryAddress());
+    assertEquals(IntendedRole.WITNESS, config.get(NodeSettings.ROLE));
   }
 
   @Test
@@ -64,8 +64,8 @@ class ReplicationConfigTest {
             QUORATE_REPLICATION_ROLE=replica
             QUORATE_REPLICATION_MASTER_ADDR=127.0.0.1:15475
             """);
-    assertEquals(Optional.of("127.0.0.1:15475"), config.replication().primary());
-    assertEquals(IntendedRole.LEARNER, config.node().role());
+    assertEquals(Optional.of("127.0.0.1:15475"), config.primaryAddress());
+    assertEquals(IntendedRole.LEARNER, config.get(NodeSettings.ROLE));
     assertEquals(List.of(), config.members());
     assertEquals("127.0.0.1:7400", config.grpcAddress());
   }
@@ -83,14 +83,14 @@ class ReplicationConfigTest {
             QUORATE_REPLICATION_HEARTBEAT_MS=5000
             QUORATE_INSECURE=true
             """);
-    assertEquals(ReplicationMode.SYNC, config.replication().mode());
-    assertEquals(Duration.ofSeconds(5), config.replication().heartbeatInterval());
-    assertEquals(Duration.ofMillis(50), config.raft().heartbeatInterval());
-    assertEquals("0.0.0.0", config.listen().host());
+    assertEquals(ReplicationMode.SYNC, config.get(ReplicationSettings.MODE));
+    assertEquals(Duration.ofSeconds(5), config.get(ReplicationSettings.HEARTBEAT_INTERVAL));
+    assertEquals(Duration.ofMillis(50), config.raftHeartbeatInterval());
+    assertEquals("0.0.0.0", config.get(NetworkSettings.LISTEN_HOST));
     assertTrue(!HostNames.isWildcard(config.advertiseHost()), config.advertiseHost());
     assertEquals(List.of(), config.warnings());
-    assertTrue(config.replication().autoFailover());
-    assertFalse(config.replication().hasPrimary(), "replicas vote");
+    assertTrue(config.get(ReplicationSettings.AUTO_FAILOVER));
+    assertFalse(config.hasPrimary(), "replicas vote");
   }
 
   @Test
@@ -119,9 +119,10 @@ class ReplicationConfigTest {
                   heartbeat_interval_ms: 1000
                   max_lag_ms: 10000
                 """);
-    assertEquals(
-        new NodeConfig.Listen("0.0.0.0", 15501, 15502, 15500, List.of()), primary.listen());
-    assertEquals(Duration.ofSeconds(10), primary.replication().maxLag());
+    assertEquals("0.0.0.0:15501", primary.bindAddress());
+    assertEquals(15502, primary.get(NetworkSettings.RAFT_PORT));
+    assertEquals(15500, primary.get(NetworkSettings.HTTP_PORT));
+    assertEquals(Duration.ofSeconds(10), primary.get(ReplicationSettings.MAX_LAG));
     NodeConfig replica =
         file(
             common
@@ -131,8 +132,8 @@ class ReplicationConfigTest {
                   auto_reconnect: true
                   reconnect_delay_ms: 5000
                 """);
-    assertEquals(Optional.of("master-host:15501"), replica.replication().primary());
-    assertEquals(Duration.ofSeconds(5), replica.replication().reconnectDelay());
+    assertEquals(Optional.of("master-host:15501"), replica.primaryAddress());
+    assertEquals(Duration.ofSeconds(5), replica.get(ReplicationSettings.RECONNECT_DELAY));
   }
 
   @Test
@@ -160,7 +161,7 @@ class ReplicationConfigTest {
             REPLICATION_HEARTBEAT_INTERVAL=5
             REPLICATION_LOG_SIZE=1000000
             """));
-    assertEquals(1_000_000, primary.replication().logSize());
+    assertEquals(1_000_000, primary.get(ReplicationSettings.LOG_SIZE));
     NodeConfig replica =
         file(
             insecure
@@ -180,7 +181,7 @@ class ReplicationConfigTest {
             REPLICATION_MASTER_ADDRESS=192.168.1.10:7001
             REPLICATION_RECONNECT_INTERVAL=5
             """));
-    assertEquals("0.0.0.0", replica.listen().host(), "the primary must reach it");
+    assertEquals("0.0.0.0", replica.get(NetworkSettings.LISTEN_HOST), "the primary must reach it");
   }
 
   @Test
@@ -271,7 +272,7 @@ class ReplicationConfigTest {
     Files.writeString(directory.resolve("node.json"), "{\"name\": \"first\"}");
     Map<String, String> moved =
         Map.of("replication.role", "primary", "node.data_dir", directory.toString());
-    assertEquals("first", NodeConfig.load(null, EMPTY, moved).node().name());
+    assertEquals("first", NodeConfig.load(null, EMPTY, moved).nodeName());
   }
 
   @Test
@@ -285,10 +286,10 @@ class ReplicationConfigTest {
             "replication.batch_size",
             "1000");
     NodeConfig lan = NodeConfig.load(null, Map.of(), needle);
-    assertEquals(Duration.ofMillis(50), lan.raft().heartbeatInterval());
-    assertEquals(1000, lan.proposals().batchSize());
+    assertEquals(Duration.ofMillis(50), lan.raftHeartbeatInterval());
+    assertEquals(1000, lan.get(ReplicationSettings.BATCH_SIZE));
     NodeConfig wan = NodeConfig.load(null, Map.of("QUORATE_PRESET", "wan"), needle);
-    assertEquals(Duration.ofMillis(100), wan.raft().heartbeatInterval());
+    assertEquals(Duration.ofMillis(100), wan.raftHeartbeatInterval());
   }
 
   @Test

@@ -57,9 +57,11 @@ class ReplicationSettingsStoreTest {
             true, "Master", "Replication configured successfully. Server restart required."),
         reply);
     NodeConfig next = start();
-    assertEquals(ReplicationRole.PRIMARY, next.replication().role());
-    assertEquals(Duration.ofSeconds(5), next.replication().heartbeatInterval());
-    assertEquals(new NodeConfig.Listen("0.0.0.0", 7001, 7002, 7003, List.of()), next.listen());
+    assertEquals(ReplicationRole.PRIMARY, next.get(ReplicationSettings.ROLE));
+    assertEquals(Duration.ofSeconds(5), next.get(ReplicationSettings.HEARTBEAT_INTERVAL));
+    assertEquals("0.0.0.0:7001", next.bindAddress());
+    assertEquals(7002, next.get(NetworkSettings.RAFT_PORT));
+    assertEquals(7003, next.get(NetworkSettings.HTTP_PORT));
     assertTrue(
         ConfigExplainer.explain(null, Map.of("QUORATE_INSECURE", "true"), flags, WriteRate.ASSUMED)
             .matches("(?s).*\nlisten.base_port +7001 +\\S+configured.yaml:\\d\n.*"));
@@ -75,29 +77,28 @@ class ReplicationSettingsStoreTest {
             List.of(
                 new RawSettingValue(
                     "replication.bind_address", "127.0.0.1:7001", SettingSource.DEFAULT)));
-    assertEquals(7001, next.get(SettingCatalog.LISTEN_GRPC_PORT));
-    assertEquals(config.node().dataDir(), next.get(SettingCatalog.NODE_DATA_DIR));
+    assertEquals(7001, next.get(NetworkSettings.GRPC_PORT));
+    assertEquals(config.dataDir(), next.get(NodeSettings.DATA_DIR));
   }
 
   @Test
   void replacesPreviouslySavedSettings() {
     configure("{\"role\": \"master\", \"log_size\": 5000}");
-    assertEquals(5000, start().replication().logSize());
+    assertEquals(5000, start().get(ReplicationSettings.LOG_SIZE));
     configure("{\"role\": \"replica\", \"master_address\": \"127.0.0.1:9\"}");
-    assertEquals(Optional.of("127.0.0.1:9"), start().replication().primary());
-    assertEquals(1_000_000, start().replication().logSize());
+    assertEquals(Optional.of("127.0.0.1:9"), start().primaryAddress());
+    assertEquals(1_000_000, start().get(ReplicationSettings.LOG_SIZE));
   }
 
   @Test
   void overridesTheFileButNotVariablesOrFlags() throws Exception {
     configure("{\"role\": \"master\", \"log_size\": 5000}");
     Path file = Files.writeString(directory.resolve("n1.yaml"), "replication.log_size: 6000\n");
-    assertEquals(5000, NodeConfig.load(file, EMPTY, flags).replication().logSize());
+    assertEquals(5000, NodeConfig.load(file, EMPTY, flags).get(ReplicationSettings.LOG_SIZE));
     assertEquals(
         7000,
         NodeConfig.load(file, Map.of("REPLICATION_LOG_SIZE", "7000"), flags)
-            .replication()
-            .logSize());
+            .get(ReplicationSettings.LOG_SIZE));
   }
 
   @ParameterizedTest

@@ -21,7 +21,7 @@ class TlsSettingsTest {
     "replication.tls.cert_path=c replication.tls.key_path=k, REQUIRE"
   })
   void acceptsCompleteSettings(String settings, TlsMode mode) {
-    assertEquals(mode, load(settings).tls().mode());
+    assertEquals(mode, load(settings).get(SecuritySettings.TLS_MODE));
   }
 
   @ParameterizedTest

@@ -15,6 +15,8 @@ import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.proto.v1.WatchRequest;
 import io.quorate.proto.v1.WatchResponse;
 import io.quorate.server.concurrent.CloseableStack;
+import io.quorate.server.config.TestConfigs;
+import io.quorate.server.config.WatchSettings;
 import io.quorate.server.request.watch.WatchManager;
 import io.quorate.server.request.watch.WatchedState;
 import io.quorate.server.rpc.GrpcErrorMapper;
@@ -45,7 +47,7 @@ class WatchServiceTest {
   void start(@TempDir Path directory) {
     node =
         resources.add(
-            new WatchedState(directory, WatchedState.LIMITS, WatchManager.Tuning.DEFAULT));
+            new WatchedState(directory, TestConfigs.DEFAULT, WatchManager.Tuning.DEFAULT));
     server.add(new WatchService(node.watches, errors));
     server.start();
     resources.add(() -> server.stop(Duration.ZERO));
@@ -116,7 +118,7 @@ class WatchServiceTest {
       calls.addAll(opened);
     }
     List<Call> open = calls.stream().filter(call -> !call.failure.isDone()).toList();
-    assertEquals(WatchedState.LIMITS.maxPerConnection(), open.size());
+    assertEquals(TestConfigs.DEFAULT.get(WatchSettings.MAX_PER_CONNECTION), open.size());
     assertTrue(
         calls.stream()
             .allMatch(call -> call.failure.getNow(ErrorCode.OVERLOADED) == ErrorCode.OVERLOADED));

@@ -17,8 +17,8 @@ import io.quorate.server.api.AuthApi;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.config.ClientLimits;
 import io.quorate.server.config.ConfigException;
-import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.rpc.NodeHandlers;
@@ -69,7 +69,7 @@ final class FakeNode implements NodeHealth, NodeHandlers {
         access,
         clientTimeout,
         1 << 20,
-        new NodeConfig.ClientLimits(MAX_CONNECTIONS, MAX_CONNECTIONS),
+        new ClientLimits(MAX_CONNECTIONS, MAX_CONNECTIONS),
         "0.0.0.0:7400",
         1_000_000,
         true,

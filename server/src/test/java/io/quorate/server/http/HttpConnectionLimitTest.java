@@ -15,7 +15,7 @@ import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.LimitExceededException;
-import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.http.HttpConnectionLimit.LongRequest;
 import java.io.IOException;
 import java.net.Socket;
@@ -133,7 +133,7 @@ class HttpConnectionLimitTest {
   void watchesLeaveFileDescriptorsForLockWaits() throws IOException {
     try (var connector = new ServerConnector(new Server());
         var channel = SocketChannel.open()) {
-      var limit = new HttpConnectionLimit(NodeConfig.Limits.DEFAULT_CONNECTIONS, 8, connector);
+      var limit = new HttpConnectionLimit(NetworkSettings.DEFAULT_CONNECTIONS, 8, connector);
       for (var kind : List.of(LongRequest.WATCH, LongRequest.WATCH, LongRequest.LOCK_WAIT)) {
         limit.beginExemption(channel, kind);
       }

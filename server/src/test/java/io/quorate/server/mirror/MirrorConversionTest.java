@@ -14,6 +14,7 @@ import io.quorate.proto.v1.PromoteMirrorReply;
 import io.quorate.server.ServerNodes;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.NodeSettings;
 import io.quorate.server.node.ServerNode;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.storage.datadir.DataDirectory;
@@ -100,7 +101,8 @@ class MirrorConversionTest {
           }
           case GROUP_ENTERED -> {
             var address =
-                NodeProfile.of(config, config.node().role(), "").address(directory.nodeId());
+                NodeProfile.of(config, config.get(NodeSettings.ROLE), "")
+                    .address(directory.nodeId());
             directory.enter(
                 new GroupSpec(PROMOTED, 1, List.of(GroupSpec.Member.of(address, true))));
           }

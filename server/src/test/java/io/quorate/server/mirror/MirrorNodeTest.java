@@ -269,7 +269,7 @@ class MirrorNodeTest {
     TestNode root = root();
     TestNode mirror = mirror("mirror", root);
     mirror.close();
-    Path state = mirror.config().node().dataDir().resolve("mirror").resolve("state");
+    Path state = mirror.config().dataDir().resolve("mirror").resolve("state");
     new StateDirectory(state).copyTo(directory.resolve("flushed"));
     mirror.start();
     root.put("key", "unflushed");

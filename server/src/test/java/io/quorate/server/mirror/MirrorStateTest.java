@@ -71,7 +71,7 @@ class MirrorStateTest {
             "disk.ballast_bytes",
             "0");
     NodeConfig config = NodeConfig.load(null, Map.of(), settings);
-    var data = resources.add(DataDirectory.open(config.node().dataDir(), "quorate", "m1"));
+    var data = resources.add(DataDirectory.open(config.dataDir(), "quorate", "m1"));
     state =
         resources.add(
             new MirrorState(config, data, resources.add(DiskSpaceMonitor.start(config)), false));

@@ -24,6 +24,8 @@ import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PeerHello;
 import io.quorate.proto.internal.v1.SnapshotOpenRequest;
 import io.quorate.server.concurrent.CloseableStack;
+import io.quorate.server.config.NetworkSettings;
+import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.config.TlsMode;
 import io.quorate.server.rpc.Dialer;
 import io.quorate.server.security.SecurityLog;
@@ -173,7 +175,11 @@ class PeerTlsTest {
   @Test
   void aHostCertificateIsValidOnlyAtItsOwnAddress() throws Exception {
     CertifiedKey moved = selfSigned("EC", 256, "SHA256withECDSA", "192.0.2.7");
-    Path peerCa = n1.config(TlsMode.REQUIRE).tls().ca().orElseThrow().resolveSibling("peers.pem");
+    Path peerCa =
+        n1.config(TlsMode.REQUIRE)
+            .get(SecuritySettings.TLS_CA)
+            .orElseThrow()
+            .resolveSibling("peers.pem");
     Files.writeString(
         peerCa, Pem.encode(ca.anchors().and(new TrustAnchors(moved.chain())).certificates()));
     listen(n1.set("tls.peer_ca_path", peerCa), TlsMode.REQUIRE);
@@ -208,7 +214,7 @@ class PeerTlsTest {
 
   @Test
   void servesOthersWhile2000HandshakesAreUnfinished() throws Exception {
-    int port = n1.config(TlsMode.REQUIRE).listen().grpcPort();
+    int port = n1.config(TlsMode.REQUIRE).get(NetworkSettings.GRPC_PORT);
     listen(n1, TlsMode.REQUIRE);
     for (int i = 0; i < 2000; i++) {
       var socket = resources.add(new Socket(InetAddress.getLoopbackAddress(), port));

@@ -38,8 +38,7 @@ class EffectiveReplicationModeTest {
     var initialSet = ReplicaSet.ofVoters("a", Set.of("a", "b", "c"), false, 2).withMode("async", 1);
     var history = new EpochHistory("second", List.of(), initialSet, List.of(), false, recorded);
     var epoch = GroupSpec.of(new GroupSpec("group", 2, List.of(), history).toProto());
-    return EffectiveReplicationMode.elected(
-            NodeConfig.load(null, Map.of(), settings).replication(), epoch)
+    return EffectiveReplicationMode.elected(NodeConfig.load(null, Map.of(), settings), epoch)
         .name();
   }
 }

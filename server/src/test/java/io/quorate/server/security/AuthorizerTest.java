@@ -29,7 +29,7 @@ import io.quorate.server.api.Principal;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.TestConfigs;
 import io.quorate.tls.BearerToken;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -72,11 +72,7 @@ class AuthorizerTest {
   private final AuditLog audit = new AuditLog("n1", records::add);
   private final Authorizer authorizer =
       new Authorizer(
-          () -> policy,
-          new NodeConfig.Auth(false, 0, 0),
-          audit,
-          () -> Instant.ofEpochMilli(nowMs),
-          null);
+          () -> policy, TestConfigs.DEFAULT, audit, () -> Instant.ofEpochMilli(nowMs), null);
 
   @Test
   void aRangeMustLieInsideTheUnionOfThePrefixes() {
@@ -204,7 +200,7 @@ class AuthorizerTest {
 
   @Test
   void rotatesTheAuditFile(@TempDir Path directory) throws Exception {
-    try (var file = new AuditFile(new NodeConfig.Audit(directory.resolve("audit.log"), 1), "n1")) {
+    try (var file = new AuditFile(directory.resolve("audit.log"), 1, "n1")) {
       for (int i = 0; i < 7; i++) {
         file.log()
             .denied(

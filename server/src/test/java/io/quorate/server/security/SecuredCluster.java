@@ -9,6 +9,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.TlsChannelCredentials;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.node.Node;
 import io.quorate.tls.CertificateAuthority;
 import io.quorate.tls.CertifiedKey;
@@ -44,12 +45,12 @@ final class SecuredCluster implements AutoCloseable {
   /** A running node. */
   record Member(Node node, NodeConfig config) {
     String name() {
-      return config.node().name();
+      return config.nodeName();
     }
 
     /** Returns the complete records that the node has written to its audit log so far. */
     List<JsonNode> audit() throws IOException {
-      Path file = config.audit().path();
+      Path file = config.get(SecuritySettings.AUDIT_PATH);
       String text = Files.exists(file) ? Files.readString(file) : "";
       return new ObjectMapper()
           .readerFor(JsonNode.class)

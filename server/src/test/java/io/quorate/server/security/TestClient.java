@@ -17,6 +17,7 @@ import io.quorate.proto.v1.Reply;
 import io.quorate.proto.v1.ServerFrame;
 import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.proto.v1.WriteReply;
+import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.tls.BearerToken;
 import java.io.IOException;
@@ -171,7 +172,8 @@ record TestClient(
     String[] parts = request.split(" ", 3);
     var builder =
         HttpRequest.newBuilder(
-            URI.create("https://127.0.0.1:" + member.config().listen().httpPort() + parts[1]));
+            URI.create(
+                "https://127.0.0.1:" + member.config().get(NetworkSettings.HTTP_PORT) + parts[1]));
     if (parts.length == 3) {
       builder.header("Content-Type", "application/json");
     }

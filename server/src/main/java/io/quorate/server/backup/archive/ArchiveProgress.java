@@ -2,6 +2,7 @@ package io.quorate.server.backup.archive;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.proto.v1.ArchiveStatus;
+import io.quorate.server.config.BackupSettings;
 import io.quorate.server.config.NodeConfig;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -23,7 +24,7 @@ final class ArchiveProgress {
    */
   private static final Duration STALE_AFTER = Duration.ofMinutes(1);
 
-  private final NodeConfig.Backup config;
+  private final NodeConfig config;
   private final InstantSource clock;
 
   /** The counters and the description of the latest gap. */
@@ -61,7 +62,7 @@ final class ArchiveProgress {
    */
   private record Point(long index, long timeMs, long localMs) {}
 
-  ArchiveProgress(NodeConfig.Backup config, InstantSource clock) {
+  ArchiveProgress(NodeConfig config, InstantSource clock) {
     this.config = config;
     this.clock = clock;
   }
@@ -97,7 +98,7 @@ final class ArchiveProgress {
 
   synchronized void onArchived(ArchiveWriter from, long completeUntilMs) {
     if (!writeError.isEmpty()) {
-      LOG.info("archiving to {} works again", config.repository());
+      LOG.info("archiving to {} works again", config.get(BackupSettings.REPOSITORY));
       writeError = "";
     }
     if (from.equals(writer)) {
@@ -108,7 +109,10 @@ final class ArchiveProgress {
 
   synchronized void onWriteFailed(String error) {
     if (writeError.isEmpty()) {
-      LOG.warn("archiving to {} failed and will be retried: {}", config.repository(), error);
+      LOG.warn(
+          "archiving to {} failed and will be retried: {}",
+          config.get(BackupSettings.REPOSITORY),
+          error);
     }
     writeError = error;
     totals.setFailures(totals.getFailures() + 1);
@@ -117,7 +121,7 @@ final class ArchiveProgress {
   synchronized void onGap(String description) {
     LOG.error(
         "the archive in {} has a gap: {}. A new base backup is being created",
-        config.repository(),
+        config.get(BackupSettings.REPOSITORY),
         description);
     inGap = true;
     totals
@@ -178,7 +182,7 @@ final class ArchiveProgress {
    */
   synchronized ArchiveStatus status(String writerName) {
     ArchiveStatus.Builder status =
-        totals.clone().setRepository(config.repository()).setWriter(writerName);
+        totals.clone().setRepository(config.get(BackupSettings.REPOSITORY)).setWriter(writerName);
     if (recoveryPoint != null) {
       status
           .setRecoveryPointIndex(recoveryPoint.index)
@@ -188,7 +192,7 @@ final class ArchiveProgress {
     if (writerName.isEmpty()) {
       return status.build();
     }
-    Duration limit = STALE_AFTER.plus(config.archiveInterval().multipliedBy(2));
+    Duration limit = STALE_AFTER.plus(config.get(BackupSettings.ARCHIVE_INTERVAL).multipliedBy(2));
     if (!writeError.isEmpty() || !verifyError.isEmpty()) {
       status.setError(writeError.isEmpty() ? verifyError : writeError);
     } else if (status.getRecoveryPointAgeMs() > limit.toMillis()) {

@@ -15,6 +15,7 @@ import io.quorate.server.backup.RepositoryOwnership;
 import io.quorate.server.backup.repository.Repository;
 import io.quorate.server.backup.repository.S3Repository;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.config.BackupSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.shipping.ShippingException;
 import io.quorate.store.DurableFiles;
@@ -58,7 +59,7 @@ public final class Archiver implements AutoCloseable {
   /** The name of the file that records which repository the group has already archived to. */
   private static final String USED_REPOSITORY = "archive-repository";
 
-  private final NodeConfig.Backup config;
+  private final NodeConfig config;
   private final String node;
   private final Supplier<Optional<ArchiveSource>> sources;
   private final BackupScheduler backups;
@@ -86,7 +87,7 @@ public final class Archiver implements AutoCloseable {
    * @param sources supplies the open group, or empty while there is none
    */
   public Archiver(
-      NodeConfig.Backup config,
+      NodeConfig config,
       String node,
       Supplier<Optional<ArchiveSource>> sources,
       BackupScheduler backups,
@@ -101,7 +102,7 @@ public final class Archiver implements AutoCloseable {
 
   /** Starts the threads, which run until {@link #close}. Does nothing if archiving is off. */
   public void start() {
-    if (config.archive()) {
+    if (config.get(BackupSettings.ARCHIVE)) {
       writeThread.start();
       verifyThread.start();
     }
@@ -134,7 +135,7 @@ public final class Archiver implements AutoCloseable {
     try {
       for (boolean last = false; !last; ) {
         last = closed;
-        Deadline next = Deadline.after(config.archiveInterval());
+        Deadline next = Deadline.after(config.get(BackupSettings.ARCHIVE_INTERVAL));
         Duration pause =
             !archive(last)
                 ? (refused ? CATALOG_INTERVAL : RETRY_INTERVAL)
@@ -195,8 +196,10 @@ public final class Archiver implements AutoCloseable {
     // The key file is read again for each attempt, so a new key needs no restart.
     BackupStore store =
         BackupStore.open(
-            config.repository(),
-            config.keyFile().isEmpty() ? null : Path.of(config.keyFile()),
+            config.get(BackupSettings.REPOSITORY),
+            config.get(BackupSettings.KEY_FILE).isEmpty()
+                ? null
+                : Path.of(config.get(BackupSettings.KEY_FILE)),
             ProgressListener.NONE,
             S3Repository::withShortTimeouts);
     if (!store.repository().isInitialized() && !isMarkedUsed(source)) {
@@ -212,7 +215,10 @@ public final class Archiver implements AutoCloseable {
     }
     markUsed(source);
     ArchiveWriter writer = ArchiveWriter.resume(source, store, term);
-    LOG.info("archiving the log to {} after {}", config.repository(), writer.position());
+    LOG.info(
+        "archiving the log to {} after {}",
+        config.get(BackupSettings.REPOSITORY),
+        writer.position());
     return use(writer);
   }
 
@@ -260,20 +266,21 @@ public final class Archiver implements AutoCloseable {
    */
   private void requireMounted(BackupStore store) throws IOException {
     if (!store.repository().isInitialized()) {
-      throw BackupScheduler.notInitialized(config.repository());
+      throw BackupScheduler.notInitialized(config.get(BackupSettings.REPOSITORY));
     }
   }
 
   private boolean isMarkedUsed(ArchiveSource source) throws IOException {
     Path marker = source.directory().resolve(USED_REPOSITORY);
-    return Files.exists(marker) && Files.readString(marker).equals(config.repository());
+    return Files.exists(marker)
+        && Files.readString(marker).equals(config.get(BackupSettings.REPOSITORY));
   }
 
   private void markUsed(ArchiveSource source) throws IOException {
     if (!isMarkedUsed(source)) {
       DurableFiles.replace(
           source.directory().resolve(USED_REPOSITORY),
-          config.repository().getBytes(StandardCharsets.UTF_8));
+          config.get(BackupSettings.REPOSITORY).getBytes(StandardCharsets.UTF_8));
     }
   }
 

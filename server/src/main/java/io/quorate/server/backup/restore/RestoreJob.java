@@ -13,6 +13,7 @@ import io.quorate.server.backup.repository.ReadAhead;
 import io.quorate.server.backup.repository.ScratchDirectory;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.NodeSettings;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.storage.datadir.DataDirectoryBuilder;
 import io.quorate.server.storage.datadir.GroupDirectory;
@@ -111,8 +112,7 @@ public final class RestoreJob {
     try {
       for (NodeConfig voter : voters) {
         directories.add(
-            DataDirectoryBuilder.create(
-                voter.node().dataDir(), voter.cluster(), voter.node().name()));
+            DataDirectoryBuilder.create(voter.dataDir(), voter.cluster(), voter.nodeName()));
       }
       return begin(voters, directories);
     } finally {
@@ -130,7 +130,7 @@ public final class RestoreJob {
    */
   public void dryRun(NodeConfig voter) throws IOException {
     backup.requireSupportedVersion();
-    Path path = voter.node().dataDir().toAbsolutePath();
+    Path path = voter.dataDir().toAbsolutePath();
     if (Files.exists(path)) {
       DataDirectoryBuilder.requireEmpty(path);
     }
@@ -261,7 +261,9 @@ public final class RestoreJob {
       throws IOException {
     String groupId = UUID.randomUUID().toString();
     List<NodeProfile> profiles =
-        voters.stream().map(voter -> NodeProfile.of(voter, voter.node().role(), "")).toList();
+        voters.stream()
+            .map(voter -> NodeProfile.of(voter, voter.get(NodeSettings.ROLE), ""))
+            .toList();
     List<GroupSpec.Member> members = new ArrayList<>();
     for (int i = 0; i < directories.size(); i++) {
       DataDirectoryBuilder directory = directories.get(i);

@@ -4,8 +4,13 @@ import io.quorate.cluster.ReplicatedSettings;
 import io.quorate.proto.v1.ReplicationModeStatus;
 import io.quorate.server.config.IntendedRole;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.NodeSettings;
 import io.quorate.server.config.ReplicationMode;
 import io.quorate.server.config.ReplicationRole;
+import io.quorate.server.config.ReplicationSettings;
+import io.quorate.server.config.RequestSettings;
+import io.quorate.server.config.Setting;
+import io.quorate.server.config.WatchSettings;
 import io.quorate.server.raft.Consensus;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -63,7 +68,7 @@ public final class OverriddenSettingWarnings {
    */
   public List<String> current() {
     List<String> warnings = new ArrayList<>();
-    if (witness != (config.node().role() == IntendedRole.WITNESS)) {
+    if (witness != (config.get(NodeSettings.ROLE) == IntendedRole.WITNESS)) {
       warnings.add(
           "replication.role and node.role are not in effect: this node %s; change the configuration, or run `quorate node remove %s` and add it again with a new data directory"
               .formatted(witness ? "stays a witness" : "has data and is not a witness", name()));
@@ -93,68 +98,74 @@ public final class OverriddenSettingWarnings {
   }
 
   private void checkConsensus(List<String> warnings) {
-    NodeConfig.Replication configured = config.replication();
-    if (configured.mode() != ReplicationMode.CONSENSUS) {
+    if (config.get(ReplicationSettings.MODE) != ReplicationMode.CONSENSUS) {
       warnings.add(
           warning(
-              "replication.mode",
-              configured.mode().configName(),
+              ReplicationSettings.MODE,
+              config.get(ReplicationSettings.MODE).configName(),
               "consensus",
               "quorate replication auto-failover off"));
     }
   }
 
   private void checkReplication(ReplicationModeStatus effective, List<String> warnings) {
-    NodeConfig.Replication configured = config.replication();
-    if (configured.mode() == ReplicationMode.CONSENSUS) {
+    if (config.get(ReplicationSettings.MODE) == ReplicationMode.CONSENSUS) {
       // Suggest semi-sync mode if automatic failover is already enabled, because that combination
       // gives the same guarantees as consensus mode.
       String command =
           "replication " + (effective.getAutoFailover() ? "mode semi-sync" : "auto-failover on");
       if (!effective.getAutoFailover() || !effective.getMode().equals("semi-sync")) {
-        check("replication.mode", "consensus", effective.getMode(), command, warnings);
+        check(ReplicationSettings.MODE, "consensus", effective.getMode(), command, warnings);
       }
     } else {
-      boolean sync = configured.mode() == ReplicationMode.SYNC;
+      boolean sync = config.get(ReplicationSettings.MODE) == ReplicationMode.SYNC;
       String command =
           "replication mode "
-              + configured.mode().configName()
-              + (sync ? " --sync-quorum " + configured.syncQuorum() : "");
+              + config.get(ReplicationSettings.MODE).configName()
+              + (sync ? " --sync-quorum " + config.get(ReplicationSettings.SYNC_QUORUM) : "");
       check(
-          "replication.mode",
-          configured.mode().configName(),
+          ReplicationSettings.MODE,
+          config.get(ReplicationSettings.MODE).configName(),
           effective.getMode(),
           command,
           warnings);
     }
     if (effective.getMode().equals("sync")) {
-      String command = "replication mode sync --sync-quorum " + configured.syncQuorum();
+      String command =
+          "replication mode sync --sync-quorum " + config.get(ReplicationSettings.SYNC_QUORUM);
       check(
-          "replication.sync_quorum",
-          configured.syncQuorum(),
+          ReplicationSettings.SYNC_QUORUM,
+          config.get(ReplicationSettings.SYNC_QUORUM),
           effective.getSyncQuorum(),
           command,
           warnings);
     }
     check(
-        "replication.auto_failover",
-        configured.autoFailover(),
+        ReplicationSettings.AUTO_FAILOVER,
+        config.get(ReplicationSettings.AUTO_FAILOVER),
         effective.getAutoFailover(),
-        "replication auto-failover " + (configured.autoFailover() ? "on" : "off"),
+        "replication auto-failover "
+            + (config.get(ReplicationSettings.AUTO_FAILOVER) ? "on" : "off"),
         warnings);
     boolean primary = replicator.membership().voters().contains(replicator.self());
-    if (!effective.getAutoFailover() && configured.role() == ReplicationRole.PRIMARY && !primary) {
-      check("replication.role", "primary", "replica", "switchover " + name(), warnings);
+    if (!effective.getAutoFailover()
+        && config.get(ReplicationSettings.ROLE) == ReplicationRole.PRIMARY
+        && !primary) {
+      check(ReplicationSettings.ROLE, "primary", "replica", "switchover " + name(), warnings);
     } else if (!effective.getAutoFailover()
-        && configured.role() == ReplicationRole.REPLICA
+        && config.get(ReplicationSettings.ROLE) == ReplicationRole.REPLICA
         && primary) {
-      check("replication.role", "replica", "primary", "switchover NODE", warnings);
+      check(ReplicationSettings.ROLE, "replica", "primary", "switchover NODE", warnings);
     }
   }
 
   private void check(
-      String key, Object configured, Object effective, String subcommand, List<String> warnings) {
-    if (config.explicitKeys().contains(key) && !configured.equals(effective)) {
+      Setting<?> key,
+      Object configured,
+      Object effective,
+      String subcommand,
+      List<String> warnings) {
+    if (config.isExplicit(key) && !configured.equals(effective)) {
       warnings.add(warning(key, configured, effective, "quorate " + subcommand));
     }
   }
@@ -167,27 +178,39 @@ public final class OverriddenSettingWarnings {
     if (replicator.leadership().isLeader()) {
       return;
     }
-    NodeConfig.ChangeLog changes = config.changeLog();
     checkReplicated(
-        "change_log.operations",
-        changes.operations(),
+        WatchSettings.CHANGE_LOG_OPERATIONS,
+        config.get(WatchSettings.CHANGE_LOG_OPERATIONS),
         effective.changeLogOperations(),
         "",
         warnings);
-    checkReplicated("change_log.bytes", changes.bytes(), effective.changeLogBytes(), "", warnings);
     checkReplicated(
-        "change_log.age", changes.age().toMillis(), effective.changeLogAgeMs(), "ms", warnings);
+        WatchSettings.CHANGE_LOG_BYTES,
+        config.get(WatchSettings.CHANGE_LOG_BYTES),
+        effective.changeLogBytes(),
+        "",
+        warnings);
     checkReplicated(
-        "session.ttl", config.session().ttl().toMillis(), effective.sessionTtlMs(), "ms", warnings);
+        WatchSettings.CHANGE_LOG_AGE,
+        config.get(WatchSettings.CHANGE_LOG_AGE).toMillis(),
+        effective.changeLogAgeMs(),
+        "ms",
+        warnings);
+    checkReplicated(
+        RequestSettings.SESSION_TTL,
+        config.get(RequestSettings.SESSION_TTL).toMillis(),
+        effective.sessionTtlMs(),
+        "ms",
+        warnings);
   }
 
   private void checkReplicated(
-      String key, long configured, long effective, String unit, List<String> warnings) {
-    if (config.explicitKeys().contains(key) && configured != effective) {
+      Setting<?> key, long configured, long effective, String unit, List<String> warnings) {
+    if (config.isExplicit(key) && configured != effective) {
       warnings.add(
           "%s is %d%s in the configuration, but the leader's value %d%s is in effect; set the same value on all nodes and restart the leader, or run `quorate %s %s`"
               .formatted(
-                  key,
+                  key.name(),
                   configured,
                   unit,
                   effective,
@@ -197,9 +220,10 @@ public final class OverriddenSettingWarnings {
     }
   }
 
-  private static String warning(String key, Object configured, Object effective, String command) {
+  private static String warning(
+      Setting<?> key, Object configured, Object effective, String command) {
     return "%s is %s in the configuration, but %s is in effect; change the configuration, or run `%s`"
-        .formatted(key, configured, effective, command);
+        .formatted(key.name(), configured, effective, command);
   }
 
   private String name() {

@@ -5,6 +5,8 @@ import io.quorate.engine.StateView;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.RequestSettings;
+import io.quorate.server.config.WatchSettings;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.request.write.Proposer;
 import io.quorate.server.storage.state.StateAccess;
@@ -65,10 +67,10 @@ public final class SettingsPublisher implements AutoCloseable {
 
   public static Command.Configure of(NodeConfig config) {
     return new Command.Configure(
-        config.changeLog().operations(),
-        config.changeLog().bytes(),
-        config.changeLog().age().toMillis(),
-        config.session().ttl().toMillis(),
+        config.get(WatchSettings.CHANGE_LOG_OPERATIONS),
+        config.get(WatchSettings.CHANGE_LOG_BYTES),
+        config.get(WatchSettings.CHANGE_LOG_AGE).toMillis(),
+        config.get(RequestSettings.SESSION_TTL).toMillis(),
         MAX_SESSION_RESULTS,
         MAX_SESSION_BYTES);
   }

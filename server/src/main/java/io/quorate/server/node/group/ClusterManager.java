@@ -35,6 +35,8 @@ import io.quorate.server.cluster.status.LocalNodeStatusSupplier;
 import io.quorate.server.cluster.status.StatusService;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.concurrent.VirtualThreadExecutor;
+import io.quorate.server.config.ElectionSettings;
+import io.quorate.server.config.StorageSettings;
 import io.quorate.server.metrics.ActivityHistory;
 import io.quorate.server.peer.GrpcPeerAdminClient;
 import io.quorate.server.peer.GrpcPeerStatusClient;
@@ -86,9 +88,9 @@ final class ClusterManager implements AutoCloseable {
             replicator,
             new StallDiagnosis(
                 core.resources.add(
-                    new PauseMonitor(core.config.raft().electionTimeoutMin().dividedBy(2))),
+                    new PauseMonitor(core.config.get(ElectionSettings.TIMEOUT_MIN).dividedBy(2))),
                 stalls),
-            core.config.raft().electionTimeoutMax().multipliedBy(2));
+            core.config.get(ElectionSettings.TIMEOUT_MAX).multipliedBy(2));
     RemoteLeaderFailureInvestigator failureReports =
         new RemoteLeaderFailureInvestigator(
             replicator,
@@ -208,8 +210,8 @@ final class ClusterManager implements AutoCloseable {
     elections.start();
     core.resources.add(
         DiskWatchdog.of(
-            core.config.node().dataDir(),
-            core.config.disk().stallTimeout(),
+            core.config.dataDir(),
+            core.config.get(StorageSettings.STALL_TIMEOUT),
             new SelfFencing(replicator, stalls, leadership)));
     LeadershipLossReporter report =
         new LeadershipLossReporter(

@@ -6,6 +6,7 @@ import io.quorate.proto.internal.v1.CompareRequest;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.config.ReplicationSettings;
 import io.quorate.server.replication.consistency.ConsistencyChecker;
 import io.quorate.server.replication.consistency.ScrubCoordinator;
 import io.quorate.server.replication.consistency.ScrubParticipant;
@@ -35,7 +36,7 @@ final class ConsistencyChecks {
                 core.state,
                 this::proposeDigestMark,
                 leadership::haltForWrongData,
-                core.config.replication().corruptCheckInterval(),
+                core.config.get(ReplicationSettings.CORRUPT_CHECK_INTERVAL),
                 System::nanoTime));
     this.scrubSnapshot =
         core.resources.add(new ScrubParticipant(core.state, leadership::haltForWrongData));
@@ -47,7 +48,7 @@ final class ConsistencyChecks {
                 this::compare,
                 this::proposeDigestMark,
                 checker,
-                core.config.scrub().interval(),
+                core.config.get(ReplicationSettings.SCRUB_INTERVAL),
                 scrubSnapshot,
                 core.memberCache::isWitness));
 

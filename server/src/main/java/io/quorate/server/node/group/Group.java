@@ -22,6 +22,8 @@ import io.quorate.server.cluster.settings.OverriddenSettingWarnings;
 import io.quorate.server.cluster.settings.SettingsPublisher;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.config.ElectionSettings;
+import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.peer.GrpcPeerAdminClient;
 import io.quorate.server.peer.GrpcPeerStatusClient;
 import io.quorate.server.peer.PeerRequestDispatcher;
@@ -155,7 +157,7 @@ public final class Group implements AutoCloseable {
             () -> requests.diskFullPolicy.rejectionReason().isPresent()));
     resources.add(new KeyExpiryProposer(replicator, core.state, proposer));
     resources.add(new NoOpProposer(replicator, proposer));
-    if (core.config.auth().required()) {
+    if (core.config.get(SecuritySettings.AUTH_REQUIRED)) {
       var task =
           new PeriodicTask(
               "quorate-auth-required", LEADER_AUTH_INTERVAL, this::enableAccessControl);
@@ -179,7 +181,8 @@ public final class Group implements AutoCloseable {
 
   private void checkDisks() {
     if (requests.diskFullPolicy.poll(this::clusterStatus)) {
-      leadership.transfer.tryStepDown("disk_full", core.config.election().transferTimeout());
+      leadership.transfer.tryStepDown(
+          "disk_full", core.config.get(ElectionSettings.TRANSFER_TIMEOUT));
     }
   }
 
@@ -230,8 +233,8 @@ public final class Group implements AutoCloseable {
         requests.writes,
         new GrpcPeerAdminClient(core.node.members())::changePolicy,
         core.node.authorizer(),
-        core.config.tls().mode(),
-        core.config.auth().required());
+        core.config.get(SecuritySettings.TLS_MODE),
+        core.config.get(SecuritySettings.AUTH_REQUIRED));
   }
 
   /** Returns the API that serves client reads and writes. */

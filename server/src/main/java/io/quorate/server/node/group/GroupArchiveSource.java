@@ -6,6 +6,7 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.backup.archive.ArchiveSource;
 import io.quorate.server.backup.archive.Archiver;
 import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.config.BackupSettings;
 import io.quorate.server.peer.GrpcPeerStatusClient;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.RetainedLog;
@@ -43,15 +44,17 @@ final class GroupArchiveSource implements ArchiveSource {
     this.core = core;
     this.reader = reader;
     this.archiver = core.node.archiver();
-    if (core.config.backup().archive()) {
+    if (core.config.get(BackupSettings.ARCHIVE)) {
       core.statusFields.add(status -> status.setArchive(archiver.status()));
-      core.metrics.backups().archive(archiver::status, core.config.backup().archiveInterval());
+      core.metrics
+          .backups()
+          .archive(archiver::status, core.config.get(BackupSettings.ARCHIVE_INTERVAL));
     }
   }
 
   /** Starts the background tasks. Must be called before the log can be purged. */
   void start() {
-    if (core.config.backup().archive()) {
+    if (core.config.get(BackupSettings.ARCHIVE)) {
       handoverEnd = Deadline.after(HANDOVER_TIME);
       updateHold();
       core.onTick(this::updateHold);

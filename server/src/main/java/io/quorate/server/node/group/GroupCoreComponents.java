@@ -10,8 +10,13 @@ import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.concurrent.Ticker;
+import io.quorate.server.config.ElectionSettings;
 import io.quorate.server.config.IntendedRole;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.NodeSettings;
+import io.quorate.server.config.ReplicationSettings;
+import io.quorate.server.config.RequestSettings;
+import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.config.TuningConstants;
 import io.quorate.server.metrics.Metrics;
 import io.quorate.server.peer.PeerConnectionManager;
@@ -116,7 +121,7 @@ final class GroupCoreComponents {
     this.state = new LocalState(newSingleThreadExecutor("quorate-applied"));
     resources.add(state.keyCounter().start());
     state.observeWith(engine -> node.policies().onApplied(engine.applied(), engine.authPolicy()));
-    this.witness = directory.isWitness(config.node().role() == IntendedRole.WITNESS);
+    this.witness = directory.isWitness(config.get(NodeSettings.ROLE) == IntendedRole.WITNESS);
     SnapshotClient client =
         new SnapshotClient(
             node.members(), () -> SnapshotServer.readerId(nodeId, witness), SNAPSHOT_TIMEOUT);
@@ -156,13 +161,13 @@ final class GroupCoreComponents {
                 replicator,
                 Dialer.of(node.security()),
                 ticker,
-                config.replication().reconnectDelay(),
+                config.get(ReplicationSettings.RECONNECT_DELAY),
                 LoggerFactory.getLogger(PeerConnectionManager.class)));
     this.dispatcher = new PeerRequestDispatcher(replicator, () -> state.haltReason() == null);
     replicator.useCommitPolicy(
         new CommitPolicySelector(
             replicator,
-            config.replication(),
+            config,
             new AutoFailoverCommitPolicy.Peers(
                 memberCache::isWitness,
                 memberCache::hasData,
@@ -174,8 +179,8 @@ final class GroupCoreComponents {
                 replicator,
                 replicator.electionControl(),
                 peerConnections,
-                config.election().fastFailover(),
-                witness ? ElectionPriority.WITNESS : config.election().priority(),
+                config.get(ElectionSettings.FAST_FAILOVER),
+                witness ? ElectionPriority.WITNESS : config.get(ElectionSettings.PRIORITY),
                 LoggerFactory.getLogger(FastFailover.class)));
     this.versions = new LogEntryVersions(() -> state.query(Engine::entryVersion).orElse(1));
     this.proposer = resources.add(newProposer());
@@ -198,9 +203,9 @@ final class GroupCoreComponents {
     return new Proposer(
         replicator,
         new Proposer.Bounds(
-            config.proposals().maxQueueOperations(),
-            config.proposals().maxQueueBytes(),
-            config.proposals().batchSize(),
+            config.get(RequestSettings.MAX_QUEUE_OPERATIONS),
+            config.get(RequestSettings.MAX_QUEUE_BYTES),
+            config.get(ReplicationSettings.BATCH_SIZE),
             TuningConstants.ENTRY_BYTES,
             TuningConstants.ENTRIES_IN_FLIGHT),
         versions::usable,
@@ -251,7 +256,7 @@ final class GroupCoreComponents {
 
   /** Returns whether this node has {@code auth.required}, but the policy is not enabled yet. */
   boolean isAccessControlPending() {
-    return config.auth().required()
+    return config.get(SecuritySettings.AUTH_REQUIRED)
         && !state.query(engine -> engine.authPolicy().getEnabled()).orElse(true);
   }
 

@@ -135,8 +135,7 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
    * primary needs to know it.
    */
   private ParticipantState withMode(ParticipantState local) {
-    EffectiveReplicationMode mode =
-        EffectiveReplicationMode.elected(config.replication(), local.group());
+    EffectiveReplicationMode mode = EffectiveReplicationMode.elected(config, local.group());
     return new ParticipantState(
         local.group(),
         local.end(),

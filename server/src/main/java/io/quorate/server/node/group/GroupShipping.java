@@ -13,6 +13,8 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.TopologySource;
 import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.config.NodeSettings;
+import io.quorate.server.config.RequestSettings;
 import io.quorate.server.peer.GrpcPeerStatusClient;
 import io.quorate.server.raft.RetainedLog;
 import io.quorate.server.replication.monitor.ReplicaStatusPublisher;
@@ -53,8 +55,8 @@ final class GroupShipping implements Upstream {
             core.replicator,
             replicas,
             mirrors,
-            core.config.node().region(),
-            core.config.reads().weight());
+            core.config.get(NodeSettings.REGION),
+            core.config.get(RequestSettings.READ_WEIGHT));
     this.shipper = core.resources.add(new LogShipper(this, mirrors));
     core.statusFields.add(
         status -> status.addAllMirrors(mirrors.mirrors()).setMirrorBytesSent(shipper.bytesSent()));

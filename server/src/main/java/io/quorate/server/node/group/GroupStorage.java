@@ -4,6 +4,8 @@ import io.quorate.engine.Engine;
 import io.quorate.proto.internal.v1.MinMatchIndex;
 import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.server.config.ReplicationSettings;
+import io.quorate.server.config.StorageSettings;
 import io.quorate.server.ratis.LogPurger;
 import io.quorate.server.ratis.RaftMemberSupervisor;
 import io.quorate.server.ratis.log.LogRetention;
@@ -49,9 +51,9 @@ final class GroupStorage {
             System::nanoTime);
     LogRetention retention =
         LogRetention.of(
-            core.config.raft().logRetentionBytes(),
-            core.config.raft().logRetentionTime(),
-            core.config.raft().logSegmentSize());
+            core.config.get(StorageSettings.LOG_RETENTION_BYTES),
+            core.config.get(StorageSettings.LOG_RETENTION_TIME),
+            core.config.get(StorageSettings.LOG_SEGMENT_SIZE));
     this.log =
         new RaftLogDiskUsage(
             core.directory.log(),
@@ -106,8 +108,8 @@ final class GroupStorage {
     core.resources.add(
         new StateFlusher(
             core.state,
-            core.config.state().flushBytes(),
-            core.config.state().flushInterval(),
+            core.config.get(StorageSettings.FLUSH_BYTES),
+            core.config.get(StorageSettings.FLUSH_INTERVAL),
             core.node.disk()::spareBytes));
     core.onTick(minMatchIndex);
   }
@@ -115,7 +117,7 @@ final class GroupStorage {
   void startPurger() {
     LogRetentionByCount retention =
         new LogRetentionByCount(
-            core.config.replication().logSize(),
+            core.config.get(ReplicationSettings.LOG_SIZE),
             () -> core.state.applied().index(),
             core::operations);
     core.resources.add(
@@ -161,7 +163,7 @@ final class GroupStorage {
       status.setSnapshotBytes(transfers.bytesTotal());
     }
     status
-        .setReplicationLogSize(core.config.replication().logSize())
+        .setReplicationLogSize(core.config.get(ReplicationSettings.LOG_SIZE))
         .setLogStartIndex(Math.max(0, core.replicator.log().startIndex()))
         .setLogBytes(log.bytes())
         .setLogBytesReceived(core.replicator.log().bytesReceived())

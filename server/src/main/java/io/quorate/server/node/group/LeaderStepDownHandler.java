@@ -10,6 +10,8 @@ import io.quorate.server.cluster.election.SelfFencing;
 import io.quorate.server.cluster.election.StepDownAnnouncements;
 import io.quorate.server.cluster.election.StepDownAnnouncer;
 import io.quorate.server.cluster.membership.PeerHealth;
+import io.quorate.server.config.ElectionSettings;
+import io.quorate.server.config.NodeSettings;
 import io.quorate.server.peer.GrpcPeerStatusClient;
 import io.quorate.server.peer.PeerStatusClient;
 import java.time.Duration;
@@ -43,7 +45,7 @@ final class LeaderStepDownHandler implements StepDownAnnouncer {
             node.helloClient(),
             probe,
             self,
-            core.config.membership().replaceAfter());
+            core.config.get(NodeSettings.REPLACE_AFTER));
     this.transfer =
         new LeadershipTransfer(
             core.replicator, new LeadershipTransferTargets(core.replicator, health, probe), this);
@@ -73,7 +75,7 @@ final class LeaderStepDownHandler implements StepDownAnnouncer {
    * leader, it transfers leadership first, and returns false without halting if the transfer fails.
    */
   boolean haltForWrongData(String reason) {
-    if (!transfer.tryStepDown("differs", core.config.election().transferTimeout())) {
+    if (!transfer.tryStepDown("differs", core.config.get(ElectionSettings.TRANSFER_TIMEOUT))) {
       return false;
     }
     core.halt(reason);

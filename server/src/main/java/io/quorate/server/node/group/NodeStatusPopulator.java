@@ -3,6 +3,9 @@ package io.quorate.server.node.group;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.server.config.ElectionSettings;
+import io.quorate.server.config.NodeSettings;
+import io.quorate.server.config.RequestSettings;
 import io.quorate.server.ratis.RatisGroup;
 import io.quorate.server.replication.consistency.ConsistencyChecker;
 import io.quorate.server.replication.promotion.PromotionCoordinator;
@@ -40,8 +43,10 @@ record NodeStatusPopulator(GroupCoreComponents core, ConsistencyChecker checker)
               + " member that catches up. "
               + PromotionCoordinator.WITNESS_ADVICE);
     }
-    status.setRegion(core.config.node().region()).setPriority(core.config.election().priority());
-    status.setReadWeight(core.config.reads().weight());
+    status
+        .setRegion(core.config.get(NodeSettings.REGION))
+        .setPriority(core.config.get(ElectionSettings.PRIORITY));
+    status.setReadWeight(core.config.get(RequestSettings.READ_WEIGHT));
     Optional<String> appendObstacle = replicator.appendBlockedReason();
     status.setCannotAppend(appendObstacle.isPresent());
     Optional<String> halted = Optional.ofNullable(core.state.haltReason());

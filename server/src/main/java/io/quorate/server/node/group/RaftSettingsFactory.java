@@ -1,6 +1,11 @@
 package io.quorate.server.node.group;
 
+import io.quorate.server.config.ElectionSettings;
+import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.NodeSettings;
+import io.quorate.server.config.ReplicationSettings;
+import io.quorate.server.config.StorageSettings;
 import io.quorate.server.config.TuningConstants;
 import io.quorate.server.ratis.RaftSettings;
 import java.nio.file.Path;
@@ -13,25 +18,24 @@ public final class RaftSettingsFactory {
   private RaftSettingsFactory() {}
 
   public static RaftSettings config(NodeConfig config, Path storage) {
-    NodeConfig.Raft raft = config.raft();
-    TuningConstants tuning = TuningConstants.of(config.preset());
+    TuningConstants tuning = TuningConstants.of(config.get(NodeSettings.PRESET));
     Duration stepDownWait =
-        Collections.max(List.of(tuning.stepDownWait(), raft.electionTimeoutMax()));
+        Collections.max(List.of(tuning.stepDownWait(), config.get(ElectionSettings.TIMEOUT_MAX)));
     return new RaftSettings(
         storage,
-        config.listen().host(),
-        config.listen().raftPort(),
-        raft.electionTimeoutMin(),
-        raft.electionTimeoutMax(),
-        raft.heartbeatInterval(),
-        raft.requestTimeout(),
+        config.get(NetworkSettings.LISTEN_HOST),
+        config.get(NetworkSettings.RAFT_PORT),
+        config.get(ElectionSettings.TIMEOUT_MIN),
+        config.get(ElectionSettings.TIMEOUT_MAX),
+        config.raftHeartbeatInterval(),
+        config.get(ElectionSettings.REQUEST_TIMEOUT),
         stepDownWait,
         tuning.slownessTimeout(),
-        raft.logSegmentSize(),
-        Math.min(tuning.logPreallocatedBytes(), raft.logSegmentSize()),
+        config.get(StorageSettings.LOG_SEGMENT_SIZE),
+        Math.min(tuning.logPreallocatedBytes(), config.get(StorageSettings.LOG_SEGMENT_SIZE)),
         tuning.logCacheSegments(),
         config.logCacheBytes(),
-        Math.min(tuning.appenderBytes(), raft.logSegmentSize()),
-        config.replication().compression());
+        Math.min(tuning.appenderBytes(), config.get(StorageSettings.LOG_SEGMENT_SIZE)),
+        config.get(ReplicationSettings.COMPRESSION));
   }
 }

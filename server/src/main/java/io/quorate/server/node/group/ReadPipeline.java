@@ -3,6 +3,7 @@ package io.quorate.server.node.group;
 import io.quorate.engine.Engine;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.RequestSettings;
 import io.quorate.server.metrics.Metrics;
 import io.quorate.server.request.read.CursorLimits;
 import io.quorate.server.request.read.ReadService;
@@ -23,8 +24,10 @@ public record ReadPipeline(ReadService reader, WatchManager watches) {
       Consumer<CorruptStateException> onCorruption,
       Metrics metrics,
       CloseableStack resources) {
-    String name = config.node().name();
-    var cursors = new CursorLimits(config.reads().maxCursors(), config.reads().cursorTimeout());
+    String name = config.nodeName();
+    var cursors =
+        new CursorLimits(
+            config.get(RequestSettings.MAX_CURSORS), config.get(RequestSettings.CURSOR_TIMEOUT));
     ReadService reader =
         resources.add(
             new ReadService(
@@ -36,8 +39,7 @@ public record ReadPipeline(ReadService reader, WatchManager watches) {
                 AsyncCalls.VIRTUAL_THREADS,
                 System::nanoTime));
     WatchManager watches =
-        resources.add(
-            new WatchManager(reader, state, name, config.watch(), WatchManager.Tuning.DEFAULT));
+        resources.add(new WatchManager(reader, state, name, config, WatchManager.Tuning.DEFAULT));
     metrics.contents(state);
     metrics.openViews(() -> state.query(Engine::openViews).orElse(0));
     metrics.cursors(reader::pinnedScans);

@@ -6,6 +6,7 @@ import io.quorate.proto.internal.v1.Replicas;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.ReplicaStatus;
 import io.quorate.server.cluster.status.ReplicaStatusMapper;
+import io.quorate.server.config.ReplicationSettings;
 import io.quorate.server.replication.consistency.ConsistencyChecker;
 import io.quorate.server.replication.monitor.ProgressReporter;
 import io.quorate.server.replication.monitor.ProgressRequester;
@@ -29,7 +30,7 @@ final class ReplicationMonitor {
   ReplicationMonitor(GroupCoreComponents core, ConsistencyChecker consistencyChecker) {
     this.core = core;
     this.consistencyChecker = consistencyChecker;
-    ReplicaClassifier classifier = ReplicaClassifier.of(core.config.replication());
+    ReplicaClassifier classifier = ReplicaClassifier.of(core.config);
     this.lagMonitor =
         new ReplicaLagMonitor(
             core.replicator,
@@ -61,7 +62,7 @@ final class ReplicationMonitor {
             consistencyChecker::mark,
             core.holds::minLocalIndex,
             core.peerConnections,
-            core.config.replication().heartbeatInterval(),
+            core.config.get(ReplicationSettings.HEARTBEAT_INTERVAL),
             System::nanoTime);
 
     core.dispatcher.onNotification(

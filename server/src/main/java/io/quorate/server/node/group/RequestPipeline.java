@@ -8,6 +8,7 @@ import io.quorate.proto.v1.RequestId;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.cluster.status.DiskFullPolicy;
+import io.quorate.server.config.RequestSettings;
 import io.quorate.server.raft.CommitPolicy;
 import io.quorate.server.raft.LeaderChangeNotifier;
 import io.quorate.server.raft.UnreachablePrimaryAdvice;
@@ -58,7 +59,7 @@ final class RequestPipeline {
             core.replicator, core.proposer, core.state, AsyncCalls.VIRTUAL_THREADS));
     LeaderChangeNotifier leaderChanges = new LeaderChangeNotifier(core.replicator);
     this.writes = newWriteService(leaderChanges);
-    this.embedders = core.resources.add(new Embedders(core.config.embedder()));
+    this.embedders = core.resources.add(new Embedders(core.config));
     Consumer<CorruptStateException> onCorruption = e -> core.halt(String.valueOf(e.getMessage()));
     LeaderReadIndex readIndex =
         core.resources.add(new LeaderReadIndex(core.replicator, core.peerConnections));
@@ -118,7 +119,7 @@ final class RequestPipeline {
                 core.peerConnections,
                 leaderChanges,
                 () -> UnreachablePrimaryAdvice.check(replicator, core.peerConnections::isBroken))),
-        new WriteValidator(core.config.limits().valueBytes()),
+        new WriteValidator(core.config.get(RequestSettings.VALUE_BYTES)),
         new WriteReplyBuilder(
             replicator.groupId(),
             core.node.profile().name(),

@@ -5,6 +5,7 @@ import io.quorate.engine.Engine;
 import io.quorate.server.api.MemoryMonitor;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.StorageSettings;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.ratis.log.LogDamagedException;
@@ -218,12 +219,12 @@ public final class StateMachineRecovery
     // The memtable setting is the total for all column families, and any one of them may use all
     // of it. They are flushed together, so a smaller limit per family would flush the other
     // memtables half empty.
-    long memtable = config.state().memtable();
+    long memtable = config.get(StorageSettings.MEMTABLE);
     return new StoreOptions(
         memtable,
         memtable,
-        config.state().blockCache(),
-        recordCache(config.state().recordCache()),
+        config.get(StorageSettings.BLOCK_CACHE),
+        recordCache(config.get(StorageSettings.RECORD_CACHE)),
         defaults.maxOpenFiles(),
         defaults.backgroundJobs());
   }

@@ -2,6 +2,7 @@ package io.quorate.server.replication.monitor;
 
 import io.quorate.proto.v1.ReplicaStatus;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.ReplicationSettings;
 import io.quorate.status.ReplicaState;
 import java.time.Duration;
 
@@ -10,8 +11,11 @@ import java.time.Duration;
  * should read from it, based on how stale its data may be.
  */
 public record ReplicaClassifier(Duration laggingAfter, Duration maxLag, Duration replicaTimeout) {
-  public static ReplicaClassifier of(NodeConfig.Replication config) {
-    return new ReplicaClassifier(config.lagThreshold(), config.maxLag(), config.replicaTimeout());
+  public static ReplicaClassifier of(NodeConfig config) {
+    return new ReplicaClassifier(
+        config.get(ReplicationSettings.LAG_THRESHOLD),
+        config.get(ReplicationSettings.MAX_LAG),
+        config.get(ReplicationSettings.REPLICA_TIMEOUT));
   }
 
   /**

@@ -1,6 +1,8 @@
 package io.quorate.server.replication.snapshot;
 
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.ReplicationSettings;
+import io.quorate.server.config.StorageSettings;
 import io.quorate.server.config.TuningConstants;
 import java.time.Duration;
 
@@ -62,13 +64,13 @@ public record TransferConfig(
   public static TransferConfig of(NodeConfig config) {
     return new TransferConfig(
         DEFAULT.chunkBytes(),
-        config.snapshot().rateBytesPerSecond(),
+        config.get(ReplicationSettings.SNAPSHOT_RATE),
         DEFAULT.snapshots(),
         DEFAULT.idleTimeout(),
         DEFAULT.attempts(),
         DEFAULT.minBackoff(),
         DEFAULT.maxBackoff(),
-        config.disk().minFreeBytes(),
+        config.get(StorageSettings.MIN_FREE_BYTES),
         DEFAULT.memoryBytes());
   }
 

@@ -10,6 +10,7 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.config.EmbedderSettings;
 import io.quorate.server.config.NodeConfig;
 import java.io.IOException;
 import java.net.URI;
@@ -28,7 +29,7 @@ import java.util.function.Supplier;
 public final class Embedders implements AutoCloseable {
   private static final int RETRY_AFTER_MS = 100;
 
-  private final NodeConfig.Embedder config;
+  private final NodeConfig config;
 
   /** The URLs of the calls in progress. Counting by URL isolates a slow embedder from others. */
   private final Multiset<String> calls = ConcurrentHashMultiset.create();
@@ -43,7 +44,7 @@ public final class Embedders implements AutoCloseable {
             return EmbeddingClient.newHttpClient();
           });
 
-  public Embedders(NodeConfig.Embedder config) {
+  public Embedders(NodeConfig config) {
     this.config = config;
   }
 
@@ -55,15 +56,17 @@ public final class Embedders implements AutoCloseable {
   List<float[]> embed(Collection collection, List<String> texts, Deadline deadline) {
     String url = collection.getEmbedder().getUrl();
     try {
-      if (calls.add(url, 1) >= config.maxRequests()) {
+      if (calls.add(url, 1) >= config.get(EmbedderSettings.MAX_REQUESTS)) {
         throw RequestException.overloaded(
             RETRY_AFTER_MS,
             "%d requests are already waiting for the embedder of collection \"%s\" (embedder.max_requests); retry later"
-                .formatted(config.maxRequests(), collection.getName()));
+                .formatted(config.get(EmbedderSettings.MAX_REQUESTS), collection.getName()));
       }
       // Leave a fifth of the time for the write or the search, or for reporting the failure.
       Duration timeout =
-          Comparators.min(config.timeout(), deadline.remaining().multipliedBy(4).dividedBy(5));
+          Comparators.min(
+              config.get(EmbedderSettings.TIMEOUT),
+              deadline.remaining().multipliedBy(4).dividedBy(5));
       URI endpoint = endpoint(url);
       String model = collection.getEmbedder().getModel();
       List<float[]> vectors =
@@ -104,8 +107,8 @@ public final class Embedders implements AutoCloseable {
   }
 
   private Map<String, String> headers(URI endpoint) throws IOException {
-    Path file = config.keyFile().orElse(null);
-    if (file == null || !isBelow(endpoint, URI.create(config.keyUrl()))) {
+    Path file = config.get(EmbedderSettings.KEY_FILE).orElse(null);
+    if (file == null || !isBelow(endpoint, URI.create(config.get(EmbedderSettings.KEY_URL)))) {
       return Map.of();
     }
     String key;

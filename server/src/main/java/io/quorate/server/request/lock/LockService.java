@@ -22,7 +22,7 @@ import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.WatchApi;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.VirtualThreadExecutor;
-import io.quorate.server.config.NodeConfig.ClientLimits;
+import io.quorate.server.config.ClientLimits;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.security.Authorizer.Registration;
 import io.quorate.server.security.ClientLimiter;

@@ -15,9 +15,10 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WatchApi;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.config.ClientLimits;
 import io.quorate.server.config.HeapShare;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.config.NodeConfig.ClientLimits;
+import io.quorate.server.config.WatchSettings;
 import io.quorate.server.request.read.ReadService;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.security.Authorizer.Registration;
@@ -67,23 +68,22 @@ public final class WatchManager implements WatchApi, AutoCloseable {
 
   /** Creates the manager and starts its thread. */
   public WatchManager(
-      ReadService reads,
-      StateAccess state,
-      String nodeName,
-      NodeConfig.Watch limits,
-      Tuning tuning) {
+      ReadService reads, StateAccess state, String nodeName, NodeConfig config, Tuning tuning) {
     this.source = new WatchSource(state, reads);
     this.leaderTimeout = tuning.leaderTimeout;
     this.perConnection =
         new ClientLimiter(
             "open watches",
-            new ClientLimits(limits.maxPerConnection(), limits.maxPerNode()),
+            new ClientLimits(
+                config.get(WatchSettings.MAX_PER_CONNECTION),
+                config.get(WatchSettings.MAX_PER_NODE)),
             "watch.max_per_connection",
             "watch.max_per_node");
     this.perClient =
         new ClientLimiter(
             "open watches",
-            new ClientLimits(limits.maxPerClient(), limits.maxPerNode()),
+            new ClientLimits(
+                config.get(WatchSettings.MAX_PER_CLIENT), config.get(WatchSettings.MAX_PER_NODE)),
             "watch.max_per_client",
             "watch.max_per_node");
     this.dispatcher = new WatchDispatcher(source, tuning.bufferBytes, this::tick, loader::clear);

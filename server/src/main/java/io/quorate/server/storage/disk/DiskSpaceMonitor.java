@@ -3,6 +3,7 @@ package io.quorate.server.storage.disk;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.StorageSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -198,11 +199,11 @@ public final class DiskSpaceMonitor implements AutoCloseable {
 
   /** Starts to monitor the free space of the data directory. The caller must close the monitor. */
   public static DiskSpaceMonitor start(NodeConfig config) throws IOException {
-    long free = config.disk().minFreeBytes();
+    long free = config.get(StorageSettings.MIN_FREE_BYTES);
     return new DiskSpaceMonitor(
-        config.node().dataDir(),
+        config.dataDir(),
         new DiskSpaceConfig(
-            config.disk().ballastBytes(),
+            config.get(StorageSettings.BALLAST_BYTES),
             Math.max(4 * free, free + 1),
             free,
             Math.max(free / 2, 1 << 20),

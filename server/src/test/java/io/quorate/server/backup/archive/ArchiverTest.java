@@ -21,6 +21,7 @@ import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.backup.restore.RestorePlan;
 import io.quorate.server.backup.restore.RestorePlanner;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.TestConfigs;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.DurableFiles;
 import io.quorate.store.StateDirectory;
@@ -28,7 +29,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -604,16 +604,20 @@ class ArchiverTest {
 
   private ArchivingNode start(SourceNode data, Path directory, long term) {
     var config =
-        new NodeConfig.Backup(
-            repository.toString(),
-            Duration.ofDays(1),
-            0,
-            0,
-            key == null ? "" : key.toString(),
-            "",
-            true,
-            Duration.ofSeconds(1),
-            shared);
+        TestConfigs.of(
+            Map.of(
+                "backup.repository",
+                repository.toString(),
+                "backup.retention",
+                "0",
+                "backup.rate_bytes_per_second",
+                "0",
+                "backup.key_file",
+                key == null ? "" : key.toString(),
+                "backup.archive",
+                "true",
+                "backup.shared_repository",
+                String.valueOf(shared)));
     nodes.add(new ArchivingNode(data, directory, term, config, () -> now));
     return nodes.getLast();
   }

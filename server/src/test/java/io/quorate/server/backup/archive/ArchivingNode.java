@@ -13,6 +13,7 @@ import io.quorate.server.backup.BackupScheduler;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.ProgressListener;
 import io.quorate.server.backup.SourceNode;
+import io.quorate.server.config.BackupSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.RetainedLog;
@@ -43,7 +44,7 @@ final class ArchivingNode implements ArchiveSource, AutoCloseable {
   private final LocalState state;
 
   ArchivingNode(
-      SourceNode data, Path directory, long term, NodeConfig.Backup config, InstantSource clock) {
+      SourceNode data, Path directory, long term, NodeConfig config, InstantSource clock) {
     this.data = data;
     this.directory = directory;
     this.term = term;
@@ -60,8 +61,12 @@ final class ArchivingNode implements ArchiveSource, AutoCloseable {
             new BackupScheduler.Environment() {
               @Override
               public BackupStore open() throws IOException {
-                Path key = config.keyFile().isEmpty() ? null : Path.of(config.keyFile());
-                return BackupStore.open(config.repository(), key, ProgressListener.NONE);
+                Path key =
+                    config.get(BackupSettings.KEY_FILE).isEmpty()
+                        ? null
+                        : Path.of(config.get(BackupSettings.KEY_FILE));
+                return BackupStore.open(
+                    config.get(BackupSettings.REPOSITORY), key, ProgressListener.NONE);
               }
 
               @Override

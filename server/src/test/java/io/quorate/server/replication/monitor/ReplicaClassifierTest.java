@@ -29,7 +29,7 @@ class ReplicaClassifierTest {
   private static String stateAfter(long millisSinceContact, Map<String, String> settings) {
     Map<String, String> overrides = new HashMap<>(settings);
     overrides.put("replication.role", "primary");
-    var classifier = ReplicaClassifier.of(NodeConfig.load(null, Map.of(), overrides).replication());
+    var classifier = ReplicaClassifier.of(NodeConfig.load(null, Map.of(), overrides));
     var replica = ReplicaStatus.newBuilder();
     classifier.classify(replica, Duration.ZERO, Duration.ofMillis(millisSinceContact), false);
     return replica.getReplicaState();

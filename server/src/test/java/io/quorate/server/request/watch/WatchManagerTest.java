@@ -23,7 +23,7 @@ import io.quorate.server.api.Principal;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WatchApi.WatchStream;
 import io.quorate.server.concurrent.CloseableStack;
-import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.TestConfigs;
 import io.quorate.server.request.watch.WatchManager.Tuning;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -67,7 +67,7 @@ class WatchManagerTest {
 
   private WatchedState node(Tuning tuning) {
     return resources.add(
-        new WatchedState(directory.resolve("n" + nodes++), WatchedState.LIMITS, tuning));
+        new WatchedState(directory.resolve("n" + nodes++), TestConfigs.DEFAULT, tuning));
   }
 
   private static WatchRequest request(String text) {
@@ -735,7 +735,18 @@ class WatchManagerTest {
   @Test
   void limitsApplyToEachConnectionEachClientAndTheNode() {
     WatchedState node =
-        resources.add(new WatchedState(directory, new NodeConfig.Watch(1, 2, 4), Tuning.DEFAULT));
+        resources.add(
+            new WatchedState(
+                directory,
+                TestConfigs.of(
+                    Map.of(
+                        "watch.max_per_connection",
+                        "1",
+                        "watch.max_per_client",
+                        "2",
+                        "watch.max_per_node",
+                        "4")),
+                Tuning.DEFAULT));
     WatchRequest request = request(PREFIX);
     WatchStream first = node.watch(request, from("10.0.0.1:1")).join();
     assertEquals(ErrorCode.OVERLOADED, rejection(node.watch(request, from("10.0.0.1:1"))));

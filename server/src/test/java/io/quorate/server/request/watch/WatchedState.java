@@ -38,7 +38,6 @@ import java.util.stream.Stream;
 /** A real engine with a {@link WatchManager}. The test applies log entries without Raft. */
 public final class WatchedState implements AutoCloseable {
   public static final String GROUP = "7b0e1f0a-57a5-4c5e-9d6b-2f3a4b5c6d7e";
-  public static final NodeConfig.Watch LIMITS = new NodeConfig.Watch(2_000, 5_000, 20_000);
 
   public final WatchManager watches;
   final Engine engine;
@@ -56,7 +55,7 @@ public final class WatchedState implements AutoCloseable {
 
   private final ReadService reads;
 
-  public WatchedState(Path directory, NodeConfig.Watch limits, WatchManager.Tuning tuning) {
+  public WatchedState(Path directory, NodeConfig config, WatchManager.Tuning tuning) {
     engine = Engine.open(directory, StoreOptions.SMALL);
     engine.advance(1, 0);
     state.onOpened(engine);
@@ -69,7 +68,7 @@ public final class WatchedState implements AutoCloseable {
             _ -> {},
             AsyncCalls.VIRTUAL_THREADS,
             System::nanoTime);
-    watches = new WatchManager(reads, state, "n1", limits, tuning);
+    watches = new WatchManager(reads, state, "n1", config, tuning);
   }
 
   /** Applies one entry, and returns the token of its position. */

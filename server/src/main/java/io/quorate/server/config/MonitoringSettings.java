@@ -1,0 +1,44 @@
+package io.quorate.server.config;
+
+import static io.quorate.server.config.SettingTypes.oneOf;
+
+/** The settings of the console, the log and tracing. */
+public final class MonitoringSettings {
+  static final SettingGroup GROUP = new SettingGroup();
+
+  public static final Setting<Boolean> CONSOLE_ENABLED =
+      GROUP.constant(
+          "console.enabled",
+          SettingTypes.BOOLEAN,
+          true,
+          "Whether to serve the web console at /console/ on the HTTP port. The HTTP API that it"
+              + " uses is always available.");
+
+  public static final Setting<LogFormat> LOG_FORMAT =
+      GROUP.constant(
+          "log.format",
+          oneOf(LogFormat.class),
+          LogFormat.TEXT,
+          "The format of the server's log on standard output: text, or json for one JSON object"
+              + " per line. An embedded node logs through its application and ignores this"
+              + " setting.");
+
+  public static final Setting<String> TRACING_ENDPOINT =
+      GROUP.constant(
+          "tracing.endpoint",
+          SettingTypes.HTTP_URL,
+          "",
+          "The URL of an OpenTelemetry collector that receives traces with OTLP over HTTP, such as"
+              + " http://localhost:4318. The path defaults to /v1/traces. If empty, tracing is"
+              + " off.");
+
+  public static final Setting<Double> TRACING_SAMPLE_RATIO =
+      GROUP.constant(
+          "tracing.sample_ratio",
+          SettingTypes.RATIO,
+          0.0,
+          "The fraction of the reads and writes without a trace context that this node traces. A"
+              + " request with a trace context is traced if its sender has sampled it.");
+
+  private MonitoringSettings() {}
+}
