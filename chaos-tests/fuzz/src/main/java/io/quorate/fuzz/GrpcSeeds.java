@@ -154,9 +154,6 @@ final class GrpcSeeds {
     seeds.put(SnapshotsGrpc.getOpenMethod(), open);
     seeds.put(SnapshotsGrpc.getReadMethod(), read);
     seeds.put(SnapshotsGrpc.getCloseMethod(), close);
-    seeds.put(LogShippingGrpc.getSnapshotOpenMethod(), open);
-    seeds.put(LogShippingGrpc.getSnapshotReadMethod(), read);
-    seeds.put(LogShippingGrpc.getSnapshotCloseMethod(), close);
     return seeds;
   }
 

@@ -9,7 +9,7 @@ enum Role {
 
   ADMIN,
 
-  /** Has a mirror's certificate, which is valid only for the LogShipping service. */
+  /** Has a mirror's certificate, which is valid only for log shipping and full syncs. */
   MIRROR;
 
   /** The prefix of the users and roles that the targets depend on, and that no input may change. */

@@ -10,6 +10,7 @@ import io.quorate.server.peer.ManifestFile;
 import io.quorate.server.peer.SnapshotDownloadClient;
 import io.quorate.server.replication.snapshot.SnapshotFetcher;
 import io.quorate.server.replication.snapshot.StagedSnapshot;
+import io.quorate.server.replication.snapshot.Throttle;
 import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.replication.snapshot.TransferStats;
 import io.quorate.store.Checkpoint;
@@ -94,8 +95,8 @@ public final class BackupJob {
   public BackupJob(BackupStore store, SnapshotDownloadClient source, Options options) {
     this.store = store;
     this.options = options;
-    this.throttle = new Throttle(options.bytesPerSecond());
-    this.source = throttle.limit(source);
+    this.throttle = Throttle.of(options.bytesPerSecond());
+    this.source = source;
   }
 
   /**
@@ -148,7 +149,7 @@ public final class BackupJob {
   private StagedSnapshot fetch(Source from) throws IOException, InterruptedException {
     Path scratch = store.repository().scratch();
     try (var fetcher =
-        new SnapshotFetcher(scratch, source, TransferConfig.DEFAULT, this::provide)) {
+        new SnapshotFetcher(scratch, source, TransferConfig.DEFAULT, this::provide, throttle)) {
       store.progress().onProgress("waiting for " + from.node(), 0, 0);
       CompletableFuture<StagedSnapshot> fetched =
           fetcher.fetch(List.of(from.address()), from.groupId(), from.index());

@@ -12,6 +12,7 @@ import io.quorate.server.backup.repository.RepositoryFormat;
 import io.quorate.server.backup.repository.S3Repository;
 import io.quorate.server.backup.repository.ScratchDirectory;
 import io.quorate.server.backup.repository.Sha256;
+import io.quorate.server.replication.snapshot.Throttle;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.DiskSpace;
@@ -499,7 +500,7 @@ public final class BackupStore {
    * backup's content can be verified.
    */
   public StateVerification verifyState(Path directory) {
-    return verifyState(directory, new Throttle(0));
+    return verifyState(directory, Throttle.NONE);
   }
 
   StateVerification verifyState(Path directory, Throttle throttle) {

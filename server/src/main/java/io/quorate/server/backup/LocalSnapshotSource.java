@@ -3,9 +3,9 @@ package io.quorate.server.backup;
 import io.quorate.server.peer.ChunkStream;
 import io.quorate.server.peer.Manifest;
 import io.quorate.server.peer.SnapshotDownloadClient;
+import io.quorate.server.peer.SnapshotRequester;
 import io.quorate.server.replication.snapshot.SnapshotServer;
 import java.io.IOException;
-import java.util.UUID;
 
 /**
  * Reads a snapshot of this node's own data for one scheduled backup. It opens no connection, so it
@@ -13,7 +13,7 @@ import java.util.UUID;
  */
 final class LocalSnapshotSource implements SnapshotDownloadClient, AutoCloseable {
   private final SnapshotServer snapshots;
-  private final String readerId = SnapshotServer.idForBackup(UUID.randomUUID().toString());
+  private final SnapshotRequester requester = SnapshotRequester.newBackup();
   private volatile String lastSnapshot = "";
 
   LocalSnapshotSource(SnapshotServer snapshots) {
@@ -22,7 +22,7 @@ final class LocalSnapshotSource implements SnapshotDownloadClient, AutoCloseable
 
   @Override
   public Manifest open(String address, String groupId) throws IOException {
-    Manifest manifest = snapshots.open(groupId, readerId);
+    Manifest manifest = snapshots.open(groupId, requester);
     lastSnapshot = manifest.id();
     return manifest;
   }

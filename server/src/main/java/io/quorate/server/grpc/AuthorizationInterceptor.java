@@ -39,8 +39,8 @@ import java.util.stream.Stream;
 /**
  * Checks every call against the rule of its method and the caller's limits, before the service or
  * its placeholder sees the call. A method without a rule is denied, even while access control is
- * off. The Node and LogShipping services are exempt, because they check the certificate of a node
- * or mirror instead.
+ * off. The Node and LogShipping services and full syncs are exempt, because they check the
+ * certificate of a node or mirror instead.
  */
 record AuthorizationInterceptor(Authorizer authorizer, GrpcErrorMapper errors)
     implements ServerInterceptor {
@@ -111,7 +111,8 @@ record AuthorizationInterceptor(Authorizer authorizer, GrpcErrorMapper errors)
     Rule rule = RULES.get(action);
     if (rule == PUBLIC
         || NodeGrpc.SERVICE_NAME.equals(method.getServiceName())
-        || LogShippingGrpc.SERVICE_NAME.equals(method.getServiceName())) {
+        || LogShippingGrpc.SERVICE_NAME.equals(method.getServiceName())
+        || SnapshotService.isFullSync(method, headers)) {
       return next.startCall(call, headers);
     }
     Caller caller = CallerInterceptor.caller();

@@ -6,27 +6,18 @@ import io.grpc.ServerInterceptors;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
-import io.quorate.proto.internal.v1.SnapshotOpenRequest;
 import io.quorate.proto.internal.v1.TailRequest;
 import io.quorate.proto.internal.v1.TailResponse;
 import io.quorate.proto.v1.ClusterStatus;
-import io.quorate.proto.v1.OpenSnapshotRequest;
-import io.quorate.proto.v1.SnapshotChunk;
-import io.quorate.proto.v1.SnapshotCloseReply;
-import io.quorate.proto.v1.SnapshotCloseRequest;
-import io.quorate.proto.v1.SnapshotManifest;
-import io.quorate.proto.v1.SnapshotReadRequest;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
-import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.security.PeerVerifier;
 import io.quorate.server.shipping.LogShipper;
 import io.quorate.server.shipping.TailSink;
 import io.quorate.server.shipping.TailStream;
-import java.io.Closeable;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -34,14 +25,11 @@ import java.util.function.Supplier;
 
 /**
  * Implements the gRPC {@code LogShipping} service, which mirrors call on a member or on another
- * mirror. A mirror cannot disturb a member's full sync or a backup: the service has its own
- * threads, and can access only the snapshots of mirrors. Thread-safe.
+ * mirror. Thread-safe.
  */
-public final class LogShippingService extends LogShippingGrpc.LogShippingImplBase
-    implements Closeable {
+public final class LogShippingService extends LogShippingGrpc.LogShippingImplBase {
   private final Supplier<LogShipper> shipper;
-  private final SnapshotServer snapshots;
-  private final SnapshotEndpoints endpoints;
+
   private final GrpcErrorMapper errors;
 
   /**
@@ -50,11 +38,9 @@ public final class LogShippingService extends LogShippingGrpc.LogShippingImplBas
    * @param shipper supplies the node's current shipper, or throws a {@link RequestException} that
    *     says why there is none
    */
-  public LogShippingService(
-      Supplier<LogShipper> shipper, SnapshotServer snapshots, GrpcErrorMapper errors) {
+  public LogShippingService(Supplier<LogShipper> shipper, GrpcErrorMapper errors) {
     this.shipper = shipper;
-    this.snapshots = snapshots;
-    this.endpoints = new SnapshotEndpoints(snapshots);
+
     this.errors = errors;
   }
 
@@ -88,77 +74,20 @@ public final class LogShippingService extends LogShippingGrpc.LogShippingImplBas
             limit == null
                 ? Deadline.DEFAULT
                 : Duration.ofNanos(limit.timeRemaining(TimeUnit.NANOSECONDS)));
-    handle(
-        reply,
-        current ->
-            NodeThreads.whenDone(
-                current.upstream().clusterStatus(request, deadline),
-                (status, failure) -> {
-                  if (failure != null) {
-                    reply.onError(errors.toStatus(failure));
-                  } else {
-                    reply.onNext(status);
-                    reply.onCompleted();
-                  }
-                }));
-  }
-
-  /** Opens a snapshot. The reader ID is the mirror's node ID. */
-  @Override
-  public void snapshotOpen(OpenSnapshotRequest request, StreamObserver<SnapshotManifest> reply) {
-    handle(
-        reply,
-        current -> {
-          current.beginFullSync(request.getReaderId());
-          endpoints.open(
-              SnapshotOpenRequest.newBuilder()
-                  .setGroupId(request.getGroupId())
-                  .setNodeId(SnapshotServer.idForMirror(request.getReaderId()))
-                  .build(),
-              reply);
-        });
-  }
-
-  @Override
-  public void snapshotRead(SnapshotReadRequest request, StreamObserver<SnapshotChunk> reply) {
-    handle(
-        reply,
-        current -> {
-          onDownload(current, request.getSnapshotId());
-          endpoints.read(request, reply);
-        });
-  }
-
-  @Override
-  public void snapshotClose(
-      SnapshotCloseRequest request, StreamObserver<SnapshotCloseReply> reply) {
-    handle(
-        reply,
-        current -> {
-          onDownload(current, request.getSnapshotId());
-          endpoints.close(request, reply);
-        });
-  }
-
-  /** Renews the hold on the entries that follow a snapshot, which must belong to a mirror. */
-  private void onDownload(LogShipper current, String snapshotId) {
-    snapshots
-        .findForMirror(snapshotId)
-        .ifPresent(download -> current.tracker().onDownload(download.nodeId(), download.index()));
-  }
-
-  private void handle(StreamObserver<?> reply, Consumer<LogShipper> call) {
     try {
-      call.accept(shipper.get());
+      NodeThreads.whenDone(
+          shipper.get().upstream().clusterStatus(request, deadline),
+          (status, failure) -> {
+            if (failure != null) {
+              reply.onError(errors.toStatus(failure));
+            } else {
+              reply.onNext(status);
+              reply.onCompleted();
+            }
+          });
     } catch (RequestException e) {
       reply.onError(errors.toStatus(e));
     }
-  }
-
-  /** Interrupts the snapshot downloads that are in progress. */
-  @Override
-  public void close() {
-    endpoints.close();
   }
 
   private record Sink(ServerCallStreamObserver<TailResponse> call) implements TailSink {

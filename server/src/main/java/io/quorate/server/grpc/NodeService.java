@@ -13,14 +13,8 @@ import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.proto.internal.v1.PromotionStepRequest;
-import io.quorate.proto.internal.v1.SnapshotOpenRequest;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
-import io.quorate.proto.v1.SnapshotChunk;
-import io.quorate.proto.v1.SnapshotCloseReply;
-import io.quorate.proto.v1.SnapshotCloseRequest;
-import io.quorate.proto.v1.SnapshotManifest;
-import io.quorate.proto.v1.SnapshotReadRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.bootstrap.DiscoveryService;
 import io.quorate.server.cluster.membership.JoinService;
@@ -36,13 +30,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Implements the gRPC {@code Node} service of node.proto, which only other nodes call. Identity
- * (Hello) and snapshot requests are served from startup. Requests to join the cluster are served
- * once this node is a running member. Peer streams are accepted once their Raft group is running on
- * this node.
+ * (Hello) requests are served from startup. Requests to join the cluster are served once this node
+ * is a running member. Peer streams are accepted once their Raft group is running on this node.
  */
 public final class NodeService extends NodeGrpc.NodeImplBase {
   private final DiscoveryService hello;
-  private final SnapshotEndpoints snapshots;
   private final Function<String, Optional<PeerRequestDispatcher>> dispatchers;
   private final Function<PromotionStepRequest, PromotionStepReply> promotions;
   private final BiConsumer<String, String> onUnknownGroup;
@@ -60,13 +52,11 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
    */
   public NodeService(
       DiscoveryService hello,
-      SnapshotEndpoints snapshots,
       Function<String, Optional<PeerRequestDispatcher>> dispatchers,
       Function<PromotionStepRequest, PromotionStepReply> promotions,
       BiConsumer<String, String> onUnknownGroup) {
     this.onUnknownGroup = onUnknownGroup;
     this.hello = hello;
-    this.snapshots = snapshots;
     this.dispatchers = dispatchers;
     this.promotions = promotions;
   }
@@ -122,22 +112,6 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
     // Without a cancel handler, replying to a disconnected peer would throw.
     ((ServerCallStreamObserver<PeerFrame>) replies).setOnCancelHandler(() -> {});
     return new GroupRouter(replies);
-  }
-
-  @Override
-  public void snapshotOpen(SnapshotOpenRequest request, StreamObserver<SnapshotManifest> reply) {
-    snapshots.open(request, reply);
-  }
-
-  @Override
-  public void snapshotRead(SnapshotReadRequest request, StreamObserver<SnapshotChunk> chunks) {
-    snapshots.read(request, chunks);
-  }
-
-  @Override
-  public void snapshotClose(
-      SnapshotCloseRequest request, StreamObserver<SnapshotCloseReply> reply) {
-    snapshots.close(request, reply);
   }
 
   /**

@@ -11,17 +11,18 @@ import io.quorate.proto.internal.v1.Identity;
 import io.quorate.proto.internal.v1.JoinRequest;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.PeerFrame;
-import io.quorate.proto.internal.v1.SnapshotOpenRequest;
+import io.quorate.proto.v1.OpenSnapshotRequest;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.replication.snapshot.SnapshotServer;
+import io.quorate.server.peer.SnapshotRequester.Kind;
 import io.quorate.server.rpc.GroupIdentityInterceptor;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.security.PeerVerifier;
 
 /**
- * Requires a node certificate for every call to {@link NodeService}, and checks that it is valid
- * for the sender that each message names. Bearer tokens are ignored. {@link LogShippingService}
- * also accepts mirror certificates.
+ * Requires a node certificate for every call to {@link NodeService} and for a member's snapshot
+ * download, and checks that it is valid for the sender that each message names. {@link
+ * LogShippingService} and a mirror's download also accept mirror certificates. Bearer tokens are
+ * ignored.
  */
 final class PeerAuthInterceptor implements ServerInterceptor {
   private final PeerVerifier verifier;
@@ -39,16 +40,19 @@ final class PeerAuthInterceptor implements ServerInterceptor {
     var method = call.getMethodDescriptor();
     var remote = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
     var session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+    boolean forMirror =
+        LogShippingGrpc.SERVICE_NAME.equals(method.getServiceName())
+            || (SnapshotService.isFullSync(method, headers) && Kind.of(headers) == Kind.MIRROR);
     try {
       caller =
-          LogShippingGrpc.SERVICE_NAME.equals(method.getServiceName())
+          forMirror
               ? verifier.startShippingCall(method.getFullMethodName(), remote, session)
               : verifier.startCall(method.getFullMethodName(), remote, session);
     } catch (RequestException e) {
       return GroupIdentityInterceptor.reject(call, errors, e);
     }
     ServerCall.Listener<Q> service = next.startCall(call, headers);
-    if (!caller.hasCertificate()) {
+    if (forMirror || !caller.hasCertificate()) {
       return service;
     }
     return new ForwardingServerCallListener<>() {
@@ -78,8 +82,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
     switch (message) {
       case HelloRequest hello when hello.hasFrom() -> caller.requireSender(member(hello.getFrom()));
       case JoinRequest join -> caller.requireSender(member(join.getFrom()));
-      case SnapshotOpenRequest open ->
-          caller.requireSender(SnapshotServer.nodeIdOf(open.getNodeId()));
+      case OpenSnapshotRequest open -> caller.requireSender(open.getReaderId());
       case PeerFrame frame -> checkFrame(caller, frame);
       default -> {}
     }

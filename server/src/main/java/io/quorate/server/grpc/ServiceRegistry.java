@@ -2,10 +2,8 @@ package io.quorate.server.grpc;
 
 import io.grpc.BindableService;
 import io.grpc.HandlerRegistry;
-import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
@@ -17,6 +15,7 @@ import io.quorate.proto.v1.LockGrpc;
 import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.peer.SnapshotRequester.Kind;
 import io.quorate.server.rpc.GroupIdentityInterceptor;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import java.util.List;
@@ -40,6 +39,8 @@ final class ServiceRegistry extends HandlerRegistry {
   private final Map<String, ServerServiceDefinition> services = new ConcurrentHashMap<>();
   private final Set<String> nonBlocking = ConcurrentHashMap.newKeySet();
   private final Map<String, ServerMethodDefinition<?, ?>> rejectingMethods;
+  private final GrpcErrorMapper errors;
+  private final Supplier<String> unavailableReason;
   private volatile boolean suspended;
 
   /**
@@ -48,6 +49,8 @@ final class ServiceRegistry extends HandlerRegistry {
    * @param unavailableReason the supplier of the error message for calls to an unavailable service
    */
   ServiceRegistry(GrpcErrorMapper errors, Supplier<String> unavailableReason) {
+    this.errors = errors;
+    this.unavailableReason = unavailableReason;
     this.rejectingMethods =
         Stream.of(
                 KvGrpc.getServiceDescriptor(),
@@ -60,8 +63,7 @@ final class ServiceRegistry extends HandlerRegistry {
             .flatMap(service -> service.getMethods().stream())
             .collect(
                 Collectors.toUnmodifiableMap(
-                    MethodDescriptor::getFullMethodName,
-                    method -> rejectingMethod(method, errors, unavailableReason)));
+                    MethodDescriptor::getFullMethodName, this::rejectingMethod));
   }
 
   void add(BindableService service) {
@@ -101,7 +103,13 @@ final class ServiceRegistry extends HandlerRegistry {
     String name = MethodDescriptor.extractFullServiceName(method);
     ServerServiceDefinition service =
         name == null || (suspended && !isAlwaysServed(name, method)) ? null : services.get(name);
-    return service == null ? rejectingMethods.get(method) : service.getMethod(method);
+    if (service == null) {
+      return rejectingMethods.get(method);
+    }
+    ServerMethodDefinition<?, ?> found = service.getMethod(method);
+    return found != null && suspended && SnapshotsGrpc.SERVICE_NAME.equals(name)
+        ? rejectingMirrors(found)
+        : found;
   }
 
   /**
@@ -118,16 +126,22 @@ final class ServiceRegistry extends HandlerRegistry {
         || method.equals(ClusterGrpc.getRollbacksMethod().getFullMethodName());
   }
 
-  private static <Q, R> ServerMethodDefinition<Q, R> rejectingMethod(
-      MethodDescriptor<Q, R> method, GrpcErrorMapper errors, Supplier<String> unavailableReason) {
-    return ServerMethodDefinition.create(
-        method,
-        new ServerCallHandler<>() {
-          @Override
-          public ServerCall.Listener<Q> startCall(ServerCall<Q, R> call, Metadata headers) {
-            return GroupIdentityInterceptor.reject(
-                call, errors, RequestException.unavailable(unavailableReason.get()));
-          }
-        });
+  private <Q, R> ServerMethodDefinition<Q, R> rejectingMethod(MethodDescriptor<Q, R> method) {
+    return ServerMethodDefinition.create(method, (call, _) -> reject(call));
+  }
+
+  /** Rejects the snapshot downloads of mirrors, which are suspended along with LogShipping. */
+  private <Q, R> ServerMethodDefinition<Q, R> rejectingMirrors(
+      ServerMethodDefinition<Q, R> method) {
+    return method.withServerCallHandler(
+        (call, headers) ->
+            Kind.of(headers) == Kind.MIRROR
+                ? reject(call)
+                : method.getServerCallHandler().startCall(call, headers));
+  }
+
+  private <Q> ServerCall.Listener<Q> reject(ServerCall<Q, ?> call) {
+    return GroupIdentityInterceptor.reject(
+        call, errors, RequestException.unavailable(unavailableReason.get()));
   }
 }

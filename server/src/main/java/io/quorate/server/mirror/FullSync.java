@@ -9,6 +9,8 @@ import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.peer.LogShippingClient;
+import io.quorate.server.peer.SnapshotClient;
+import io.quorate.server.peer.SnapshotRequester;
 import io.quorate.server.replication.snapshot.SnapshotFetcher;
 import io.quorate.server.replication.snapshot.SnapshotInstaller;
 import io.quorate.server.replication.snapshot.StagedSnapshot;
@@ -56,7 +58,8 @@ final class FullSync implements AutoCloseable {
     this.fetcher =
         new SnapshotFetcher(
             state.directory().root(),
-            client,
+            new SnapshotClient(
+                context.channels()::to, SnapshotRequester.mirror(context.directory().nodeId())),
             TransferConfig.of(context.config()).withAttempts(ATTEMPTS),
             bytesReceived);
   }

@@ -122,7 +122,10 @@ public final class MirrorNode extends AbstractNode {
           resources.add(new SnapshotServer(dataDir, state::snapshots, TransferConfig.of(config)));
       this.servers = new NodeServers(this, authorizer, reporter, admin);
       servers.serveCopies(
-          snapshots, this::shipper, new PeerVerifier(security, List::of, authorizer::deniedPeer));
+          snapshots,
+          this::shipper,
+          false,
+          new PeerVerifier(security, List::of, authorizer::deniedPeer));
       servers.serveCluster(this::clusterApi);
     } catch (IOException | RuntimeException e) {
       resources.close();

@@ -17,7 +17,7 @@ import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.StorageSettings;
 import io.quorate.server.node.group.StateMachineRecovery;
-import io.quorate.server.replication.snapshot.LocalSnapshotProvider;
+import io.quorate.server.replication.snapshot.EngineSnapshotFactory;
 import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.request.read.ConfirmedReadIndex;
 import io.quorate.server.shipping.LogReplayer;
@@ -305,11 +305,9 @@ final class MirrorState implements AutoCloseable {
   }
 
   private SnapshotServer.Origin newSnapshotOrigin() {
-    var provider = new LocalSnapshotProvider(local, indexes, false);
+
     return new SnapshotServer.Origin(
-        provider.factory(Engine::checkpoint),
-        provider.factory(Engine::compactedCheckpoint),
-        () -> logStart.getAsLong());
+        EngineSnapshotFactory.of(local, indexes, false), () -> logStart.getAsLong());
   }
 
   void onCorruption(CorruptStateException cause) {

@@ -98,8 +98,7 @@ final class UpstreamSource implements MirrorSource {
         new MirrorLog(
             state.directory().root().resolve("log"),
             context.config().get(MirrorSettings.LOG_RETENTION_BYTES));
-    this.client =
-        new LogShippingClient(context.channels(), context.directory().nodeId(), bytesReceived::add);
+    this.client = new LogShippingClient(context.channels(), bytesReceived::add);
     this.selector = new UpstreamSelector(context, client);
     this.fullSync = new FullSync(context, client, log, bytesReceived);
     for (var level : List.of(Consistency.LINEARIZABLE, Consistency.LEASE, Consistency.BOUNDED)) {

@@ -22,7 +22,6 @@ import io.quorate.server.config.IntendedRole;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.NodeSettings;
 import io.quorate.server.grpc.NodeService;
-import io.quorate.server.grpc.SnapshotEndpoints;
 import io.quorate.server.node.group.Group;
 import io.quorate.server.node.group.GroupManager;
 import io.quorate.server.node.group.GroupPromotionParticipant;
@@ -124,18 +123,16 @@ public final class Node extends AbstractNode {
       Path dataDir = config.dataDir();
       this.snapshots =
           resources.add(new SnapshotServer(dataDir, groups::snapshots, TransferConfig.of(config)));
-      SnapshotEndpoints snapshotEndpoints = resources.add(new SnapshotEndpoints(snapshots));
       this.admin = new NodeAdmin(config, profile, directory, serving, authorizer, resources);
       this.nodes =
           new NodeService(
               hello,
-              snapshotEndpoints,
               group -> groups.find(group).map(Group::peerDispatcher),
               admin::onPromotionRequest,
               bootstrapState::onPeerConnected);
       this.servers = new NodeServers(this, authorizer, serving, admin);
       servers.grpc.add(nodes.verifiedBy(peers, servers.errors));
-      servers.serveCopies(snapshots, this::shipper, peers);
+      servers.serveCopies(snapshots, this::shipper, true, peers);
       this.backups = new BackupScheduler(config, snapshots, serving::backupTurn);
       servers.http.enableBackups(new ManualBackups(backups, serving::status));
       this.archiver =

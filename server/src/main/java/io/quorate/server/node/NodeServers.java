@@ -101,12 +101,14 @@ public final class NodeServers {
         });
   }
 
-  /** Lets backups and mirrors copy this node's snapshots and its log. */
+  /** Lets other nodes and backups download this node's snapshots, and mirrors follow its log. */
   public void serveCopies(
-      SnapshotServer snapshots, Supplier<LogShipper> shipper, PeerVerifier peers) {
-    grpc.add(node.resources.add(new SnapshotService(snapshots)));
-    grpc.add(
-        node.resources.add(new LogShippingService(shipper, snapshots, errors)).verifiedBy(peers));
+      SnapshotServer snapshots,
+      Supplier<LogShipper> shipper,
+      boolean isMember,
+      PeerVerifier peers) {
+    grpc.add(node.resources.add(new SnapshotService(snapshots, shipper, isMember, peers, errors)));
+    grpc.add(new LogShippingService(shipper, errors).verifiedBy(peers));
   }
 
   /** Serves the gRPC Cluster service, whose {@link NodeHandlers} do not depend on the given API. */

@@ -7,22 +7,16 @@ import io.grpc.ClientCall;
 import io.grpc.ClientStreamTracer;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.grpc.StatusException;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.TailRequest;
 import io.quorate.proto.internal.v1.TailResponse;
 import io.quorate.proto.internal.v1.TailStart;
 import io.quorate.proto.v1.ClusterStatus;
-import io.quorate.proto.v1.OpenSnapshotRequest;
-import io.quorate.proto.v1.SnapshotCloseRequest;
-import io.quorate.proto.v1.SnapshotReadRequest;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.grpc.LogShippingService;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.rpc.NodeChannels;
 import io.quorate.server.rpc.UnaryCall;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -32,30 +26,25 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** Makes the calls of a mirror to the {@link LogShippingService} of its upstreams. Thread-safe. */
-public final class LogShippingClient implements SnapshotDownloadClient {
-  private static final Logger LOG = LoggerFactory.getLogger(LogShippingClient.class);
-  private static final Duration CHUNK_TIMEOUT = Duration.ofSeconds(10);
+/** Makes the calls of a mirror to the LogShipping service of its upstreams. Thread-safe. */
+public final class LogShippingClient {
 
   /** The number of messages of a stream that are buffered while an earlier one is being applied. */
   private static final int BUFFERED_MESSAGES = 4;
 
   private final NodeChannels channels;
-  private final String nodeId;
+
   private final LongConsumer onLogBytes;
 
   /**
    * Creates a client.
    *
-   * @param nodeId the ID of the calling mirror
    * @param onLogBytes receives the size of each batch that has entries
    */
-  public LogShippingClient(NodeChannels channels, String nodeId, LongConsumer onLogBytes) {
+  public LogShippingClient(NodeChannels channels, LongConsumer onLogBytes) {
     this.channels = channels;
-    this.nodeId = nodeId;
+
     this.onLogBytes = onLogBytes;
   }
 
@@ -78,46 +67,6 @@ public final class LogShippingClient implements SnapshotDownloadClient {
   private Channel connect(String address) {
     channels.redial(address);
     return channels.to(address);
-  }
-
-  @Override
-  public Manifest open(String address, String groupId) throws IOException {
-    var request = OpenSnapshotRequest.newBuilder().setGroupId(groupId).setReaderId(nodeId).build();
-    try {
-      return SnapshotCodec.fromWire(
-          stub(address).withDeadlineAfter(SnapshotClient.OPEN_TIMEOUT).snapshotOpen(request));
-    } catch (StatusException e) {
-      throw SnapshotRpcErrorCodec.fromWire(e);
-    } catch (IllegalArgumentException e) {
-      throw new IOException("invalid snapshot manifest from " + address, e);
-    }
-  }
-
-  @Override
-  public ChunkStream read(String address, String snapshotId, String file, long offset) {
-    var request =
-        SnapshotReadRequest.newBuilder()
-            .setSnapshotId(snapshotId)
-            .setFile(file)
-            .setOffset(offset)
-            .build();
-    return new SnapshotClient.Stream(stub(address).snapshotRead(request), CHUNK_TIMEOUT);
-  }
-
-  @Override
-  public void close(String address, String snapshotId) {
-    try {
-      var _ =
-          stub(address)
-              .withDeadlineAfter(SnapshotClient.CLOSE_TIMEOUT)
-              .snapshotClose(SnapshotCloseRequest.newBuilder().setSnapshotId(snapshotId).build());
-    } catch (StatusException e) {
-      LOG.debug("could not close snapshot {} at {}", snapshotId, address, e);
-    }
-  }
-
-  private LogShippingGrpc.LogShippingBlockingV2Stub stub(String address) {
-    return LogShippingGrpc.newBlockingV2Stub(channels.to(address));
   }
 
   /** A stream of log entries. One thread receives from it, and any thread may send. */

@@ -82,12 +82,9 @@ public final class LogShipper implements AutoCloseable {
   /**
    * Retains the entries after the snapshot that is about to be created for a mirror.
    *
-   * @throws RequestException if the ID is invalid, or if this node cannot serve mirrors
+   * @throws RequestException if this node cannot serve mirrors
    */
   public void beginFullSync(String nodeId) {
-    if (!NODE_ID.matcher(nodeId).matches()) {
-      throw RequestException.invalid("reader_id must be 1 to 64 letters, digits and hyphens");
-    }
     Optional<String> refusal = upstream.refusal();
     if (refusal.isPresent()) {
       throw RequestException.unavailable(refusal.get());

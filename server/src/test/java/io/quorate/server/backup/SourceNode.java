@@ -10,6 +10,7 @@ import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.peer.ChunkStream;
 import io.quorate.server.peer.Manifest;
 import io.quorate.server.peer.SnapshotDownloadClient;
+import io.quorate.server.peer.SnapshotRequester;
 import io.quorate.server.replication.snapshot.EngineSnapshotFactory;
 import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.replication.snapshot.TransferConfig;
@@ -33,7 +34,7 @@ public final class SourceNode implements SnapshotDownloadClient, AutoCloseable {
   public static final String GROUP = "11111111-2222-3333-4444-555555555555";
 
   public final Map<Long, String> digests = new ConcurrentHashMap<>();
-  private final String id = SnapshotServer.idForBackup("job");
+  private final SnapshotRequester id = SnapshotRequester.newBackup();
   private final String groupId;
   private final long term;
   private final Engine engine;
@@ -81,8 +82,6 @@ public final class SourceNode implements SnapshotDownloadClient, AutoCloseable {
     engine = Engine.open(directory.resolve("state"), options);
     var origin =
         new SnapshotServer.Origin(
-            new EngineSnapshotFactory(
-                (target, member) -> engine.checkpoint(target), (into, member) -> List.of()),
             new EngineSnapshotFactory(
                 (target, member) -> engine.compactedCheckpoint(target),
                 (into, member) -> List.of()),

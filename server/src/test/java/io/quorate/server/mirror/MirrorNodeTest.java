@@ -24,7 +24,6 @@ import io.grpc.stub.MetadataUtils;
 import io.quorate.command.Entry;
 import io.quorate.proto.internal.v1.DelegatedCaller;
 import io.quorate.proto.internal.v1.LogEntry;
-import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.ShippedEntry;
 import io.quorate.proto.internal.v1.TailEnd;
 import io.quorate.proto.internal.v1.TailResponse;
@@ -40,6 +39,7 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.PromoteMirrorRequest;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.proto.v1.StepDownRequest;
 import io.quorate.proto.v1.WatchEvent;
 import io.quorate.proto.v1.WatchGrpc;
@@ -53,6 +53,7 @@ import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.ProgressListener;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.peer.BackupSnapshotDownloader;
+import io.quorate.server.peer.SnapshotRequester.Kind;
 import io.quorate.server.rpc.Dialer;
 import io.quorate.server.security.TlsNodeFiles;
 import io.quorate.store.DurableFiles;
@@ -518,10 +519,11 @@ class MirrorNodeTest {
         DelegatedCaller.newBuilder().setNode("root").build().toByteArray());
     assertUnauthenticated(kv.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(asNode)));
     var open = OpenSnapshotRequest.newBuilder().setGroupId(group).setReaderId("a").build();
-    assertEquals(
-        ErrorCode.UNAUTHENTICATED,
-        failure(() -> LogShippingGrpc.newBlockingStub(replica.channel()).snapshotOpen(open))
-            .getCode());
+    for (Kind kind : Kind.values()) {
+      var snapshots =
+          SnapshotsGrpc.newBlockingStub(replica.channel()).withInterceptors(kind.interceptor());
+      assertEquals(ErrorCode.UNAUTHENTICATED, failure(() -> snapshots.open(open)).getCode());
+    }
   }
 
   private static void assertUnauthenticated(KvGrpc.KvBlockingStub kv) {

@@ -11,6 +11,7 @@ import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.OpenSnapshotRequest;
 import io.quorate.proto.v1.SnapshotManifest;
+import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.server.grpc.GrpcServer;
 import io.quorate.server.rpc.GrpcErrorMapper;
@@ -38,6 +39,14 @@ final class ScriptedUpstream extends LogShippingGrpc.LogShippingImplBase impleme
   /** Opens the port, and returns its address. */
   String start() {
     server.add(this);
+    server.add(
+        new SnapshotsGrpc.SnapshotsImplBase() {
+          @Override
+          public void open(OpenSnapshotRequest request, StreamObserver<SnapshotManifest> reply) {
+            snapshotRequests.incrementAndGet();
+            super.open(request, reply);
+          }
+        });
     server.start();
     return "127.0.0.1:" + server.port();
   }
@@ -77,12 +86,6 @@ final class ScriptedUpstream extends LogShippingGrpc.LogShippingImplBase impleme
     statusRequests.incrementAndGet();
     reply.onNext(status);
     reply.onCompleted();
-  }
-
-  @Override
-  public void snapshotOpen(OpenSnapshotRequest request, StreamObserver<SnapshotManifest> reply) {
-    snapshotRequests.incrementAndGet();
-    super.snapshotOpen(request, reply);
   }
 
   @Override

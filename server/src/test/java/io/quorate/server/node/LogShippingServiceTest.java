@@ -12,14 +12,13 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.BlockingClientCall;
 import io.quorate.command.Limits;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
-import io.quorate.proto.internal.v1.NodeGrpc;
-import io.quorate.proto.internal.v1.SnapshotOpenRequest;
 import io.quorate.proto.internal.v1.TailProgress;
 import io.quorate.proto.internal.v1.TailReadIndexReply;
 import io.quorate.proto.internal.v1.TailReadIndexRequest;
 import io.quorate.proto.internal.v1.TailRequest;
 import io.quorate.proto.internal.v1.TailResponse;
 import io.quorate.proto.internal.v1.TailStart;
+import io.quorate.proto.v1.CloseSnapshotRequest;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ErrorCode;
@@ -28,9 +27,8 @@ import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.OpenSnapshotRequest;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Put;
-import io.quorate.proto.v1.SnapshotCloseRequest;
+import io.quorate.proto.v1.ReadSnapshotRequest;
 import io.quorate.proto.v1.SnapshotManifest;
-import io.quorate.proto.v1.SnapshotReadRequest;
 import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.TopologyNode;
@@ -41,6 +39,7 @@ import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.TlsMode;
+import io.quorate.server.peer.SnapshotRequester.Kind;
 import io.quorate.server.rpc.Dialer;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.security.TlsNodeFiles;
@@ -66,6 +65,12 @@ class LogShippingServiceTest {
   private record Member(Node node, ManagedChannel channel) {
     LogShippingGrpc.LogShippingBlockingStub shipping() {
       return LogShippingGrpc.newBlockingStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS);
+    }
+
+    SnapshotsGrpc.SnapshotsBlockingStub snapshots(Kind kind) {
+      return SnapshotsGrpc.newBlockingStub(channel)
+          .withInterceptors(kind.interceptor())
+          .withDeadlineAfter(30, TimeUnit.SECONDS);
     }
 
     ClusterStatus status() {
@@ -187,8 +192,8 @@ class LogShippingServiceTest {
         .build();
   }
 
-  private static SnapshotCloseRequest release(SnapshotManifest manifest) {
-    return SnapshotCloseRequest.newBuilder().setSnapshotId(manifest.getSnapshotId()).build();
+  private static CloseSnapshotRequest release(SnapshotManifest manifest) {
+    return CloseSnapshotRequest.newBuilder().setSnapshotId(manifest.getSnapshotId()).build();
   }
 
   private static RequestException failure(Executable call) {
@@ -197,8 +202,8 @@ class LogShippingServiceTest {
 
   /** Starts to follow a member at the position of a snapshot. */
   private Tail follow(Member member, String name) throws Exception {
-    SnapshotManifest snapshot = member.shipping().snapshotOpen(snapshotFor(name));
-    var _ = member.shipping().snapshotClose(release(snapshot));
+    SnapshotManifest snapshot = member.snapshots(Kind.MIRROR).open(snapshotFor(name));
+    var _ = member.snapshots(Kind.MIRROR).close(release(snapshot));
     return new Tail(member, name, snapshot.getTerm(), snapshot.getIndex());
   }
 
@@ -278,43 +283,36 @@ class LogShippingServiceTest {
 
   @Test
   void mirrorsShareOneSnapshotSlotAndCannotDisturbOtherReaders() {
-    var shipping = leader.shipping();
-    var backups = SnapshotsGrpc.newBlockingStub(leader.channel);
-    SnapshotManifest first = shipping.snapshotOpen(snapshotFor("first"));
-    var busy = failure(() -> shipping.snapshotOpen(snapshotFor("second"))).error();
+    var mirrors = leader.snapshots(Kind.MIRROR);
+    var backups = leader.snapshots(Kind.BACKUP);
+    SnapshotManifest first = mirrors.open(snapshotFor("first"));
+    var busy = failure(() -> mirrors.open(snapshotFor("second"))).error();
     assertEquals(ErrorCode.OVERLOADED, busy.getCode());
     assertTrue(busy.getRetryAfterMs() > 0);
     assertEquals(ErrorCode.REFUSED, failure(() -> backups.close(release(first))).error().getCode());
 
     var others = new ArrayList<>(List.of(backups.open(snapshotFor("job"))));
     for (String member : List.of("a", "b")) {
-      others.add(
-          NodeGrpc.newBlockingStub(leader.channel)
-              .snapshotOpen(
-                  SnapshotOpenRequest.newBuilder()
-                      .setGroupId(cluster.getGroupId())
-                      .setNodeId(member)
-                      .build()));
+      others.add(leader.snapshots(Kind.MEMBER).open(snapshotFor(member)));
     }
     for (SnapshotManifest other : others) {
       assertEquals(
-          ErrorCode.REFUSED,
-          failure(() -> shipping.snapshotClose(release(other))).error().getCode());
+          ErrorCode.REFUSED, failure(() -> mirrors.close(release(other))).error().getCode());
       assertEquals(ErrorCode.REFUSED, failure(() -> download(other)).error().getCode());
     }
 
     assertEquals(first.getFiles(0).getSizeBytes(), download(first));
-    var _ = shipping.snapshotClose(release(first));
-    var _ = shipping.snapshotClose(release(shipping.snapshotOpen(snapshotFor("second"))));
+    var _ = mirrors.close(release(first));
+    var _ = mirrors.close(release(mirrors.open(snapshotFor("second"))));
   }
 
   /** Downloads the first file of a snapshot from the leader, and returns its size. */
   private long download(SnapshotManifest snapshot) {
     var bytes = new AtomicLong();
     leader
-        .shipping()
-        .snapshotRead(
-            SnapshotReadRequest.newBuilder()
+        .snapshots(Kind.MIRROR)
+        .read(
+            ReadSnapshotRequest.newBuilder()
                 .setSnapshotId(snapshot.getSnapshotId())
                 .setFile(snapshot.getFiles(0).getName())
                 .build())
@@ -336,7 +334,7 @@ class LogShippingServiceTest {
       assertTrue(tail.next(TailResponse::hasEnd).getEnd().getMessage().contains("is a witness"));
     }
     assertTrue(
-        failure(() -> witness.shipping().snapshotOpen(snapshotFor("refused")))
+        failure(() -> witness.snapshots(Kind.MIRROR).open(snapshotFor("refused")))
             .error()
             .getMessage()
             .contains("is a witness"));

@@ -8,13 +8,16 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.ClientCall;
+import io.grpc.ClientInterceptors;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.TlsChannelCredentials;
+import io.grpc.stub.MetadataUtils;
 import io.quorate.proto.internal.v1.HelloRequest;
 import io.quorate.proto.internal.v1.Identity;
 import io.quorate.proto.internal.v1.JoinRequest;
@@ -22,11 +25,13 @@ import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PeerHello;
-import io.quorate.proto.internal.v1.SnapshotOpenRequest;
+import io.quorate.proto.v1.OpenSnapshotRequest;
+import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.config.TlsMode;
+import io.quorate.server.peer.SnapshotRequester.Kind;
 import io.quorate.server.rpc.Dialer;
 import io.quorate.server.security.SecurityLog;
 import io.quorate.server.security.TlsNodeFiles;
@@ -95,7 +100,10 @@ class PeerTlsTest {
     for (TlsMode dialerMode : TlsMode.values()) {
       TransportSecurity dialer = n2.security(dialerMode);
       if (dialerMode.dialsTls() ? mode.acceptsTls() : mode.acceptsPlaintext()) {
-        assertEquals(Status.OK, hello(dial(dialer, n1.address())));
+        ManagedChannel channel = dial(dialer, n1.address());
+        assertEquals(Status.OK, hello(channel));
+        assertMayDownload(Kind.MEMBER, channel);
+        assertMayDownload(Kind.MIRROR, channel);
       } else if (dialerMode.dialsTls()) {
         awaitFailure(dialer, n1.address(), "it does not use TLS");
         log.awaitMessage("it uses TLS, but tls.mode is disabled");
@@ -135,6 +143,39 @@ class PeerTlsTest {
       Status status = call(accepted, LogShippingGrpc.getTailMethod(), null);
       assertTrue(status.toString().contains("n1 is not serving"), status.toString());
     }
+  }
+
+  @Test
+  void aFullSyncRequiresTheCertificateOfItsKind() throws Exception {
+    listen(n1, TlsMode.REQUIRE);
+    ManagedChannel anonymous = connect(null);
+    ManagedChannel client = connect(ca.issueClient("admin", EXPIRY));
+    ManagedChannel mirror = connect(ca.issueMirror("n2", LOOPBACK, EXPIRY));
+    for (MethodDescriptor<?, ?> method : SnapshotsGrpc.getServiceDescriptor().getMethods()) {
+      for (Kind kind : List.of(Kind.MEMBER, Kind.MIRROR)) {
+        assertEquals(
+            Status.Code.UNAUTHENTICATED, call(as(kind, anonymous), method, null).getCode());
+        assertDenied("is a client certificate", call(as(kind, client), method, null));
+      }
+      assertDenied("is a mirror certificate", call(as(Kind.MEMBER, mirror), method, null));
+
+      // Every other claim is a backup, which needs a user.
+      var unknown = new Metadata();
+      unknown.put(
+          Metadata.Key.of("quorate-snapshot-reader", Metadata.ASCII_STRING_MARSHALLER), "MIRROR");
+      for (Channel backup :
+          List.of(
+              mirror,
+              ClientInterceptors.intercept(
+                  mirror, MetadataUtils.newAttachHeadersInterceptor(unknown)))) {
+        Status status = call(backup, method, null);
+        assertTrue(status.toString().contains("users and roles"), status.toString());
+      }
+    }
+    ManagedChannel node = connect(ca.issueNode("n2", LOOPBACK, EXPIRY));
+    assertMayDownload(Kind.MEMBER, node);
+    assertMayDownload(Kind.MIRROR, node);
+    assertMayDownload(Kind.MIRROR, mirror);
   }
 
   @Test
@@ -242,8 +283,8 @@ class PeerTlsTest {
     assertDenied(denied, call(n3, NodeGrpc.getJoinMethod(), join.build()));
     var link = PeerFrame.newBuilder().setHello(PeerHello.newBuilder().setFrom(id));
     assertDenied(denied, call(n3, NodeGrpc.getLinkMethod(), link.build()));
-    var open = SnapshotOpenRequest.newBuilder().setNodeId("witness-" + id);
-    assertDenied(denied, call(n3, NodeGrpc.getSnapshotOpenMethod(), open.build()));
+    var open = OpenSnapshotRequest.newBuilder().setReaderId(id).setWitness(true);
+    assertDenied(denied, call(as(Kind.MEMBER, n3), SnapshotsGrpc.getOpenMethod(), open.build()));
   }
 
   private Node listen(TlsNodeFiles files, TlsMode mode) throws IOException {
@@ -298,6 +339,20 @@ class PeerTlsTest {
             failure -> failure.contains(reason));
   }
 
+  private static Channel as(Kind kind, Channel channel) {
+    return ClientInterceptors.intercept(channel, kind.interceptor());
+  }
+
+  /** Asserts that a call passes the access check, and so reaches the validation of its request. */
+  private static void assertMayDownload(Kind kind, Channel channel) throws Exception {
+    Status status =
+        call(
+            as(kind, channel),
+            SnapshotsGrpc.getOpenMethod(),
+            OpenSnapshotRequest.getDefaultInstance());
+    assertTrue(status.toString().contains("reader_id must be"), status.toString());
+  }
+
   private static void assertDenied(String reason, Status status) {
     assertEquals(Status.Code.PERMISSION_DENIED, status.getCode(), status.toString());
     assertTrue(status.toString().contains(reason), status.toString());
@@ -314,7 +369,7 @@ class PeerTlsTest {
   }
 
   private static <Q, R> Status call(
-      ManagedChannel channel, MethodDescriptor<Q, R> method, @Nullable Q request) throws Exception {
+      Channel channel, MethodDescriptor<Q, R> method, @Nullable Q request) throws Exception {
     var closed = new CompletableFuture<Status>();
     ClientCall<Q, R> call = channel.newCall(method, CallOptions.DEFAULT);
     call.start(

@@ -10,6 +10,7 @@ import io.quorate.engine.StateView;
 import io.quorate.server.cluster.MemberCache;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.peer.SnapshotClient;
+import io.quorate.server.peer.SnapshotRequester;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
@@ -20,7 +21,6 @@ import io.quorate.server.ratis.log.OfflineLogEditor;
 import io.quorate.server.replication.promotion.PromotionParticipant;
 import io.quorate.server.replication.snapshot.SnapshotFetcher;
 import io.quorate.server.replication.snapshot.SnapshotInstaller;
-import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.replication.snapshot.StagedSnapshot;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.datadir.GroupDirectory;
@@ -33,7 +33,6 @@ import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -59,7 +58,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class EpochMigration {
   private static final Logger LOG = LoggerFactory.getLogger(EpochMigration.class);
-  private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(10);
 
   private EpochMigration() {}
 
@@ -256,9 +254,7 @@ public final class EpochMigration {
             new SnapshotFetcher(
                 groupDirectory.root(),
                 new SnapshotClient(
-                    node.members(),
-                    () -> SnapshotServer.readerId(node.directory().nodeId(), witness),
-                    SNAPSHOT_TIMEOUT),
+                    node.members(), SnapshotRequester.member(node.directory().nodeId(), witness)),
                 node.transfer(),
                 node.snapshotBytesReceived()));
     List<String> others =

@@ -22,6 +22,7 @@ import io.quorate.server.metrics.Metrics;
 import io.quorate.server.peer.PeerConnectionManager;
 import io.quorate.server.peer.PeerRequestDispatcher;
 import io.quorate.server.peer.SnapshotClient;
+import io.quorate.server.peer.SnapshotRequester;
 import io.quorate.server.raft.AutoFailoverCommitPolicy;
 import io.quorate.server.raft.CommitPolicySelector;
 import io.quorate.server.raft.ElectionPriority;
@@ -33,7 +34,6 @@ import io.quorate.server.ratis.PeerAddressRegistry;
 import io.quorate.server.ratis.RaftMemberSupervisor;
 import io.quorate.server.ratis.RatisGroup;
 import io.quorate.server.replication.snapshot.SnapshotFetcher;
-import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.request.write.EarlyAckPolicy;
 import io.quorate.server.request.write.Proposer;
 import io.quorate.server.rpc.Dialer;
@@ -60,8 +60,6 @@ import org.slf4j.LoggerFactory;
  */
 final class GroupCoreComponents {
   static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(5);
-
-  private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(10);
 
   /**
    * How far a new epoch starts above the highest revision that the leader knows. If the leader's
@@ -123,8 +121,7 @@ final class GroupCoreComponents {
     state.observeWith(engine -> node.policies().onApplied(engine.applied(), engine.authPolicy()));
     this.witness = directory.isWitness(config.get(NodeSettings.ROLE) == IntendedRole.WITNESS);
     SnapshotClient client =
-        new SnapshotClient(
-            node.members(), () -> SnapshotServer.readerId(nodeId, witness), SNAPSHOT_TIMEOUT);
+        new SnapshotClient(node.members(), SnapshotRequester.member(nodeId, witness));
     this.fetcher =
         resources.add(
             new SnapshotFetcher(

@@ -1,6 +1,5 @@
 package io.quorate.server.node.group;
 
-import io.quorate.engine.Engine;
 import io.quorate.proto.internal.v1.MinMatchIndex;
 import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.proto.v1.NodeStatus;
@@ -12,8 +11,8 @@ import io.quorate.server.ratis.log.LogRetention;
 import io.quorate.server.ratis.log.LogRetentionByCount;
 import io.quorate.server.ratis.log.RaftLogDiskUsage;
 import io.quorate.server.replication.monitor.MinMatchIndexTracker;
+import io.quorate.server.replication.snapshot.EngineSnapshotFactory;
 import io.quorate.server.replication.snapshot.FullSyncRetention;
-import io.quorate.server.replication.snapshot.LocalSnapshotProvider;
 import io.quorate.server.replication.snapshot.SnapshotInstaller;
 import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.replication.snapshot.StagedSnapshot;
@@ -60,11 +59,10 @@ final class GroupStorage {
             () ->
                 core.isDiskFull() ? retention.forFullDisk() : retention.plusBytes(extraLogBytes()),
             minMatchIndex::index);
-    LocalSnapshotProvider snapshots = new LocalSnapshotProvider(core.state, indexes, core.witness);
+
     this.snapshots =
         new SnapshotServer.Origin(
-            snapshots.factory(Engine::checkpoint),
-            snapshots.factory(Engine::compactedCheckpoint),
+            EngineSnapshotFactory.of(core.state, indexes, core.witness),
             () -> core.replicator.log().startIndex() - 1,
             fullSyncs);
 

@@ -21,7 +21,7 @@ final class ChunkReader implements ChunkStream {
   private final FileChannel channel;
   private final ManifestFile file;
   private final int chunkBytes;
-  private final RateLimiter rateLimiter;
+  private final Throttle throttle;
   private final IntConsumer onSent;
   private final Runnable onClose;
   private long offset;
@@ -31,7 +31,7 @@ final class ChunkReader implements ChunkStream {
       ManifestFile file,
       long offset,
       int chunkBytes,
-      RateLimiter rateLimiter,
+      Throttle throttle,
       IntConsumer onSent,
       Runnable onClose)
       throws IOException {
@@ -39,7 +39,7 @@ final class ChunkReader implements ChunkStream {
     this.file = file;
     this.offset = offset;
     this.chunkBytes = chunkBytes;
-    this.rateLimiter = rateLimiter;
+    this.throttle = throttle;
     this.onSent = onSent;
     this.onClose = onClose;
   }
@@ -50,7 +50,7 @@ final class ChunkReader implements ChunkStream {
       return Optional.empty();
     }
     int length = (int) Math.min(chunkBytes, file.sizeBytes() - offset);
-    rateLimiter.await(length);
+    throttle.acquire(length);
     ByteBuffer data = ByteBuffer.allocate(length);
     while (data.hasRemaining()) {
       if (channel.read(data, offset + data.position()) < 0) {

@@ -1,6 +1,11 @@
 package io.quorate.server.replication.snapshot;
 
+import io.quorate.engine.Engine;
+import io.quorate.server.api.RequestException;
 import io.quorate.server.peer.ManifestFile;
+import io.quorate.server.peer.SnapshotRequester;
+import io.quorate.server.storage.index.SearchIndexes;
+import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.Keyspace;
 import java.io.IOException;
@@ -8,53 +13,78 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Prepares the storage engine's snapshots for transfer to another node. The transferred files
- * include the engine's own manifest, so that the receiver can open the directory as an ordinary
- * snapshot.
+ * Creates snapshots from RocksDB checkpoints. The files include the engine's own manifest, so that
+ * the receiver can open the directory as a {@link Checkpoint}.
  */
 public final class EngineSnapshotFactory implements SnapshotFactory {
   private static final Logger LOG = LoggerFactory.getLogger(EngineSnapshotFactory.class);
 
-  private final BiFunction<Path, String, Checkpoint> createCheckpoint;
-  private final BiFunction<Path, String, List<List<Path>>> indexes;
+  private final BiFunction<Path, SnapshotRequester, Checkpoint> createCheckpoint;
+  private final BiFunction<Path, SnapshotRequester, List<List<Path>>> indexes;
 
   /**
    * Creates a factory.
    *
-   * @param createCheckpoint creates a snapshot of the current state in a new directory, for the
-   *     node with the given ID; typically {@code Engine::snapshot}
+   * @param createCheckpoint writes the current state into a new directory
    * @param indexes links the search index files that the node needs into the same directory, and
    *     returns the links grouped by index
    */
   public EngineSnapshotFactory(
-      BiFunction<Path, String, Checkpoint> createCheckpoint,
-      BiFunction<Path, String, List<List<Path>>> indexes) {
+      BiFunction<Path, SnapshotRequester, Checkpoint> createCheckpoint,
+      BiFunction<Path, SnapshotRequester, List<List<Path>>> indexes) {
     this.createCheckpoint = createCheckpoint;
     this.indexes = indexes;
   }
 
+  /**
+   * Returns the factory for a node's state. A snapshot for a witness contains no user data. One for
+   * a backup is compacted, so that successive backups share most of their files.
+   *
+   * @param witness whether this node is a witness, and therefore can serve only other witnesses
+   */
+  public static SnapshotFactory of(LocalState state, SearchIndexes indexes, boolean witness) {
+    return new EngineSnapshotFactory(
+        (target, requester) ->
+            Optional.of(state)
+                .filter(local -> local.haltReason() == null && (!witness || requester.witness()))
+                .flatMap(local -> local.query(engine -> checkpoint(engine, target, requester)))
+                .orElseThrow(
+                    () -> RequestException.unavailable("this node cannot provide a snapshot now")),
+        (directory, requester) -> requester.witness() ? List.of() : indexes.link(directory));
+  }
+
+  private static Checkpoint checkpoint(Engine engine, Path target, SnapshotRequester requester) {
+    if (requester.witness()) {
+      return engine.checkpointWithoutData(target);
+    }
+    return requester.kind() == SnapshotRequester.Kind.BACKUP
+        ? engine.compactedCheckpoint(target)
+        : engine.checkpoint(target);
+  }
+
   @Override
-  public Contents create(Path directory, String member) throws IOException {
-    Checkpoint snapshot = createCheckpoint.apply(directory, member);
+  public Contents create(Path directory, SnapshotRequester requester) throws IOException {
+    Checkpoint checkpoint = createCheckpoint.apply(directory, requester);
     List<ManifestFile> files = new ArrayList<>();
     // Send the storage engine's manifest first, so that the receiver learns early whether it can
     // use the remaining files.
     files.add(describe(directory.resolve(Checkpoint.MANIFEST)));
-    for (Checkpoint.CheckpointFile file : snapshot.files()) {
+    for (Checkpoint.CheckpointFile file : checkpoint.files()) {
       files.add(new ManifestFile(file.name(), file.sizeBytes(), file.crc32c()));
     }
-    return new Contents(Keyspace.FORMAT, snapshot.applied(), files);
+    return new Contents(Keyspace.FORMAT, checkpoint.applied(), files);
   }
 
   @Override
-  public List<ManifestFile> addIndexes(Path directory, String member) {
+  public List<ManifestFile> addIndexes(Path directory, SnapshotRequester requester) {
     List<ManifestFile> files = new ArrayList<>();
-    for (List<Path> index : indexes.apply(directory, member)) {
+    for (List<Path> index : indexes.apply(directory, requester)) {
       try {
         files.addAll(describeAll(index));
       } catch (IOException e) {

@@ -3,6 +3,7 @@ package io.quorate.server.replication.snapshot;
 import io.quorate.command.TermIndex;
 import io.quorate.server.peer.Manifest;
 import io.quorate.server.peer.ManifestFile;
+import io.quorate.server.peer.SnapshotRequester;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -14,17 +15,14 @@ public interface SnapshotFactory {
    * Creates the directory and writes a snapshot of immutable files into it. Blocks while the state
    * is flushed and read once in full. Throws a {@code RequestException} if the node has no state to
    * send.
-   *
-   * @param member the ID of the node that requested the snapshot
    */
-  Contents create(Path directory, String member) throws IOException;
+  Contents create(Path directory, SnapshotRequester requester) throws IOException;
 
   /**
    * Adds search index files to the snapshot, so that the receiver does not have to rebuild the
-   * indexes. The files are optional, and receivers that run an older Quorate release ignore them.
-   * Unreadable indexes are skipped.
+   * indexes. Unreadable indexes are skipped.
    */
-  default List<ManifestFile> addIndexes(Path directory, String member) {
+  default List<ManifestFile> addIndexes(Path directory, SnapshotRequester requester) {
     return List.of();
   }
 

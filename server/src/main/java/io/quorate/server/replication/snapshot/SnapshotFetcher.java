@@ -52,6 +52,7 @@ public final class SnapshotFetcher implements AutoCloseable {
   private final SnapshotDownloadClient source;
   private final TransferConfig config;
   private final LocalFiles localFiles;
+  private final Throttle throttle;
   private final UsableSpace usableSpace;
   private final Backoff backoff;
 
@@ -114,21 +115,25 @@ public final class SnapshotFetcher implements AutoCloseable {
         source,
         config,
         (file, target) -> {},
+        Throttle.NONE,
         UsableSpace.of(Files.createDirectories(directory)),
         downloadedBytes);
   }
 
+  /** Creates a fetcher for a backup, which has some of the files already. */
   public SnapshotFetcher(
       Path groupDirectory,
       SnapshotDownloadClient source,
       TransferConfig config,
-      LocalFiles localFiles)
+      LocalFiles localFiles,
+      Throttle throttle)
       throws IOException {
     this(
         groupDirectory,
         source,
         config,
         localFiles,
+        throttle,
         UsableSpace.of(Files.createDirectories(groupDirectory)),
         new LongAdder());
   }
@@ -138,6 +143,7 @@ public final class SnapshotFetcher implements AutoCloseable {
       SnapshotDownloadClient source,
       TransferConfig config,
       LocalFiles localFiles,
+      Throttle throttle,
       UsableSpace usableSpace,
       LongAdder downloadedBytes)
       throws IOException {
@@ -146,6 +152,7 @@ public final class SnapshotFetcher implements AutoCloseable {
     this.source = source;
     this.config = config;
     this.localFiles = localFiles;
+    this.throttle = throttle;
     this.usableSpace = usableSpace;
     this.backoff = new Backoff(config.minBackoff(), config.maxBackoff());
     DurableFiles.createDirectories(root);
@@ -359,6 +366,7 @@ public final class SnapshotFetcher implements AutoCloseable {
     bytesFromNetwork += bytes;
     downloadedBytes.add(bytes);
     bytesReceived.addAndGet(bytes);
+    throttle.acquire(bytes);
   }
 
   /**

@@ -5,6 +5,8 @@ import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.peer.ChunkStream;
 import io.quorate.server.peer.Manifest;
 import io.quorate.server.peer.ManifestFile;
+import io.quorate.server.peer.SnapshotRequester;
+import io.quorate.server.peer.SnapshotRequester.Kind;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,23 +39,6 @@ public final class SnapshotServer implements AutoCloseable {
   private static final int RETRY_AFTER_MS = 5_000;
 
   /**
-   * The prefix of the reader ID that a backup job sends when it requests a snapshot. Only one
-   * backup at a time may hold a snapshot, and that snapshot does not count toward the limit for
-   * members.
-   */
-  private static final String BACKUP_ID_PREFIX = "backup-";
-
-  /**
-   * The prefix of the reader ID that a witness (a voter without data) sends when it requests a
-   * snapshot. The prefix tells the sender to omit the data. The sender cannot use its member
-   * registry for this, because the registry may be out of date.
-   */
-  private static final String WITNESS_ID_PREFIX = "witness-";
-
-  /** The prefix of a mirror's reader ID. Like backups, mirrors have a slot of their own. */
-  private static final String MIRROR_ID_PREFIX = "mirror-";
-
-  /**
    * The time without a read after which a backup job or a mirror is assumed to have died, so that
    * another one may take its slot. A running download reads continuously.
    */
@@ -79,14 +64,14 @@ public final class SnapshotServer implements AutoCloseable {
     }
   }
 
-  /** A mirror's download of the snapshot at a log index. */
-  public record MirrorDownload(String nodeId, long index) {}
+  /** A download of the snapshot at a log index. */
+  public record Download(String requesterId, long index) {}
 
   private final Path root;
   private final Function<String, Optional<Origin>> groups;
   private final TransferConfig config;
   private final LongSupplier nanoTime;
-  private final RateLimiter rateLimiter;
+  private final Throttle throttle;
   private final Slots members;
   private final Slots backups = new Slots(MAX_SINGLE_READER_STREAMS);
   private final Slots mirrors = new Slots(MAX_SINGLE_READER_STREAMS);
@@ -107,25 +92,16 @@ public final class SnapshotServer implements AutoCloseable {
    * The source of snapshots for an open group. Reopening the group creates a new instance, because
    * the tail of its log may have been rolled back.
    *
-   * @param backupFactory the factory for backups, whose successive snapshots share most of their
-   *     files
    * @param minimumIndex supplies the lowest snapshot index from which this node's log can continue,
    *     which is the first log index minus 1
    * @param fullSyncs receives the progress of downloads by members
    */
   public record Origin(
-      SnapshotFactory factory,
-      SnapshotFactory backupFactory,
-      LongSupplier minimumIndex,
-      FullSyncRetention fullSyncs) {
-    /** Creates an origin whose log is not retained for full syncs. */
-    public Origin(
-        SnapshotFactory factory, SnapshotFactory backupFactory, LongSupplier minimumIndex) {
-      this(factory, backupFactory, minimumIndex, new FullSyncRetention(System::nanoTime));
-    }
+      SnapshotFactory factory, LongSupplier minimumIndex, FullSyncRetention fullSyncs) {
 
-    Origin(SnapshotFactory factory, LongSupplier minimumIndex) {
-      this(factory, factory, minimumIndex);
+    /** Creates an origin whose log is not retained for full syncs. */
+    public Origin(SnapshotFactory factory, LongSupplier minimumIndex) {
+      this(factory, minimumIndex, new FullSyncRetention(System::nanoTime));
     }
   }
 
@@ -152,7 +128,7 @@ public final class SnapshotServer implements AutoCloseable {
     this.groups = groups;
     this.config = config;
     this.nanoTime = nanoTime;
-    this.rateLimiter = new RateLimiter(config.bytesPerSecond());
+    this.throttle = Throttle.withoutBursts(config.bytesPerSecond());
     this.members = new Slots(config.streams());
     DurableFiles.deleteTree(root);
     Files.createDirectories(root);
@@ -161,60 +137,18 @@ public final class SnapshotServer implements AutoCloseable {
   }
 
   /**
-   * Returns the reader ID of a backup job, which cannot collide with a member's ID.
-   *
-   * @param job a random ID that the job chose
+   * Returns the download of a snapshot, or empty if the snapshot does not exist. Throws {@code
+   * REFUSED} if it belongs to another kind of requester.
    */
-  public static String idForBackup(String job) {
-    return BACKUP_ID_PREFIX + job;
-  }
-
-  /** Returns the reader ID of a mirror, which cannot collide with a member's ID. */
-  public static String idForMirror(String nodeId) {
-    return MIRROR_ID_PREFIX + nodeId;
-  }
-
-  /** Returns whether a snapshot is retained for a member or a mirror, rather than for a backup. */
-  public boolean isRetainedForFullSync(String id) {
-    RetainedSnapshot snapshot = retained.get(id);
-    return snapshot != null && !isForBackup(snapshot.nodeId);
-  }
-
-  /**
-   * Returns the mirror for which a snapshot is retained, or empty if the snapshot does not exist.
-   * Throws {@code REFUSED} if it belongs to a member or a backup.
-   */
-  public Optional<MirrorDownload> findForMirror(String id) {
+  public Optional<Download> find(String id, Kind kind) {
     RetainedSnapshot snapshot = retained.get(id);
     if (snapshot == null) {
       return Optional.empty();
     }
-    if (!snapshot.nodeId.startsWith(MIRROR_ID_PREFIX)) {
-      throw RequestException.refused("snapshot " + id + " does not belong to a mirror");
+    if (snapshot.requester.kind() != kind) {
+      throw RequestException.refused("snapshot %s does not belong to a %s".formatted(id, kind));
     }
-    return Optional.of(
-        new MirrorDownload(
-            snapshot.nodeId.substring(MIRROR_ID_PREFIX.length()),
-            snapshot.manifest.position().index()));
-  }
-
-  /**
-   * Returns the ID that a member sends when it requests a snapshot. For a witness (a voter without
-   * data), the ID has a prefix that tells the sender to omit the data.
-   */
-  public static String readerId(String nodeId, boolean witness) {
-    return witness ? WITNESS_ID_PREFIX + nodeId : nodeId;
-  }
-
-  /** Returns the node ID within the result of {@link #readerId}. */
-  public static String nodeIdOf(String readerId) {
-    return readerId.startsWith(WITNESS_ID_PREFIX)
-        ? readerId.substring(WITNESS_ID_PREFIX.length())
-        : readerId;
-  }
-
-  public static boolean isForWitness(String id) {
-    return id.startsWith(WITNESS_ID_PREFIX);
+    return Optional.of(new Download(snapshot.requester.id(), snapshot.manifest.position().index()));
   }
 
   /**
@@ -223,17 +157,13 @@ public final class SnapshotServer implements AutoCloseable {
    * OVERLOADED} if too many snapshots are retained, and {@code REFUSED} if the Raft group is not
    * open on this node.
    */
-  public Manifest open(String group, String nodeId) throws IOException {
-    synchronized (slotsOf(nodeId)) {
-      return findOrCreate(group, nodeId);
+  public Manifest open(String group, SnapshotRequester requester) throws IOException {
+    synchronized (slotsOf(requester)) {
+      return findOrCreate(group, requester);
     }
   }
 
-  private static boolean isForBackup(String nodeId) {
-    return nodeId.startsWith(BACKUP_ID_PREFIX);
-  }
-
-  private Manifest findOrCreate(String group, String nodeId) throws IOException {
+  private Manifest findOrCreate(String group, SnapshotRequester requester) throws IOException {
     if (closed) {
       throw RequestException.unavailable("this node is shutting down");
     }
@@ -247,13 +177,13 @@ public final class SnapshotServer implements AutoCloseable {
                             + group
                             + ", which is not open on this node"));
     Optional<RetainedSnapshot> previous =
-        retained.values().stream().filter(snapshot -> snapshot.isFor(group, nodeId)).findFirst();
+        retained.values().stream().filter(snapshot -> snapshot.isFor(group, requester)).findFirst();
     if (previous.isPresent()) {
       RetainedSnapshot snapshot = previous.get();
       if (snapshot.isValidFor(origin)) {
         // A mirror that keeps retrying without reading, such as one whose disk is too small, must
         // not keep the only slot from the other mirrors.
-        if (!nodeId.startsWith(MIRROR_ID_PREFIX)) {
+        if (requester.kind() != Kind.MIRROR) {
           snapshot.markUsed(nanoTime.getAsLong());
         }
         return snapshot.manifest;
@@ -263,33 +193,36 @@ public final class SnapshotServer implements AutoCloseable {
     // Delete the requester's previous snapshot, because a node downloads only one at a time. Also
     // delete the snapshots of Raft groups that have been closed.
     for (RetainedSnapshot other : List.copyOf(retained.values())) {
-      if (other.nodeId.equals(nodeId) || groups.apply(other.groupId).isEmpty()) {
+      if (other.requester.equals(requester) || groups.apply(other.groupId).isEmpty()) {
         close(other.manifest.id());
       }
     }
-    if (isForBackup(nodeId)) {
-      requireUnused(backups, "another backup is being copied from this node");
-      return create(group, origin, origin.backupFactory(), nodeId);
+    switch (requester.kind()) {
+      case BACKUP -> requireUnused(backups, "another backup is being copied from this node");
+      case MIRROR ->
+          requireUnused(mirrors, "another mirror is downloading a snapshot from this node");
+      case MEMBER -> {
+        int transfers = retainedFor(members).size();
+        if (transfers >= config.snapshots()) {
+          throw RequestException.overloaded(
+              RETRY_AFTER_MS, "%d snapshot transfers are already in progress".formatted(transfers));
+        }
+      }
     }
-    if (nodeId.startsWith(MIRROR_ID_PREFIX)) {
-      requireUnused(mirrors, "another mirror is downloading a snapshot from this node");
-      return create(group, origin, origin.factory(), nodeId);
-    }
-    int transfers = retainedFor(members).size();
-    if (transfers >= config.snapshots()) {
-      throw RequestException.overloaded(
-          RETRY_AFTER_MS, "%d snapshot transfers are already in progress".formatted(transfers));
-    }
-    return create(group, origin, origin.factory(), nodeId);
+    return create(group, origin, requester);
   }
 
-  private Slots slotsOf(String nodeId) {
-    return isForBackup(nodeId) ? backups : nodeId.startsWith(MIRROR_ID_PREFIX) ? mirrors : members;
+  private Slots slotsOf(SnapshotRequester requester) {
+    return switch (requester.kind()) {
+      case MEMBER -> members;
+      case MIRROR -> mirrors;
+      case BACKUP -> backups;
+    };
   }
 
   private List<RetainedSnapshot> retainedFor(Slots slots) {
     return retained.values().stream()
-        .filter(snapshot -> slotsOf(snapshot.nodeId).equals(slots))
+        .filter(snapshot -> slotsOf(snapshot.requester).equals(slots))
         .toList();
   }
 
@@ -302,25 +235,26 @@ public final class SnapshotServer implements AutoCloseable {
     }
   }
 
-  private Manifest create(String group, Origin origin, SnapshotFactory factory, String nodeId)
+  private Manifest create(String group, Origin origin, SnapshotRequester requester)
       throws IOException {
     String id = UUID.randomUUID().toString();
     Path directory = root.resolve(id);
     try {
-      SnapshotFactory.Contents contents = factory.create(directory, nodeId);
+      SnapshotFactory.Contents contents = origin.factory().create(directory, requester);
       var files = new ArrayList<>(contents.files());
-      if (!isForBackup(nodeId)) {
-        files.addAll(factory.addIndexes(directory, nodeId));
+      if (requester.kind() != Kind.BACKUP) {
+        files.addAll(origin.factory().addIndexes(directory, requester));
       }
       Manifest manifest = new Manifest(id, contents.format(), contents.position(), files);
       retained.put(
           id,
-          new RetainedSnapshot(group, nodeId, manifest, directory, origin, nanoTime.getAsLong()));
+          new RetainedSnapshot(
+              group, requester, manifest, directory, origin, nanoTime.getAsLong()));
       LOG.info(
-          "created snapshot {} at {} for node {}: {} files, {} bytes",
+          "created snapshot {} at {} for {}: {} files, {} bytes",
           id,
           manifest.position(),
-          nodeId,
+          requester,
           manifest.files().size(),
           manifest.totalBytes());
       return manifest;
@@ -354,7 +288,7 @@ public final class SnapshotServer implements AutoCloseable {
           "%s has %d bytes, but offset %d was requested"
               .formatted(file, found.sizeBytes(), offset));
     }
-    Slots slots = slotsOf(snapshot.nodeId);
+    Slots slots = slotsOf(snapshot.requester);
     Semaphore permits = slots.streams;
     if (!permits.tryAcquire()) {
       throw RequestException.overloaded(
@@ -366,7 +300,7 @@ public final class SnapshotServer implements AutoCloseable {
           found,
           offset,
           config.sentChunkBytes(),
-          rateLimiter,
+          throttle,
           sent -> {
             snapshot.markUsed(nanoTime.getAsLong());
             if (slots.equals(members)) {
@@ -395,9 +329,9 @@ public final class SnapshotServer implements AutoCloseable {
     for (RetainedSnapshot snapshot : List.copyOf(retained.values())) {
       if (snapshot.idleNanos(now) >= config.idleTimeout().toNanos()) {
         LOG.info(
-            "deleting snapshot {} of node {}: not read for {}",
+            "deleting snapshot {} of {}: not read for {}",
             snapshot.manifest.id(),
-            snapshot.nodeId,
+            snapshot.requester,
             config.idleTimeout());
         close(snapshot.manifest.id());
       }
@@ -432,6 +366,60 @@ public final class SnapshotServer implements AutoCloseable {
       DurableFiles.deleteTree(directory);
     } catch (IOException e) {
       LOG.warn("could not delete {}", directory, e);
+    }
+  }
+
+  /** A snapshot that the sender retains on disk for the node that requested it. */
+  private static final class RetainedSnapshot {
+    final String groupId;
+    final SnapshotRequester requester;
+    final Manifest manifest;
+    final Path directory;
+    private final Origin origin;
+    private final long totalBytes;
+    private volatile long usedAt;
+
+    RetainedSnapshot(
+        String groupId,
+        SnapshotRequester requester,
+        Manifest manifest,
+        Path directory,
+        Origin origin,
+        long now) {
+      this.groupId = groupId;
+      this.requester = requester;
+      this.manifest = manifest;
+      this.directory = directory;
+      this.origin = origin;
+      this.totalBytes = manifest.totalBytes();
+      this.usedAt = now;
+    }
+
+    boolean isFor(String group, SnapshotRequester other) {
+      return groupId.equals(group) && requester.equals(other);
+    }
+
+    /**
+     * Returns whether this snapshot can still be offered. This requires that the Raft group has not
+     * been reopened since the snapshot was created, and that the log still contains all entries
+     * after it.
+     */
+    boolean isValidFor(Origin current) {
+      return origin.equals(current)
+          && manifest.position().index() >= current.minimumIndex().getAsLong();
+    }
+
+    /** Keeps the log entries that follow this snapshot from being purged. */
+    void retainLog() {
+      origin.fullSyncs().onProgress(manifest.position().index(), totalBytes);
+    }
+
+    void markUsed(long now) {
+      usedAt = now;
+    }
+
+    long idleNanos(long now) {
+      return now - usedAt;
     }
   }
 }

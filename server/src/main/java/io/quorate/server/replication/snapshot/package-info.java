@@ -19,7 +19,7 @@
  *
  * <p>One fetch runs at a time, on a dedicated daemon thread. The sender's methods block and must be
  * called on threads that are allowed to block. This package does not depend on gRPC; {@code
- * SnapshotClient} and {@code SnapshotEndpoints} adapt it to the network.
+ * SnapshotClient} and {@code SnapshotService} adapt it to the network.
  */
 @NullMarked
 package io.quorate.server.replication.snapshot;

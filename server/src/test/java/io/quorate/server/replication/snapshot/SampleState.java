@@ -2,6 +2,7 @@ package io.quorate.server.replication.snapshot;
 
 import io.quorate.command.TermIndex;
 import io.quorate.server.peer.ManifestFile;
+import io.quorate.server.peer.SnapshotRequester;
 import io.quorate.store.Keyspace;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -45,7 +46,7 @@ final class SampleState implements SnapshotFactory {
   }
 
   @Override
-  public Contents create(Path directory, String member) throws IOException {
+  public Contents create(Path directory, SnapshotRequester requester) throws IOException {
     Files.createDirectories(directory);
     List<ManifestFile> files = new ArrayList<>();
     files.add(write(directory, "CURRENT", 16));
@@ -57,7 +58,7 @@ final class SampleState implements SnapshotFactory {
   }
 
   @Override
-  public List<ManifestFile> addIndexes(Path directory, String member) {
+  public List<ManifestFile> addIndexes(Path directory, SnapshotRequester requester) {
     try {
       return indexBytes == 0
           ? List.of()

@@ -4,21 +4,16 @@ import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
-import io.grpc.stub.StreamObserver;
-import io.quorate.proto.internal.v1.NodeGrpc;
-import io.quorate.proto.internal.v1.SnapshotOpenRequest;
-import io.quorate.proto.v1.SnapshotChunk;
-import io.quorate.proto.v1.SnapshotCloseReply;
-import io.quorate.proto.v1.SnapshotCloseRequest;
-import io.quorate.proto.v1.SnapshotManifest;
-import io.quorate.proto.v1.SnapshotReadRequest;
-import io.quorate.server.grpc.SnapshotEndpoints;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.grpc.SnapshotService;
 import io.quorate.server.peer.SnapshotClient;
+import io.quorate.server.peer.SnapshotRequester;
+import io.quorate.server.rpc.GrpcErrorMapper;
+import io.quorate.server.security.PeerVerifier;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -38,7 +33,7 @@ final class SendingNode implements AutoCloseable {
   private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
   final AtomicLong minimumIndex = new AtomicLong();
   private SnapshotServer snapshots;
-  private SnapshotEndpoints endpoints;
+  private SnapshotService service;
   private Server server;
   private int port;
 
@@ -47,7 +42,7 @@ final class SendingNode implements AutoCloseable {
     this.factory = factory;
     this.config = config;
     this.snapshots = newSnapshots();
-    this.endpoints = new SnapshotEndpoints(snapshots);
+    this.service = newService(snapshots, true);
     this.server = listen();
   }
 
@@ -57,10 +52,22 @@ final class SendingNode implements AutoCloseable {
         data, group -> Optional.of(origin).filter(own -> group.equals(GROUP)), config);
   }
 
+  /** Returns a service without TLS that cannot ship its log to mirrors. */
+  static SnapshotService newService(SnapshotServer snapshots, boolean isMember) {
+    return new SnapshotService(
+        snapshots,
+        () -> {
+          throw RequestException.unavailable("no log");
+        },
+        isMember,
+        PeerVerifier.plaintext(),
+        new GrpcErrorMapper("sender"));
+  }
+
   private Server listen() throws IOException {
     Server listening =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
-            .addService(new Service(endpoints))
+            .addService(service)
             .build()
             .start();
     port = listening.getPort();
@@ -81,8 +88,7 @@ final class SendingNode implements AutoCloseable {
             channels.computeIfAbsent(
                 address + nodeId,
                 key -> NettyChannelBuilder.forTarget(address).usePlaintext().build()),
-        () -> nodeId,
-        Duration.ofSeconds(10));
+        SnapshotRequester.member(nodeId, false));
   }
 
   /** Resets all connections, and then accepts new ones at the same address. */
@@ -99,10 +105,10 @@ final class SendingNode implements AutoCloseable {
   void restart() throws IOException {
     server.shutdownNow();
     await();
-    endpoints.close();
+    service.close();
     snapshots.close();
     snapshots = newSnapshots();
-    endpoints = new SnapshotEndpoints(snapshots);
+    service = newService(snapshots, true);
     server = listen();
   }
 
@@ -121,31 +127,7 @@ final class SendingNode implements AutoCloseable {
     channels.values().forEach(ManagedChannel::shutdownNow);
     server.shutdownNow();
     await();
-    endpoints.close();
+    service.close();
     snapshots.close();
-  }
-
-  private static final class Service extends NodeGrpc.NodeImplBase {
-    private final SnapshotEndpoints endpoints;
-
-    Service(SnapshotEndpoints endpoints) {
-      this.endpoints = endpoints;
-    }
-
-    @Override
-    public void snapshotOpen(SnapshotOpenRequest request, StreamObserver<SnapshotManifest> reply) {
-      endpoints.open(request, reply);
-    }
-
-    @Override
-    public void snapshotRead(SnapshotReadRequest request, StreamObserver<SnapshotChunk> reply) {
-      endpoints.read(request, reply);
-    }
-
-    @Override
-    public void snapshotClose(
-        SnapshotCloseRequest request, StreamObserver<SnapshotCloseReply> reply) {
-      endpoints.close(request, reply);
-    }
   }
 }

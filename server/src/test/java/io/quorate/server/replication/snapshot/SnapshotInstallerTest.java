@@ -9,6 +9,7 @@ import io.quorate.command.Bytes;
 import io.quorate.command.TermIndex;
 import io.quorate.server.peer.Manifest;
 import io.quorate.server.peer.ManifestFile;
+import io.quorate.server.peer.SnapshotRequester;
 import io.quorate.store.AppliedPosition;
 import io.quorate.store.Batch;
 import io.quorate.store.Checkpoint;
@@ -118,7 +119,9 @@ class SnapshotInstallerTest {
             (into, member) -> List.of(List.of(good, lost), List.of(good)));
     assertEquals(
         List.of("words-7-_0.cfs"),
-        factory.addIndexes(temp, "b").stream().map(ManifestFile::name).toList());
+        factory.addIndexes(temp, SnapshotRequester.member("b", false)).stream()
+            .map(ManifestFile::name)
+            .toList());
   }
 
   @Test

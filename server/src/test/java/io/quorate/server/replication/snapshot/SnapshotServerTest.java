@@ -12,6 +12,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.peer.ChunkStream;
 import io.quorate.server.peer.Manifest;
 import io.quorate.server.peer.ManifestFile;
+import io.quorate.server.peer.SnapshotRequester;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,6 +65,10 @@ class SnapshotServerTest {
         : Optional.empty();
   }
 
+  private static SnapshotRequester member(String id) {
+    return SnapshotRequester.member(id, false);
+  }
+
   private long directories() throws IOException {
     try (Stream<Path> all = Files.list(data.resolve("snapshots"))) {
       return all.count();
@@ -76,11 +81,11 @@ class SnapshotServerTest {
 
   @Test
   void reusesASnapshotWhileTheLogContinuesFromIt() throws IOException {
-    Manifest first = server.open(GROUP, "b");
+    Manifest first = server.open(GROUP, member("b"));
     minimumIndex.set(100);
-    assertEquals(first, server.open(GROUP, "b"));
+    assertEquals(first, server.open(GROUP, member("b")));
     minimumIndex.set(101);
-    Manifest second = server.open(GROUP, "b");
+    Manifest second = server.open(GROUP, member("b"));
     assertNotEquals(first.id(), second.id());
     assertEquals(1, directories());
     RequestException e =
@@ -94,30 +99,31 @@ class SnapshotServerTest {
    */
   @Test
   void createsANewSnapshotAfterTheGroupIsReopened() throws IOException {
-    Manifest first = server.open(GROUP, "b");
+    Manifest first = server.open(GROUP, member("b"));
     opened = new SnapshotServer.Origin(state, () -> minimumIndex.get());
-    assertNotEquals(first.id(), server.open(GROUP, "b").id());
+    assertNotEquals(first.id(), server.open(GROUP, member("b")).id());
     assertEquals(1, directories());
   }
 
   @Test
   void rejectsAThirdTransferAsOverloaded() throws IOException {
-    Manifest first = server.open(GROUP, "b");
-    server.open(GROUP, "c");
-    RequestException e = assertThrows(RequestException.class, () -> server.open(GROUP, "d"));
+    Manifest first = server.open(GROUP, member("b"));
+    server.open(GROUP, member("c"));
+    RequestException e =
+        assertThrows(RequestException.class, () -> server.open(GROUP, member("d")));
     assertEquals(ErrorCode.OVERLOADED, code(e));
     assertTrue(e.error().getRetryAfterMs() > 0);
     server.close(first.id());
-    server.open(GROUP, "d");
+    server.open(GROUP, member("d"));
     assertEquals(2, directories());
   }
 
   @Test
   void aBackupDoesNotCountTowardTheMemberLimit() throws IOException {
-    Manifest backup = server.open(GROUP, SnapshotServer.idForBackup("job"));
-    server.open(GROUP, "b");
-    server.open(GROUP, "c");
-    String next = SnapshotServer.idForBackup("next");
+    Manifest backup = server.open(GROUP, SnapshotRequester.newBackup());
+    server.open(GROUP, member("b"));
+    server.open(GROUP, member("c"));
+    var next = SnapshotRequester.newBackup();
     assertEquals(
         ErrorCode.OVERLOADED,
         code(assertThrows(RequestException.class, () -> server.open(GROUP, next))));
@@ -129,11 +135,11 @@ class SnapshotServerTest {
 
   @Test
   void aMirrorThatRetriesWithoutReadingLosesItsSlot() throws IOException {
-    String stuck = SnapshotServer.idForMirror("stuck");
+    var stuck = SnapshotRequester.mirror("stuck");
     Manifest first = server.open(GROUP, stuck);
     now.addAndGet(Duration.ofSeconds(30).toNanos());
     assertEquals(first, server.open(GROUP, stuck));
-    assertNotEquals(first.id(), server.open(GROUP, SnapshotServer.idForMirror("next")).id());
+    assertNotEquals(first.id(), server.open(GROUP, SnapshotRequester.mirror("next")).id());
   }
 
   @Test
@@ -142,12 +148,12 @@ class SnapshotServerTest {
     var factory =
         new SnapshotFactory() {
           @Override
-          public Contents create(Path directory, String member) throws IOException {
+          public Contents create(Path directory, SnapshotRequester member) throws IOException {
             return state.create(directory, member);
           }
 
           @Override
-          public List<ManifestFile> addIndexes(Path directory, String member) {
+          public List<ManifestFile> addIndexes(Path directory, SnapshotRequester member) {
             return List.of(index);
           }
         };
@@ -157,8 +163,8 @@ class SnapshotServerTest {
             group -> origin(group, factory),
             TransferConfig.DEFAULT,
             now::get)) {
-      assertTrue(other.open(GROUP, "b").files().contains(index));
-      assertFalse(other.open(GROUP, SnapshotServer.idForBackup("job")).files().contains(index));
+      assertTrue(other.open(GROUP, member("b")).files().contains(index));
+      assertFalse(other.open(GROUP, SnapshotRequester.newBackup()).files().contains(index));
     }
   }
 
@@ -168,19 +174,21 @@ class SnapshotServerTest {
     var served = new CompletableFuture<Void>();
     SnapshotFactory slow =
         (directory, member) -> {
-          started.countDown();
-          var _ = served.join();
+          if (member.kind() == SnapshotRequester.Kind.BACKUP) {
+            started.countDown();
+            var _ = served.join();
+          }
           return state.create(directory, member);
         };
     try (var both =
             new SnapshotServer(
                 data,
-                group -> Optional.of(new SnapshotServer.Origin(state, slow, minimumIndex::get)),
+                group -> Optional.of(new SnapshotServer.Origin(slow, minimumIndex::get)),
                 TransferConfig.DEFAULT);
         var threads = Executors.newSingleThreadExecutor()) {
-      var backup = threads.submit(() -> both.open(GROUP, SnapshotServer.idForBackup("job")));
+      var backup = threads.submit(() -> both.open(GROUP, SnapshotRequester.newBackup()));
       started.await();
-      assertTimeoutPreemptively(Duration.ofSeconds(20), () -> both.open(GROUP, "b"));
+      assertTimeoutPreemptively(Duration.ofSeconds(20), () -> both.open(GROUP, member("b")));
       served.complete(null);
       backup.get();
       assertEquals(2, directories());
@@ -189,14 +197,15 @@ class SnapshotServerTest {
 
   @Test
   void rejectsAnUnknownGroup() {
-    RequestException e = assertThrows(RequestException.class, () -> server.open("other", "b"));
+    RequestException e =
+        assertThrows(RequestException.class, () -> server.open("other", member("b")));
     assertEquals(ErrorCode.REFUSED, code(e));
     assertEquals(0, state.created.get());
   }
 
   @Test
   void deletesASnapshotTenMinutesAfterItsLastRead() throws IOException {
-    Manifest manifest = server.open(GROUP, "b");
+    Manifest manifest = server.open(GROUP, member("b"));
     Duration almost = Duration.ofMinutes(10).minusNanos(1);
     try (ChunkStream stream = server.read(manifest.id(), "000001.sst", 0)) {
       now.addAndGet(almost.toNanos());
@@ -213,7 +222,7 @@ class SnapshotServerTest {
 
   @Test
   void deletesLeftoverSnapshotsAtStartup() throws IOException {
-    server.open(GROUP, "b");
+    server.open(GROUP, member("b"));
     try (SnapshotServer next = newServer()) {
       assertEquals(0, directories());
       assertEquals(0, next.retainedCount());
@@ -234,22 +243,22 @@ class SnapshotServerTest {
                       throw RequestException.unavailable("the state is being replaced");
                     }),
             TransferConfig.DEFAULT)) {
-      assertThrows(RequestException.class, () -> failing.open(GROUP, "b"));
+      assertThrows(RequestException.class, () -> failing.open(GROUP, member("b")));
       assertEquals(0, directories());
     }
   }
 
   @Test
   void createsNoSnapshotsAfterClose() throws IOException {
-    server.open(GROUP, "b");
+    server.open(GROUP, member("b"));
     server.close();
     assertEquals(0, directories());
-    assertThrows(RequestException.class, () -> server.open(GROUP, "b"));
+    assertThrows(RequestException.class, () -> server.open(GROUP, member("b")));
   }
 
   @Test
   void noMoreStreamsAreOpenThanTheMemoryAllows() throws IOException {
-    Manifest manifest = server.open(GROUP, "b");
+    Manifest manifest = server.open(GROUP, member("b"));
     List<ChunkStream> open = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
       open.add(server.read(manifest.id(), "CURRENT", 0));
@@ -275,11 +284,11 @@ class SnapshotServerTest {
   }
 
   @Test
-  void theRateLimitIsSharedAndAllowsNoBursts() {
-    RateLimiter limiter = new RateLimiter(1000);
-    long later = System.nanoTime() + Duration.ofHours(1).toNanos();
-    assertEquals(0, limiter.reserve(500, later));
-    assertEquals(Duration.ofMillis(500).toNanos(), limiter.reserve(1000, later));
-    assertEquals(Duration.ofMillis(1500).toNanos(), limiter.reserve(1, later));
+  void theRateLimitDelaysTheNextChunk() {
+    Throttle throttle = Throttle.withoutBursts(1 << 20);
+    long start = System.nanoTime();
+    throttle.acquire(1 << 17);
+    throttle.acquire(1);
+    assertTrue(System.nanoTime() - start > Duration.ofMillis(100).toNanos());
   }
 }

@@ -16,6 +16,7 @@ import io.quorate.server.peer.ChunkStream;
 import io.quorate.server.peer.Manifest;
 import io.quorate.server.peer.ManifestFile;
 import io.quorate.server.peer.SnapshotDownloadClient;
+import io.quorate.server.peer.SnapshotRequester;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -90,7 +91,7 @@ class SnapshotTransferTest {
   private void assertComplete(StagedSnapshot staged) throws IOException {
     Path expected = temp.resolve("expected");
     state.damaged = "";
-    List<ManifestFile> files = state.create(expected, "a").files();
+    List<ManifestFile> files = state.create(expected, SnapshotRequester.newBackup()).files();
     assertEquals(files, staged.manifest().files());
     for (ManifestFile file : files) {
       assertEquals(
@@ -346,6 +347,7 @@ class SnapshotTransferTest {
             source,
             CONFIG,
             (file, target) -> {},
+            Throttle.NONE,
             () -> 3_100_000,
             new LongAdder());
     fetchers.add(fetcher);
@@ -370,6 +372,7 @@ class SnapshotTransferTest {
             source,
             CONFIG,
             (file, target) -> {},
+            Throttle.NONE,
             () -> 3_200_000 - source.bytes(),
             new LongAdder());
     fetchers.add(fetcher);
