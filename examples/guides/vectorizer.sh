@@ -54,14 +54,15 @@ eventually 'curl -sf http://localhost:15002/admin/replication/status | grep stre
 
 # Master handles writes, replicas handle reads
 post() { curl -sf -X POST -H "Content-Type: application/json" "$@"; }
-post http://localhost:15002/collections/create -d '{"name":"collection","dimension":3}'
-post http://localhost:15002/documents/put -d '{"collection":"collection","documents":[{"id":"1","vector":[0.1,0.9,0]}]}'
-post http://localhost:15612/documents/search -d '{"collection":"collection","vector":[0,1,0]}' | grep '"id":"1"'
+put() { curl -sf -X PUT -H "Content-Type: application/json" "$@"; }
+put http://localhost:15002/v1/collections/collection -d '{"dimension":3}'
+put http://localhost:15002/v1/collections/collection/documents/1 -d '{"vector":[0.1,0.9,0]}'
+post http://localhost:15612/v1/collections/collection/search -d '{"vector":[0,1,0]}' | grep '"id":"1"'
 
 # Insert and search text instead of vectors, like the example's insert_text and search
-post http://localhost:15002/collections/create -d '{"name":"texts","texts":["text"]}'
-post http://localhost:15002/documents/put -d '{"collection":"texts","documents":[{"id":"1","metadata":{"text":"New document"}}]}'
-post http://localhost:15612/documents/search -d '{"collection":"texts","text":"document"}' | grep '"id":"1"'
+put http://localhost:15002/v1/collections/texts -d '{"text_fields":["text"]}'
+put http://localhost:15002/v1/collections/texts/documents/1 -d '{"metadata":{"text":"New document"}}'
+post http://localhost:15612/v1/collections/texts/search -d '{"text":"document"}' | grep '"id":"1"'
 
 # Promote a replica
 post http://localhost:15612/replication/promote -d '{}' | grep '"done":true'

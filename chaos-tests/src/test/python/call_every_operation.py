@@ -108,21 +108,12 @@ def documents():
 def unversioned():
     for operation in (
         "livez readyz writable health status metrics replicationStatus replicationStats"
-        " replicationReplicas adminReplicationStatus collectionsList openapiJson"
+        " replicationReplicas adminReplicationStatus openapiJson"
     ).split():
         call(operation)
     call("kvSet", body={"key": "k", "value": "v"})
     call("kvGet", "k")
     call("kvDel", "k")
-    call("collectionsCreate", body={"name": "old", "dimension": 2})
-    collection = {"collection": "old"}
-    call("documentsPut", body={**collection, "documents": [{"id": "a", "vector": [1, 0]}]})
-    call("documentsUpdate", body={**collection, "id": "a", "metadata": {"n": 1}})
-    call("documentsGet", "a", collection="old")
-    call("documentsQuery", body=collection)
-    call("documentsSearch", body={**collection, "vector": [1, 0]})
-    call("documentsDelete", body={**collection, "ids": ["a"]})
-    call("collectionsDrop", "old")
     call("replicationConfigure", body={"role": "master"})
     call("replicationPromote", body={"node": "n2", "plan": True})
     call("replicationMode", body={"mode": "sync"})

@@ -131,7 +131,7 @@ class LargestRequestsIT {
           post(
               "put of 256,000 index records",
               TOO_LARGE,
-              "put",
+              "documents",
               "\"documents\":[" + join(1000, document) + "]");
 
           Fields tags = lists(1, 256, i -> Value.newBuilder().setText("%036d".formatted(i)));
@@ -167,6 +167,8 @@ class LargestRequestsIT {
 
           assertEquals(250, documents.delete(ids.subList(0, 250)).deleted());
           post("delete", OK, "delete", "\"ids\":[" + join(500, i -> '"' + id(i) + '"') + "]");
+          // One request deletes only as many documents as the work limit allows.
+          documents.delete(ids.subList(0, 500));
           assertEquals(500, documents.describe().orElseThrow().documents());
           assertEquals(500, documents.deleteWhere(Filter.eq("f0", "%036d".formatted(1))).deleted());
         });
@@ -192,7 +194,7 @@ class LargestRequestsIT {
           post(
               "put of many fields",
               OK,
-              "put",
+              "documents",
               "\"documents\":[{\"id\":\"a\",\"metadata\":{" + fields + "}}]");
           post(
               "4 MiB of empty objects",
@@ -203,7 +205,7 @@ class LargestRequestsIT {
           post(
               "put of vectors",
               OK,
-              "put",
+              "documents",
               "\"documents\":["
                   + join(120, i -> "{\"id\":\"v%d\",\"vector\":[%s]}".formatted(i, vector))
                   + "]");
@@ -227,7 +229,7 @@ class LargestRequestsIT {
               "vector search",
               OK,
               "search",
-              "\"k\":120,\"vectors\":true,\"vector\":[" + vector + "]");
+              "\"limit\":120,\"vectors\":true,\"vector\":[" + vector + "]");
 
           var text = Fields.newBuilder();
           text.addFieldsBuilder()
@@ -384,8 +386,11 @@ class LargestRequestsIT {
   }
 
   private void post(String name, String expected, String call, String fields) throws Exception {
-    String body = "{\"collection\":\"c\"," + fields + "}";
-    run("HTTP " + name, Set.of(expected), _ -> http("/documents/" + call, body));
+
+    run(
+        "HTTP " + name,
+        Set.of(expected),
+        _ -> http("/v1/collections/c/" + call, "{" + fields + "}"));
   }
 
   private void run(String name, Set<String> expected, Sender sender) throws Exception {

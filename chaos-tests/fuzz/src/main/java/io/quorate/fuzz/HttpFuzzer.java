@@ -66,15 +66,13 @@ public final class HttpFuzzer {
       POST /kv/set {"key":"NAME/b","value":"v","ttl":5,"concern":"majority"}
       POST /kv/set {"key":"NAME/b","value":"AAE=","encoding":"base64"}
       DELETE /kv/del/NAME/b?concern=all
-      POST /collections/create {"name":"app2","dimension":2,"metric":"dot","indexes":["n"],"texts":["t"]}
-      GET /documents/get/a?collection=NAME&vectors=true
-      POST /documents/put {"collection":"NAME","documents":[{"id":"b","vector":[0,1e0],"metadata":{"n":[2.5,true],"t":"\\u00e9"}}]}
-      POST /documents/update {"collection":"NAME","id":"a","metadata":{"o":{"p":1}},"remove":["q"]}
-      POST /documents/delete {"collection":"NAME","ids":["b"],"filter":{"n":{"$in":[1,2]}}}
-      POST /documents/query {"collection":"NAME","filter":{"$or":[{"n":{"$gte":1}}]},"order_by":"n","limit":1}
-      POST /documents/query {"collection":"NAME","page":"AAAA","descending":true}
-      POST /documents/search {"collection":"NAME","vector":[1,0],"k":2,"filter":{"n":1}}
-      POST /documents/search {"collection":"NAME","text":"word"}
+      PUT /v1/collections/app2 {"dimension":2,"metric":"dot","indexes":["n"],"text_fields":["t"]}
+      GET /v1/collections/NAME/documents/a?vectors=true
+      POST /v1/collections/NAME/documents {"documents":[{"id":"b","vector":[0,1e0],"metadata":{"n":[2.5,true],"t":"\\u00e9"}}]}
+      PATCH /v1/collections/NAME/documents/a {"set":{"o":{"p":1}},"unset":["q"]}
+      POST /v1/collections/NAME/delete {"ids":["b"],"filter":{"n":{"$in":[1,2]}}}
+      POST /v1/collections/NAME/query {"filter":{"$or":[{"n":{"$gte":1}}]},"order_by":"n","limit":1}
+      POST /v1/collections/NAME/query {"page":"AAAA","descending":true}
       """;
 
   /**

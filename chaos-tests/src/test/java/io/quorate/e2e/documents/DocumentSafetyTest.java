@@ -89,12 +89,16 @@ class DocumentSafetyTest {
    * readability, {@code fields} uses single quotes in place of double quotes.
    */
   private String post(int status, String call, String fields) {
-    var body = "{'collection':'%s',%s}".formatted(documents.name(), fields).replace('\'', '"');
+    var body = ("{" + fields + "}").replace('\'', '"');
     return send(
         status,
-        HttpRequest.newBuilder(URI.create(base + "/documents/" + call))
+        HttpRequest.newBuilder(uri(call))
             .header("Content-Type", "application/json")
             .POST(HttpRequest.BodyPublishers.ofString(body)));
+  }
+
+  private URI uri(String path) {
+    return URI.create(base + "/v1/collections/" + documents.name() + "/" + path);
   }
 
   private String send(int status, HttpRequest.Builder request) {
@@ -162,7 +166,7 @@ class DocumentSafetyTest {
     var updates = new ArrayList<CompletableFuture<?>>();
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (var i = 0; i < 8; i++) {
-        var fields = "'id':'a','metadata':{'http%d':1}".formatted(i);
+        var fields = "'ids':['a'],'set':{'http%d':1}".formatted(i);
         updates.add(CompletableFuture.runAsync(() -> post(200, "update", fields), threads));
         updates.add(documents.async().updateMetadata("a", Map.of("java" + i, 1)));
       }
@@ -191,8 +195,9 @@ class DocumentSafetyTest {
         () -> documents.updateMetadata("a", Map.of("b.c", metadata.get("a"))));
     for (var depth : new int[] {17, 40, 2_000}) {
       var json = "{'a':".repeat(depth + 1) + "1" + "}".repeat(depth + 1);
-      assertContains("nest", post(400, "put", "'documents':[{'id':'b','metadata':" + json + "}]"));
-      assertContains("nest", post(400, "update", "'id':'a','metadata':" + json));
+      assertContains(
+          "nest", post(400, "documents", "'documents':[{'id':'b','metadata':" + json + "}]"));
+      assertContains("nest", post(400, "update", "'ids':['a'],'set':" + json));
       post(400, "query", "'filter':" + json);
     }
     assertEquals(1, count());
@@ -253,7 +258,7 @@ class DocumentSafetyTest {
     }
     // The second oversized result is that of reading all documents at once.
     assertEquals(List.of("INVALID_ARGUMENT", "RESULT_TOO_LARGE", "RESULT_TOO_LARGE"), errors);
-    assertContains("RESULT_TOO_LARGE", post(422, "search", "'vector':[1,2],'k':5"));
+    assertContains("RESULT_TOO_LARGE", post(422, "search", "'vector':[1,2],'limit':5"));
   }
 
   @Test
@@ -298,75 +303,53 @@ class DocumentSafetyTest {
   void httpRejectsUnpairedSurrogatesInEveryString() {
     assertContains(
         "documents/0/metadata/s",
-        post(400, "put", "'documents':[{'id':'b','metadata':{'s':'\\ud800'}}]"));
-    assertContains("documents/0/id", post(400, "put", "'documents':[{'id':'b\\udc00'}]"));
-    assertContains("metadata", post(400, "update", "'id':'a','metadata':{'\\ud800':1}"));
+        post(400, "documents", "'documents':[{'id':'b','metadata':{'s':'\\ud800'}}]"));
+    assertContains("documents/0/id", post(400, "documents", "'documents':[{'id':'b\\udc00'}]"));
+    assertContains("set", post(400, "update", "'ids':['a'],'set':{'\\ud800':1}"));
     assertContains(
-        "metadata/l/1", post(400, "update", "'id':'a','metadata':{'l':['x','\\udc00\\ud800']}"));
+        "set/l/1", post(400, "update", "'ids':['a'],'set':{'l':['x','\\udc00\\ud800']}"));
     assertContains("ids/1", post(400, "delete", "'ids':['a','\\ud800']"));
     assertContains("filter/lang", post(400, "query", "'filter':{'lang':'\\ud800x'}"));
     assertEquals(1, count());
     assertEquals(1, stored().version());
 
-    post(200, "update", "'id':'a','metadata':{'s':'\\ud83d\\ude00'}");
+    post(200, "update", "'ids':['a'],'set':{'s':'\\ud83d\\ude00'}");
     assertEquals(Character.toString(0x1F600), stored().metadata().get("s"));
   }
 
   @Test
   void httpGetReturnsTheVector() {
-    var uri = URI.create(base + "/documents/get/a?collection=" + documents.name());
+    var uri = uri("documents/a");
     assertContains("'vector':[1.0,2.0]", send(200, HttpRequest.newBuilder(uri)));
   }
 
   @Test
-  void httpGetResultCanBePutBackUnlessTheDocumentChanged() {
-    var uri = URI.create(base + "/documents/get/a?collection=" + documents.name());
-    var read = send(200, HttpRequest.newBuilder(uri));
-    var edited = "'documents':[" + read.replace("'en'", "'de'") + "]";
-    assertContains("'versions':[2]", post(200, "put", edited));
-    assertContains("PRECONDITION_FAILED", post(412, "put", "'documents':[" + read + "]"));
-
-    assertContains("would erase", post(400, "put", "'documents':[{'id':'a','version':2}]"));
-    assertContains("one document", post(400, "put", "'documents':[{'id':'b'}," + read + "]"));
-    assertContains("mutually exclusive", post(400, "put", "'only_new':true," + edited));
-    assertContains(
-        "at least 1", post(400, "put", "'documents':[{'id':'a','vector':[],'version':0}]"));
-    assertEquals(1, count());
-    assertEquals(Map.of("lang", "de", "tags", List.of("x")), stored().metadata());
-    assertArrayEquals(VECTOR, stored().vector());
-  }
-
-  @Test
-  void httpPutRemovesAVectorOnlyOnExplicitRequest() {
-    assertContains(
-        "/documents/update", post(400, "put", "'documents':[{'id':'a','metadata':{'n':1}}]"));
-    post(400, "put", "'documents':[{'id':'b'},{'id':'a','vector':null}]");
+  void httpRejectsADocumentThatWasReadWithoutItsVector() {
     assertContains("'vector_omitted':true", post(200, "query", "'limit':1"));
     assertContains(
-        "without its vector", post(400, "put", "'documents':[{'id':'b','vector_omitted':true}]"));
+        "vector_omitted", post(400, "documents", "'documents':[{'id':'a','vector_omitted':true}]"));
     assertArrayEquals(VECTOR, stored().vector());
-    post(200, "put", "'documents':[{'id':'b'},{'id':'a','vector':[]}]");
+    post(200, "documents", "'documents':[{'id':'a','vector':[]}]");
     assertArrayEquals(new float[0], stored().vector());
-    post(200, "put", "'documents':[{'id':'a','metadata':{'n':1}}]");
   }
 
   @Test
   void httpUpdateKeepsTheVectorAndOtherFields() {
     assertContains(
-        "'version':2", post(200, "update", "'id':'a','metadata':{'n':1},'remove':['tags']"));
+        "'versions':[2]", post(200, "update", "'ids':['a'],'set':{'n':1},'unset':['tags']"));
     assertEquals(Map.of("lang", "en", "n", 1L), stored().metadata());
     assertArrayEquals(VECTOR, stored().vector());
-    post(404, "update", "'id':'b','metadata':{'n':1}");
-    post(400, "update", "'id':'a','metadata':{'n':1},'remove':['n']");
+    post(404, "update", "'ids':['b'],'set':{'n':1}");
+    post(400, "update", "'ids':['a'],'set':{'n':1},'unset':['n']");
   }
 
   @Test
   void httpRejectsNumbersThatItCannotStore() {
     for (var number : List.of("1e-400", "1e400", "0.12345678901234567890123")) {
-      post(400, "put", "'documents':[{'id':'b','metadata':{'n':%s}}]".formatted(number));
+      post(400, "documents", "'documents':[{'id':'b','metadata':{'n':%s}}]".formatted(number));
     }
     var numbers = "[9007199254740993.0,0.1,2.0,1e23,1.000000000000000056e-01]";
-    post(200, "put", "'documents':[{'id':'b','metadata':{'n':%s}}]".formatted(numbers));
+    post(200, "documents", "'documents':[{'id':'b','metadata':{'n':%s}}]".formatted(numbers));
     assertEquals(
         List.of(9007199254740993L, 0.1, 2.0, 1e23, 0.1), documents.get("b").orElseThrow().get("n"));
   }
@@ -469,7 +452,7 @@ class DocumentSafetyTest {
             .kv()
             .transaction(Transaction.when().then(Op.upsert(name), Op.deleteDocuments(name)))
             .results());
-    post(200, "put", "'documents':[]");
+    post(200, "documents", "'documents':[]");
     assertEquals(1, count());
   }
 

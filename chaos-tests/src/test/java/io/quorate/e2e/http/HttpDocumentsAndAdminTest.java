@@ -94,7 +94,7 @@ class HttpDocumentsAndAdminTest {
   @Test
   void rejectsNamesThatAPathCannotContain() throws Exception {
     for (String name : List.of(".", "..")) {
-      call(400, "POST /collections/create {'name':'" + name + "'}");
+      call(400, "PUT /v1/collections/" + name.replace(".", "%2E") + " {}");
       call(400, "POST /v1/auth/users {'name':'" + name + "'}");
       call(400, "POST /v1/auth/roles {'name':'" + name + "'}");
     }

@@ -1,7 +1,5 @@
 package io.quorate.server.http;
 
-import static io.quorate.server.http.DocumentFields.FILTER;
-import static io.quorate.server.http.DocumentFields.VECTORS;
 import static io.quorate.server.http.DocumentFields.fields;
 import static io.quorate.server.http.JsonFields.isTrue;
 import static io.quorate.server.http.JsonFields.orEmpty;
@@ -19,6 +17,8 @@ import io.quorate.proto.v1.QueryDocuments;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.SearchDocuments;
+import io.quorate.server.api.DocumentJson;
+import io.quorate.server.api.RequestException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -27,20 +27,11 @@ import org.jspecify.annotations.Nullable;
 final class DocumentReadRoutes {
   private static final String COLLECTION = CollectionRoutes.PATH;
 
-  static final String ORDER_BY = "the metadata field to sort by; default: the document ID";
-  static final String QUERY_LIMIT =
-      "the maximum number of documents to return, 1 to 1000; default: 100";
-  static final String SEARCH_LIMIT = "the maximum number of hits, 1 to 1000; default: 10";
-  static final String TEXT =
-      "the full-text query, with phrases in quotes; with a vector, the two rankings are combined";
-  static final String TEXT_FIELDS =
-      "the text fields to search; default: all text fields of the collection";
-  static final String ALL_TERMS = "if true, a document must contain every term of the text";
-  static final String TEXT_WEIGHT =
-      "the weight of the text ranking relative to the vector ranking; default: 1";
-  static final String IDS_ONLY = "if true, the results contain no metadata or vectors";
-  static final String EXACT =
-      "if true, the search compares all vectors instead of using an approximate index";
+  private static final String FILTER =
+      "a filter on metadata, for example {\"lang\": \"en\", \"year\": {\"$gte\": 2020}}; default:"
+          + " all documents";
+  private static final String VECTORS = "whether to include the documents' vectors; default: false";
+  private static final String IDS_ONLY = "if true, the results contain no metadata or vectors";
 
   private DocumentReadRoutes() {}
 
@@ -71,9 +62,11 @@ final class DocumentReadRoutes {
   record Query(
       String collection,
       @JsonPropertyDescription(FILTER) @Nullable ObjectNode filter,
-      @JsonPropertyDescription(ORDER_BY) @Nullable String orderBy,
+      @JsonPropertyDescription("the metadata field to sort by; default: the document ID")
+          @Nullable String orderBy,
       @Nullable Boolean descending,
-      @JsonPropertyDescription(QUERY_LIMIT) @Nullable Integer limit,
+      @JsonPropertyDescription("the maximum number of documents to return, 1 to 1000; default: 100")
+          @Nullable Integer limit,
       @JsonPropertyDescription(DocumentFields.PAGE) @Nullable String page,
       @JsonPropertyDescription(VECTORS) @Nullable Boolean vectors,
       @JsonPropertyDescription(IDS_ONLY) @Nullable Boolean idsOnly) {
@@ -87,7 +80,7 @@ final class DocumentReadRoutes {
                   .setOrderBy(orEmpty(orderBy))
                   .setDescending(isTrue(descending))
                   .setLimit(limit == null ? 0 : limit)
-                  .setPage(DocumentFields.page(page))
+                  .setPage(JsonFields.decodeBase64("page", orEmpty(page)))
                   .setVectors(isTrue(vectors))
                   .setIdsOnly(isTrue(idsOnly)));
     }
@@ -101,15 +94,26 @@ final class DocumentReadRoutes {
           @Nullable List<Double> vector,
       @JsonPropertyDescription("a text that the collection's embedder turns into the query vector")
           @Nullable String query,
-      @JsonPropertyDescription(TEXT) @Nullable String text,
-      @JsonPropertyDescription(TEXT_FIELDS) @Nullable List<String> textFields,
-      @JsonPropertyDescription(ALL_TERMS) @Nullable Boolean allTerms,
-      @JsonPropertyDescription(TEXT_WEIGHT) @Nullable Double textWeight,
-      @JsonPropertyDescription(SEARCH_LIMIT) @Nullable Integer limit,
+      @JsonPropertyDescription(
+              "the full-text query, with phrases in quotes; with a vector, the two rankings are"
+                  + " combined")
+          @Nullable String text,
+      @JsonPropertyDescription(
+              "the text fields to search; default: all text fields of the collection")
+          @Nullable List<String> textFields,
+      @JsonPropertyDescription("if true, a document must contain every term of the text")
+          @Nullable Boolean allTerms,
+      @JsonPropertyDescription(
+              "the weight of the text ranking relative to the vector ranking; default: 1")
+          @Nullable Double textWeight,
+      @JsonPropertyDescription("the maximum number of hits, 1 to 1000; default: 10")
+          @Nullable Integer limit,
       @JsonPropertyDescription(FILTER) @Nullable ObjectNode filter,
       @JsonPropertyDescription(VECTORS) @Nullable Boolean vectors,
       @JsonPropertyDescription(IDS_ONLY) @Nullable Boolean idsOnly,
-      @JsonPropertyDescription(EXACT) @Nullable Boolean exact) {
+      @JsonPropertyDescription(
+              "if true, the search compares all vectors instead of using an approximate index")
+          @Nullable Boolean exact) {
     ReadRequest.Builder toRead() {
       if (textWeight != null && !(textWeight > 0)) {
         throw HttpException.invalid("\"text_weight\" must be greater than 0");
@@ -143,16 +147,17 @@ final class DocumentReadRoutes {
       String id,
       @Nullable ObjectNode metadata,
       @Nullable List<Float> vector,
-      @JsonPropertyDescription(DocumentFields.VECTOR_OMITTED) @Nullable Boolean vectorOmitted,
+      @JsonPropertyDescription("true if the document has a vector that was not requested")
+          @Nullable Boolean vectorOmitted,
       @JsonPropertyDescription("the revision of the last write") String revision,
       String createRevision,
       long version) {
     static StoredDocument of(Document document) {
       return new StoredDocument(
           document.getId(),
-          DocumentFields.metadataOf(document),
-          DocumentFields.vectorOf(document),
-          DocumentFields.vectorOmittedOf(document),
+          document.getMetadataOmitted() ? null : DocumentJson.of(document.getMetadata()),
+          document.getVectorCount() == 0 ? null : document.getVectorList(),
+          document.getVectorOmitted() ? true : null,
           JsonFields.unsigned(document.getRevision()),
           JsonFields.unsigned(document.getCreateRevision()),
           document.getVersion());
@@ -168,7 +173,7 @@ final class DocumentReadRoutes {
     static DocumentPage of(ReadReply reply) {
       return new DocumentPage(
           reply.getDocuments().getDocumentsList().stream().map(StoredDocument::of).toList(),
-          DocumentFields.nextPage(reply.getDocuments()),
+          JsonFields.pageToken(reply.getDocuments().getNextPage()),
           ReadHeader.of(reply));
     }
   }
@@ -230,10 +235,17 @@ final class DocumentReadRoutes {
   private static CompletableFuture<DocumentResponse> get(GetOne request, ApiCall call) {
     return call.read(request.toRead())
         .thenApply(
-            reply ->
-                new DocumentResponse(
-                    StoredDocument.of(DocumentFields.single(reply, request.collection, request.id)),
-                    ReadHeader.of(reply)));
+            reply -> {
+              if (reply.getDocuments().getDocumentsCount() == 0) {
+                throw RequestException.notFound(
+                    "document "
+                        + request.id
+                        + " does not exist in collection "
+                        + request.collection);
+              }
+              return new DocumentResponse(
+                  StoredDocument.of(reply.getDocuments().getDocuments(0)), ReadHeader.of(reply));
+            });
   }
 
   private static CompletableFuture<DocumentCount> count(Count request, ApiCall call) {

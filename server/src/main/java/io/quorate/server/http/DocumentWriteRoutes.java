@@ -242,18 +242,15 @@ final class DocumentWriteRoutes {
 
   private static CompletableFuture<DocumentsWritten> update(
       UpdateMany request, Precondition precondition, ApiCall call) {
-    return call.write(updateOperation(request, precondition)).thenApply(DocumentsWritten::of);
-  }
-
-  static Operation.Builder updateOperation(UpdateMany request, Precondition precondition) {
-    return Operation.newBuilder()
-        .setUpdateDocuments(
-            UpdateDocuments.newBuilder()
-                .setCollection(request.collection)
-                .addAllIds(request.ids)
-                .setSet(fields(request.set))
-                .addAllUnset(orEmpty(request.unset))
-                .setPrecondition(precondition));
+    var update =
+        UpdateDocuments.newBuilder()
+            .setCollection(request.collection)
+            .addAllIds(request.ids)
+            .setSet(fields(request.set))
+            .addAllUnset(orEmpty(request.unset))
+            .setPrecondition(precondition);
+    return call.write(Operation.newBuilder().setUpdateDocuments(update))
+        .thenApply(DocumentsWritten::of);
   }
 
   private static CompletableFuture<DocumentDeleted> deleteOne(DeleteOne request, ApiCall call) {

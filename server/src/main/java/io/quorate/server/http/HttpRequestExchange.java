@@ -90,7 +90,7 @@ final class HttpRequestExchange {
 
   void run(Router router, ConsoleFiles console) {
     // Ignore Jetty's idle timeout while the request is being handled. Handlers have their own
-    // deadlines, and a large delete that runs in many chunks may outlast the idle timeout.
+    // deadlines, which may be longer.
     request.addIdleTimeoutListener(_ -> false);
     String method = request.getMethod();
     String path = request.getHttpURI().getPath();

@@ -92,9 +92,6 @@ public final class HttpServer implements AutoCloseable {
     routes.addAll(watches.all());
     routes.addAll(new LockRoutes(group::locks).all());
     routes.addAll(new KeyRoutes(requests).all());
-    routes.addAll(new UnversionedCollectionRoutes(requests).all());
-    routes.addAll(new UnversionedDocumentWriteRoutes(requests).all());
-    routes.addAll(new UnversionedDocumentReadRoutes(requests).all());
     routes.addAll(CollectionRoutes.all());
     routes.addAll(DocumentWriteRoutes.all());
     routes.addAll(DocumentReadRoutes.all());

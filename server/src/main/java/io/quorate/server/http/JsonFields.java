@@ -121,4 +121,13 @@ final class JsonFields {
       throw HttpException.invalid("\"" + name + "\" must be base64: " + e.getMessage());
     }
   }
+
+  /**
+   * Returns the token for the next page in a form that is safe in a URL, or null if it is empty.
+   */
+  static @Nullable String pageToken(ByteString token) {
+    return token.isEmpty()
+        ? null
+        : Base64.getUrlEncoder().withoutPadding().encodeToString(token.toByteArray());
+  }
 }

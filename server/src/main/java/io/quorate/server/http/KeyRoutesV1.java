@@ -18,7 +18,6 @@ import io.quorate.proto.v1.ScanPage;
 import io.quorate.proto.v1.ScanRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.http.Route.InQuery;
-import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -259,12 +258,10 @@ final class KeyRoutesV1 {
         .thenApply(
             reply -> {
               ScanPage page = reply.getScan();
-              byte[] next = page.getNextPage().toByteArray();
+
               return new ListKeysResponse(
                   page.getKvsList().stream().map(kv -> KeyRecord.of(kv, !keysOnly)).toList(),
-                  next.length == 0
-                      ? null
-                      : Base64.getUrlEncoder().withoutPadding().encodeToString(next),
+                  JsonFields.pageToken(page.getNextPage()),
                   ReadHeader.of(reply));
             });
   }

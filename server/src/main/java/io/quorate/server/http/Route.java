@@ -110,18 +110,7 @@ record Route<Q, A>(
       Class<Q> requestType,
       Class<A> responseType,
       Handler<Q, A> handler) {
-    this(rule, method, path, summary, !method.equals("GET"), requestType, responseType, handler);
-  }
 
-  private Route(
-      Rule rule,
-      String method,
-      String path,
-      String summary,
-      boolean mutating,
-      Class<Q> requestType,
-      Class<A> responseType,
-      Handler<Q, A> handler) {
     this(
         rule,
         method,
@@ -129,7 +118,7 @@ record Route<Q, A>(
         operationIdOf(path),
         summary,
         Kind.UNVERSIONED,
-        mutating,
+        !method.equals("GET"),
         false,
         List.of(200),
         requestType,
@@ -143,17 +132,6 @@ record Route<Q, A>(
     String words = path.substring(1, parameter < 0 ? path.length() : parameter);
     return CaseFormat.LOWER_HYPHEN.to(
         CaseFormat.LOWER_CAMEL, words.replace('/', '-').replace('.', '-').toLowerCase(Locale.ROOT));
-  }
-
-  /** Creates a read-only route that uses POST because its parameters are too large for a URL. */
-  static <Q, A> Route<Q, A> readOnlyPost(
-      Rule rule,
-      String path,
-      String summary,
-      Class<Q> requestType,
-      Class<A> responseType,
-      Handler<Q, A> handler) {
-    return new Route<>(rule, "POST", path, summary, false, requestType, responseType, handler);
   }
 
   static <A> Route<NoParameters, A> simpleGet(

@@ -70,7 +70,6 @@ final class FakeKeys implements WriteApi, ReadApi {
               DeleteResult.newBuilder()
                   .setDeleted(values.remove(operation.getDelete().getKey()) != null));
       case LEASE_GRANT -> result.setLease(LeaseResult.newBuilder().setLeaseId(LEASE));
-      case UPDATE_DOCUMENTS -> result.getUpdateDocumentsBuilder().addVersions(2);
       // This fake stores only keys, so it ignores document operations.
       default -> {}
     }

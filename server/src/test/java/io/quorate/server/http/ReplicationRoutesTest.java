@@ -214,10 +214,7 @@ class ReplicationRoutesTest {
       }
       for (var method : path.getValue().properties()) {
         HttpRequest.Builder request =
-            request(
-                    path.getKey()
-                        .replaceFirst("[{](key|name)[}]", "k")
-                        .replace("{id}", "k?collection=c"))
+            request(path.getKey().replace("{key}", "k"))
                 .header("Content-Type", "application/json")
                 .method(
                     method.getKey().toUpperCase(java.util.Locale.ROOT),
@@ -227,12 +224,6 @@ class ReplicationRoutesTest {
                               case "/kv/set" -> "{\"key\":\"a\",\"value\":\"b\"}";
                               case "/replication/promote" -> "{}";
                               case "/replication/mode" -> "{\"mode\":\"sync\"}";
-                              case "/collections/create" -> "{\"name\":\"c\"}";
-                              case "/documents/put" -> "{\"collection\":\"c\",\"documents\":[]}";
-                              case "/documents/delete" -> "{\"collection\":\"c\",\"ids\":[]}";
-                              case "/documents/update" -> "{\"collection\":\"c\",\"id\":\"k\"}";
-                              case "/documents/query" -> "{\"collection\":\"c\"}";
-                              case "/documents/search" -> "{\"collection\":\"c\",\"vector\":[1]}";
                               default -> "{\"role\":\"master\"}";
                             })
                         : BodyPublishers.noBody());

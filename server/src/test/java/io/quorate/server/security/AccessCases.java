@@ -202,7 +202,6 @@ final class AccessCases {
   private void http() {
     add(null, "GET /", OK);
     add(null, "GET /openapi.json", OK);
-    add(null, "GET /collections/list", OK);
     for (String path :
         List.of(
             "/status",
@@ -221,18 +220,6 @@ final class AccessCases {
     add(null, "POST /kv/set {'key':'a/k','value':'v'}", OK, WRITE_KEYS);
     add(null, "POST /kv/set {'key':'a/leased','value':'v','ttl':600}", OK, WRITE_KEYS);
     add(null, "DELETE /kv/del/a/k", OK, WRITE_KEYS);
-    add(null, "POST /collections/create {'name':'$NEW'}", OK, ADMIN_COLLECTIONS);
-    add(null, "DELETE /collections/drop/$OLD", OK, ADMIN_COLLECTIONS);
-    add(null, "GET /documents/get/d?collection=docs", OK, READ_DOCUMENTS);
-    documents("query", "'limit':1", OK, READ_DOCUMENTS);
-    documents("search", "'vector':[1,0],'exact':true", OK, READ_DOCUMENTS);
-    documents("put", "'documents':[{'id':'d','vector':[]}]", OK, WRITE_DOCUMENTS);
-    documents("put", "'documents':[{'id':'e'}]", OK, WRITE_DOCUMENTS, READ_DOCUMENTS);
-    documents(
-        "put", "'documents':[{'id':'d'}],'only_new':true", FAILED, WRITE_DOCUMENTS, READ_DOCUMENTS);
-    documents("update", "'id':'d','metadata':{'n':1}", OK, WRITE_DOCUMENTS, READ_DOCUMENTS);
-    documents("delete", "'ids':['d']", OK, WRITE_DOCUMENTS);
-    documents("delete", "'ids':['d'],'filter':{'n':2}", OK, WRITE_DOCUMENTS, READ_DOCUMENTS);
   }
 
   private void httpKeys() {
@@ -287,6 +274,7 @@ final class AccessCases {
     add(null, "PUT" + docs + "/documents/d {'if_absent':true}", FAILED, both);
     add(null, "POST" + docs + "/update {'ids':['d'],'set':{'n':1}}", OK, both);
     add(null, "POST" + docs + "/delete {'filter':{'n':2}}", OK, both);
+    add(null, "POST" + docs + "/delete {'ids':['d'],'filter':{'n':2}}", OK, both);
   }
 
   private void httpAdministration() {
@@ -355,10 +343,6 @@ final class AccessCases {
     }
     admin(null, "GET /v1/debug/logs", REJECTED); // The node is not a standalone server.
     admin(null, "POST /v1/cluster/step-down", OK);
-  }
-
-  private void documents(String route, String fields, String result, Need... needs) {
-    add(null, "POST /documents/" + route + " {'collection':'docs'," + fields + "}", result, needs);
   }
 
   /** Adds an operation that can be sent alone or in a transaction. */

@@ -405,7 +405,7 @@ class AccessControlTest {
   @Test
   void listsOnlyCollectionsWithAGrant() throws Exception {
     String listed =
-        leader().with(user(Set.of(Need.WRITE_DOCUMENTS))).send("GET /collections/list").body();
+        leader().with(user(Set.of(Need.WRITE_DOCUMENTS))).send("GET /v1/collections").body();
     assertTrue(listed.contains("docs") && !listed.contains(CANARY), listed);
   }
 
@@ -530,7 +530,7 @@ class AccessControlTest {
             .code());
     cluster.awaitWritable();
     erin.send("POST /replication/mode {'mode':''}");
-    erin.send("POST /collections/create {'name':'audited'}");
+    erin.send("PUT /v1/collections/audited {}");
 
     String action = "action=quorate.v1.Cluster/TransferLeadership";
     JsonNode called =
