@@ -3,6 +3,8 @@ package io.quorate.server.http;
 import static java.util.stream.Collectors.joining;
 
 import io.quorate.server.config.NetworkSettings;
+import io.quorate.server.http.route.ApiJson;
+import io.quorate.server.http.route.Route;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
 import java.lang.reflect.Proxy;
@@ -58,8 +60,10 @@ public final class RouteTable {
 
   private static String fields(Route<?, ?> route, Route.Location location) {
     return route.components(location).stream()
-        .filter(field -> !Json.name(field).endsWith("_base64"))
-        .map(field -> "`" + Json.name(field) + "`" + (Json.isOptional(field) ? "" : " (required)"))
+        .filter(field -> !ApiJson.name(field).endsWith("_base64"))
+        .map(
+            field ->
+                "`" + ApiJson.name(field) + "`" + (ApiJson.isOptional(field) ? "" : " (required)"))
         .collect(joining(", "));
   }
 }

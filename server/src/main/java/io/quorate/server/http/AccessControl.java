@@ -4,6 +4,8 @@ import com.google.common.base.CharMatcher;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.http.route.HttpException;
+import io.quorate.server.http.route.Route;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.CommandText;
 import io.quorate.server.security.Rule;

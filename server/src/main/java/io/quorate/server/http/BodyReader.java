@@ -3,6 +3,7 @@ package io.quorate.server.http;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.ReceiveBufferLimiter;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.http.route.HttpException;
 import io.quorate.server.rpc.AsyncCalls;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;

@@ -1,10 +1,11 @@
 package io.quorate.server.http;
 
-import static io.quorate.server.http.JsonFields.orEmpty;
+import static io.quorate.server.http.route.JsonFields.orEmpty;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.http.route.HttpException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,6 +2,8 @@ package io.quorate.server.http;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.server.api.RequestMemoryLimiter;
+import io.quorate.server.http.route.ApiJson;
+import io.quorate.server.http.route.EventSource;
 import io.quorate.server.rpc.AsyncCalls;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -134,6 +136,6 @@ final class EventStreamWriter {
    */
   private static String format(EventSource.Event event) {
     String id = event.id().isEmpty() ? "" : "id: " + event.id() + "\n";
-    return "event: " + event.name() + "\ndata: " + Json.toText(event.data()) + "\n" + id + "\n";
+    return "event: " + event.name() + "\ndata: " + ApiJson.toText(event.data()) + "\n" + id + "\n";
   }
 }

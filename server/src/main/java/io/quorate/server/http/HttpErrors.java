@@ -1,16 +1,17 @@
 package io.quorate.server.http;
 
-import static io.quorate.server.http.JsonFields.emptyToNull;
+import static io.quorate.server.http.route.JsonFields.emptyToNull;
 
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.LimitExceededException;
-import io.quorate.server.api.RequestException;
+import io.quorate.server.http.route.HttpException;
+import io.quorate.server.http.route.JsonFields;
+import io.quorate.server.http.v1.Failure;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Converts failures to HTTP error responses. The status codes 4xx, 503 and 507 guarantee that a
@@ -23,27 +24,6 @@ final class HttpErrors {
   HttpErrors(GrpcErrorMapper errors) {
     this.errors = errors;
   }
-
-  /**
-   * The JSON body of every error response.
-   *
-   * @param error the message, which describes the problem and how to fix it
-   * @param code the name of an error code in error.proto
-   * @param outcome whether a write took effect: NOT_APPLIED, APPLIED or UNKNOWN
-   * @param node the name of the node that produced the error
-   * @param leader the gRPC address of the leader, if the node knows it
-   * @param currentRevision for a failed condition, the actual revision, which is "0" if the key or
-   *     document does not exist
-   * @param currentVersion for a failed condition, the actual version
-   */
-  record Failure(
-      String error,
-      String code,
-      String outcome,
-      @Nullable String node,
-      @Nullable String leader,
-      @Nullable String currentRevision,
-      @Nullable Long currentVersion) {}
 
   HttpReply toReply(Throwable failure) {
     Throwable cause = ExceptionCauses.of(failure);
@@ -80,12 +60,6 @@ final class HttpErrors {
         emptyToNull(error.getLeader()),
         condition ? JsonFields.unsigned(error.getCurrentRevision()) : null,
         condition ? error.getCurrentVersion() : null);
-  }
-
-  /** Returns whether a future has failed with the given error code. */
-  static boolean hasCode(Throwable failure, ErrorCode code) {
-    return ExceptionCauses.of(failure) instanceof RequestException rejected
-        && rejected.error().getCode() == code;
   }
 
   private static Map<String, String> headers(Error error) {

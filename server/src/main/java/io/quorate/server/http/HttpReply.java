@@ -1,6 +1,9 @@
 package io.quorate.server.http;
 
 import com.google.protobuf.Message;
+import io.quorate.server.http.route.ApiJson;
+import io.quorate.server.http.route.EventSource;
+import io.quorate.server.http.route.ProtoJson;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -61,7 +64,8 @@ record HttpReply(
 
   private static HttpReply json(
       int status, Map<String, String> headers, Object fields, LongConsumer reserve) {
-    return new HttpReply(status, headers, "application/json", Json.chunks(fields, reserve), null);
+    return new HttpReply(
+        status, headers, "application/json", ApiJson.chunks(fields, reserve), null);
   }
 
   /** Returns a response with the same body that asks the client to repeat its request elsewhere. */

@@ -12,6 +12,16 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.http.route.AdminCalls;
+import io.quorate.server.http.route.ApiCall;
+import io.quorate.server.http.route.ApiJson;
+import io.quorate.server.http.route.CallOptions;
+import io.quorate.server.http.route.EventSource;
+import io.quorate.server.http.route.HttpConnectionLimit;
+import io.quorate.server.http.route.HttpException;
+import io.quorate.server.http.route.IdempotencyHeader;
+import io.quorate.server.http.route.KvRequestExecutor;
+import io.quorate.server.http.route.Route;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.security.AuditParameters;
 import io.quorate.server.security.Authorizer;
@@ -204,7 +214,7 @@ final class HttpRequestExchange {
         .thenCompose(
             body -> {
               memory.grow(BODY_COPIES * body.length);
-              memory.grow(Json.heapBytes(body));
+              memory.grow(ApiJson.heapBytes(body));
               // The client can delay its body until after it has lost access.
               return call(route, decoder, body, config.access().authorize(route, caller), slot);
             });
@@ -261,7 +271,7 @@ final class HttpRequestExchange {
           .adminAction(
               caller,
               AccessControl.action(route),
-              AuditParameters.sanitize(Json.toTree(fields)),
+              AuditParameters.sanitize(ApiJson.toTree(fields)),
               result.exceptionally(
                   failure -> {
                     throw ExceptionCauses.of(failure) instanceof HttpException rejected

@@ -11,6 +11,25 @@ import io.quorate.server.api.KvApi;
 import io.quorate.server.api.LockApi;
 import io.quorate.server.api.ReloadResult;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.http.compat.KvRoutes;
+import io.quorate.server.http.compat.ReplicationRoutes;
+import io.quorate.server.http.route.AdminCalls;
+import io.quorate.server.http.route.KvRequestExecutor;
+import io.quorate.server.http.route.Route;
+import io.quorate.server.http.v1.AuthRoutes;
+import io.quorate.server.http.v1.BackupRoutes;
+import io.quorate.server.http.v1.ClusterRoutes;
+import io.quorate.server.http.v1.CollectionRoutes;
+import io.quorate.server.http.v1.DebugRoutes;
+import io.quorate.server.http.v1.DocumentReadRoutes;
+import io.quorate.server.http.v1.DocumentWriteRoutes;
+import io.quorate.server.http.v1.KeyRoutes;
+import io.quorate.server.http.v1.LeaseRoutes;
+import io.quorate.server.http.v1.LockRoutes;
+import io.quorate.server.http.v1.MemberRoutes;
+import io.quorate.server.http.v1.NodeRoutes;
+import io.quorate.server.http.v1.TransactionRoutes;
+import io.quorate.server.http.v1.WatchRoutes;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.rpc.NodeHandlers;
 import io.quorate.server.security.Authorizer;
@@ -86,12 +105,12 @@ public final class HttpServer implements AutoCloseable {
                 NodeStatus.class,
                 status)));
     KvRequestExecutor requests = new KvRequestExecutor(group::keys, () -> status.get().getVoter());
-    routes.addAll(KeyRoutesV1.all());
+    routes.addAll(KeyRoutes.all());
     routes.addAll(TransactionRoutes.all());
     routes.addAll(LeaseRoutes.all());
     routes.addAll(watches.all());
     routes.addAll(new LockRoutes(group::locks).all());
-    routes.addAll(new KeyRoutes(requests).all());
+    routes.addAll(new KvRoutes(requests).all());
     routes.addAll(CollectionRoutes.all());
     routes.addAll(DocumentWriteRoutes.all());
     routes.addAll(DocumentReadRoutes.all());
@@ -102,7 +121,9 @@ public final class HttpServer implements AutoCloseable {
     routes.addAll(new BackupRoutes(() -> backups, config.access().authorizer()).all());
     routes.addAll(new AuthRoutes(group::auth, config.access().authorizer()).all());
     routes.addAll(new DebugRoutes(config.settings()).all());
-    routes.addAll(new ReplicationRoutes(config, admin).all());
+    routes.addAll(
+        new ReplicationRoutes(admin, config.replicationAddress(), config.replicationLogSize())
+            .all());
     routes.add(
         new Route<>(
             Rule.UNCONFIRMED_ADMIN,

@@ -1,6 +1,7 @@
 package io.quorate.server.http;
 
 import io.quorate.server.api.StartupException;
+import io.quorate.server.http.route.HttpConnectionLimit;
 import io.quorate.server.security.PortGuard;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.eclipse.jetty.http.UriCompliance;

@@ -4,6 +4,12 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.base.CaseFormat;
+import io.quorate.server.http.route.ApiJson;
+import io.quorate.server.http.route.CallOptions;
+import io.quorate.server.http.route.IdempotencyHeader;
+import io.quorate.server.http.route.Route;
+import io.quorate.server.http.v1.Failure;
+import io.quorate.server.http.v1.WatchEventSource;
 import io.quorate.server.security.Rule;
 import java.lang.reflect.RecordComponent;
 import java.util.Comparator;
@@ -84,11 +90,11 @@ final class OpenApi {
 
   private void addParameters(ObjectNode operation, Route<?, ?> route) {
     for (RecordComponent component : route.components(Route.Location.PATH)) {
-      addParameter(operation, Json.name(component), "path", true, schemas.of(component));
+      addParameter(operation, ApiJson.name(component), "path", true, schemas.of(component));
     }
     for (RecordComponent component : route.components(Route.Location.QUERY)) {
-      boolean required = !Json.isOptional(component);
-      addParameter(operation, Json.name(component), "query", required, schemas.of(component));
+      boolean required = !ApiJson.isOptional(component);
+      addParameter(operation, ApiJson.name(component), "query", required, schemas.of(component));
     }
     for (String name : route.kind().commonParameters()) {
       ObjectNode schema =
@@ -121,7 +127,7 @@ final class OpenApi {
     if (HttpReply.WithStatus.class.isAssignableFrom(route.responseType())) {
       addResult(response(responses, "503", "the probe failed; the body has the reason"), route);
     }
-    ObjectNode failure = schemas.of(HttpErrors.Failure.class);
+    ObjectNode failure = schemas.of(Failure.class);
     addContent(
         response(responses, "4XX", "the request was rejected and had no effect"),
         "application/json",
@@ -144,7 +150,7 @@ final class OpenApi {
       data.putArray("anyOf")
           .add(schemas.of(WatchEventSource.WatchChange.class))
           .add(schemas.of(WatchEventSource.WatchMark.class))
-          .add(schemas.of(HttpErrors.Failure.class));
+          .add(schemas.of(Failure.class));
       addContent(response, EventStreamWriter.MEDIA_TYPE, data);
       return;
     }
@@ -152,7 +158,7 @@ final class OpenApi {
         response,
         type == String.class ? "text/plain" : "application/json",
         route.kind() == Route.Kind.UNVERSIONED && type.isRecord()
-            ? schemas.define(schemaName(route, "Response"), Json.components(type))
+            ? schemas.define(schemaName(route, "Response"), ApiJson.components(type))
             : schemas.of(type));
   }
 

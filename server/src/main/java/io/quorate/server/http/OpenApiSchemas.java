@@ -11,6 +11,8 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Internal;
 import com.google.protobuf.Message;
+import io.quorate.server.http.route.ApiJson;
+import io.quorate.server.http.route.ProtoJson;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -101,7 +103,7 @@ final class OpenApiSchemas {
         record,
         record.getSimpleName(),
         owner == null ? "Http" : owner.getSimpleName().replace("Routes", ""),
-        schema -> addFields(schema, Json.components(record), true));
+        schema -> addFields(schema, ApiJson.components(record), true));
   }
 
   /**
@@ -112,16 +114,16 @@ final class OpenApiSchemas {
   private void addFields(ObjectNode schema, List<RecordComponent> components, boolean present) {
     for (RecordComponent component : components) {
       if (component.getAccessor().isAnnotationPresent(JsonUnwrapped.class)) {
-        addFields(schema, Json.components(component.getType()), !Json.isOptional(component));
+        addFields(schema, ApiJson.components(component.getType()), !ApiJson.isOptional(component));
         continue;
       }
       JsonInclude include = component.getDeclaringRecord().getAnnotation(JsonInclude.class);
       boolean writesNulls = include != null && include.value() == JsonInclude.Include.ALWAYS;
-      boolean optional = Json.isOptional(component);
+      boolean optional = ApiJson.isOptional(component);
       ObjectNode field = of(component);
       addField(
           schema,
-          Json.name(component),
+          ApiJson.name(component),
           writesNulls && optional ? nullable(field) : field,
           present && (writesNulls || !optional));
     }

@@ -2,6 +2,10 @@ package io.quorate.server.http;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.base.Splitter;
+import io.quorate.server.http.route.ApiJson;
+import io.quorate.server.http.route.CallOptions;
+import io.quorate.server.http.route.HttpException;
+import io.quorate.server.http.route.Route;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -46,7 +50,7 @@ final class RequestDecoder<Q> {
       rejectPreconditionHeaders(request);
     }
     query.putAll(pathParameters);
-    parameters = Json.parseParameters(query, route.requestType());
+    parameters = ApiJson.parseParameters(query, route.requestType());
     if (versioned) {
       rejectBlank(query);
     }
@@ -58,8 +62,8 @@ final class RequestDecoder<Q> {
    */
   private void rejectBlank(Map<String, String> query) {
     for (RecordComponent component : layout.queryComponents()) {
-      String name = Json.name(component);
-      if (query.containsKey(name) && Json.value(component, parameters) == null) {
+      String name = ApiJson.name(component);
+      if (query.containsKey(name) && ApiJson.value(component, parameters) == null) {
         throw HttpException.invalid("query parameter \"" + name + "\" has no value");
       }
     }
@@ -109,7 +113,7 @@ final class RequestDecoder<Q> {
 
   private List<String> validQueryParameters() {
     List<String> valid = new ArrayList<>();
-    layout.queryComponents().forEach(component -> valid.add(Json.name(component)));
+    layout.queryComponents().forEach(component -> valid.add(ApiJson.name(component)));
     valid.addAll(route.kind().commonParameters());
     return valid;
   }
@@ -126,16 +130,16 @@ final class RequestDecoder<Q> {
    */
   Q decode(byte @Nullable [] body) {
     if (body != null && layout.hasBody()) {
-      return Json.requireComplete(merge(Json.parseBody(body, route.requestType())));
+      return ApiJson.requireComplete(merge(ApiJson.parseBody(body, route.requestType())));
     }
     // Ignoring a field such as "if_revision" or "dry_run" would do what the client tried to
     // prevent.
-    if (body != null && body.length > 0 && !Json.parseBody(body, ObjectNode.class).isEmpty()) {
+    if (body != null && body.length > 0 && !ApiJson.parseBody(body, ObjectNode.class).isEmpty()) {
       throw HttpException.invalid(
           "%s %s takes no body; its query parameters are %s"
               .formatted(route.method(), route.path(), validQueryParameters()));
     }
-    return Json.requireComplete(parameters);
+    return ApiJson.requireComplete(parameters);
   }
 
   /**
@@ -143,18 +147,18 @@ final class RequestDecoder<Q> {
    * that a client can send back a resource that it has read.
    */
   private Q merge(Q body) {
-    List<RecordComponent> components = Json.components(route.requestType());
+    List<RecordComponent> components = ApiJson.components(route.requestType());
     @Nullable Object[] values = new Object[components.size()];
     for (int i = 0; i < values.length; i++) {
       RecordComponent component = components.get(i);
-      Object inBody = Json.value(component, body);
+      Object inBody = ApiJson.value(component, body);
       Route.Location location = layout.locations().get(i);
-      values[i] = location == Route.Location.BODY ? inBody : Json.value(component, parameters);
+      values[i] = location == Route.Location.BODY ? inBody : ApiJson.value(component, parameters);
       if (location != Route.Location.BODY && inBody != null && !inBody.equals(values[i])) {
         throw HttpException.invalid(
             "\"%s\" belongs in the %s; remove it from the body"
                 .formatted(
-                    Json.name(component),
+                    ApiJson.name(component),
                     location == Route.Location.PATH ? "path" : "query string"));
       }
     }

@@ -1,5 +1,7 @@
 package io.quorate.server.http;
 
+import io.quorate.server.http.route.ApiJson;
+import io.quorate.server.http.route.Route;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.RecordComponent;
 import java.util.List;
@@ -18,13 +20,15 @@ record RequestLayout(
     Constructor<?> constructor) {
 
   static RequestLayout of(Route<?, ?> route) {
-    List<RecordComponent> components = Json.components(route.requestType());
+    List<RecordComponent> components = ApiJson.components(route.requestType());
     Class<?>[] types = components.stream().map(RecordComponent::getType).toArray(Class<?>[]::new);
     try {
+      Constructor<?> constructor = route.requestType().getDeclaredConstructor(types);
+      constructor.setAccessible(true);
       return new RequestLayout(
           components.stream().map(route::locationOf).toList(),
           route.components(Route.Location.QUERY),
-          route.requestType().getDeclaredConstructor(types));
+          constructor);
     } catch (NoSuchMethodException e) {
       throw new IllegalStateException(e);
     }

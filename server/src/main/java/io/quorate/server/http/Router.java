@@ -3,6 +3,8 @@ package io.quorate.server.http;
 import com.google.common.base.Suppliers;
 import com.google.common.collect.Maps;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.http.route.HttpException;
+import io.quorate.server.http.route.Route;
 import io.quorate.server.security.Rule;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;

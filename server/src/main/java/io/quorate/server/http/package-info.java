@@ -4,10 +4,8 @@
  * writability means that a write could be committed now. A failing probe returns the reason. All
  * responses except metrics are JSON, including errors.
  *
- * <p>A {@link io.quorate.server.http.Route} defines one endpoint, with records for its request and
- * response fields. {@link io.quorate.server.http.JettyListener} runs Jetty with resource limits,
- * and {@link io.quorate.server.http.ExchangeHandler} dispatches each request to its route. Routes
- * run on Jetty's platform threads and must not block for long.
+ * <p>{@link io.quorate.server.http.JettyListener} runs Jetty with resource limits, and {@link
+ * io.quorate.server.http.ExchangeHandler} dispatches each request to its route.
  */
 @NullMarked
 package io.quorate.server.http;

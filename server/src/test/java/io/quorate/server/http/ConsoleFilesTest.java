@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.common.hash.Hashing;
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.server.http.route.HttpException;
+import io.quorate.server.http.route.Route;
 import java.io.ByteArrayInputStream;
 import java.net.URI;
 import java.net.http.HttpClient;

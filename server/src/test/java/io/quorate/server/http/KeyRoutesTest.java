@@ -21,6 +21,7 @@ import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.http.route.KvRequestExecutor;
 import io.quorate.server.security.Authorizer;
 import java.net.InetAddress;
 import java.net.Socket;

@@ -3,6 +3,8 @@ package io.quorate.server.http;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.quorate.server.http.route.HttpException;
+import io.quorate.server.http.route.Route;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;

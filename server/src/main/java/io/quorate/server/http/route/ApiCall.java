@@ -1,0 +1,149 @@
+package io.quorate.server.http.route;
+
+import io.quorate.proto.v1.IdempotencyKey;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.ReadReply;
+import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.WriteReply;
+import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.api.KvApi;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.security.Authorizer;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.eclipse.jetty.io.ssl.SslConnection;
+import org.eclipse.jetty.server.Request;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One request as the handler of its route sees it. Performs reads and writes with the request's
+ * common parameters, and collects the status and the headers of the response. Thread-safe.
+ */
+public final class ApiCall {
+  private final KvRequestExecutor requests;
+  private final Request request;
+  private final CallOptions options;
+  private final @Nullable IdempotencyKey idempotencyKey;
+  private final RequestContext context;
+  private final Map<String, String> responseHeaders;
+  private final Authorizer.Registration callSlot;
+  private volatile int status;
+
+  /**
+   * Creates a call.
+   *
+   * @param callSlot counts the request among its user's concurrent calls
+   * @param status the default status of a successful response
+   * @param responseHeaders a {@link ConcurrentHashMap} that receives the headers of the response
+   */
+  public ApiCall(
+      KvRequestExecutor requests,
+      Request request,
+      CallOptions options,
+      @Nullable IdempotencyKey idempotencyKey,
+      RequestContext context,
+      Authorizer.Registration callSlot,
+      int status,
+      Map<String, String> responseHeaders) {
+    this.requests = requests;
+    this.request = request;
+    this.options = options;
+    this.idempotencyKey = idempotencyKey;
+    this.context = context;
+    this.callSlot = callSlot;
+    this.status = status;
+    this.responseHeaders = responseHeaders;
+  }
+
+  /** Returns the caller, the memory reservation, and the deadline that {@code timeout_ms} sets. */
+  public RequestContext context() {
+    return context;
+  }
+
+  public CallOptions options() {
+    return options;
+  }
+
+  /** Returns the node's data API. Throws UNAVAILABLE while the node is starting or stopping. */
+  public KvApi api() {
+    return requests.api().get();
+  }
+
+  /** Reads with the request's {@code consistency} and {@code token}. */
+  public CompletableFuture<ReadReply> read(ReadRequest.Builder read) {
+    if (options.read() != null) {
+      read.setOptions(options.read());
+    }
+    return api().reads().read(read.build(), context);
+  }
+
+  /**
+   * Writes with the request's {@code concern} and idempotency key. Every write under {@code /v1}
+   * passes through this method. The reply is never tentative, because a tentative write has no
+   * revision yet.
+   *
+   * @return a future that fails with a RequestException if the operation is rejected
+   */
+  public CompletableFuture<WriteReply> write(Operation.Builder operation) {
+    WriteRequest.Builder write =
+        WriteRequest.newBuilder().setOperation(operation).setTimeoutMs(options.timeoutMs());
+    if (options.concern() != null) {
+      write.setConcern(options.concern());
+    }
+    if (idempotencyKey != null) {
+      write.setIdempotencyKey(idempotencyKey);
+    }
+    return requests
+        .send(write.build(), context)
+        .thenApply(
+            reply -> {
+              if (reply.getDuplicate()) {
+                setResponseHeader(IdempotencyHeader.REPLAYED, "true");
+              }
+              return KvRequestExecutor.requireAccepted(reply);
+            });
+  }
+
+  /**
+   * Exempts a watch or a wait for a lock from the limits on connections and concurrent calls. The
+   * service that handles it has its own limits.
+   *
+   * @throws io.quorate.server.api.LimitExceededException if the process cannot afford it
+   */
+  public void beginLongRequest(HttpConnectionLimit.LongRequest kind) {
+    HttpConnectionLimit.of(request).exempt(request, kind);
+    callSlot.close();
+  }
+
+  /** Cancels a wait if the client disconnects. The handler must return the resulting future. */
+  public <T> CompletableFuture<T> cancelOnDisconnect(CompletableFuture<T> wait) {
+    return DisconnectMonitor.start(request, wait, () -> setResponseHeader("Connection", "close"));
+  }
+
+  /** Returns the URL of this request on the node with the given HTTP address. */
+  String urlAt(String address) {
+    boolean tls =
+        request.getConnectionMetaData().getConnection().getEndPoint()
+            instanceof SslConnection.SslEndPoint;
+    return (tls ? "https://" : "http://") + address + request.getHttpURI().getPathQuery();
+  }
+
+  public @Nullable String requestHeader(String name) {
+    return request.getHeaders().get(name);
+  }
+
+  /** Adds a header to the response, even if the request fails. */
+  public void setResponseHeader(String name, String value) {
+    responseHeaders.put(name, value);
+  }
+
+  /** Sets the status of a successful response to one of {@link Route#statuses}. */
+  public void setStatus(int status) {
+    this.status = status;
+  }
+
+  public int status() {
+    return status;
+  }
+}

@@ -1,0 +1,258 @@
+package io.quorate.server.http.v1;
+
+import static io.quorate.server.http.route.JsonFields.emptyToNull;
+import static io.quorate.server.http.route.JsonFields.orEmpty;
+
+import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.quorate.command.DocumentOperation;
+import io.quorate.proto.v1.AlterCollection;
+import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.DistanceMetric;
+import io.quorate.proto.v1.DropCollection;
+import io.quorate.proto.v1.EmbedderConfig;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.IndexProgress;
+import io.quorate.proto.v1.ListCollections;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.ReadReply;
+import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.WriteReply;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.http.route.ApiCall;
+import io.quorate.server.http.route.HttpException;
+import io.quorate.server.http.route.KvRequestExecutor;
+import io.quorate.server.http.route.Route;
+import io.quorate.server.rpc.AsyncCalls;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Defines the {@code /v1} endpoints that create, describe, alter and drop collections. */
+public final class CollectionRoutes {
+  static final String PATH = "/v1/collections/{collection}";
+
+  private CollectionRoutes() {}
+
+  enum Metric {
+    COSINE,
+    DOT,
+    EUCLIDEAN
+  }
+
+  record Embedder(
+      @JsonPropertyDescription(
+              "the URL of an OpenAI-compatible embeddings endpoint; only a cluster administrator"
+                  + " can set it")
+          @Nullable String url,
+      @Nullable String model,
+      @JsonPropertyDescription("the metadata field that holds the text to embed; default: text")
+          @Nullable String field) {
+    EmbedderConfig toProto() {
+      return EmbedderConfig.newBuilder()
+          .setUrl(orEmpty(url))
+          .setModel(orEmpty(model))
+          .setField(orEmpty(field))
+          .build();
+    }
+  }
+
+  record Definition(
+      String collection,
+      @JsonPropertyDescription(
+              "the number of dimensions of the documents' vectors; omit for a collection without"
+                  + " vectors")
+          @Nullable Integer dimension,
+      @JsonPropertyDescription("the similarity metric for vectors; default: cosine")
+          @Nullable Metric metric,
+      @JsonPropertyDescription("the metadata fields to index for faster filtering")
+          @Nullable List<String> indexes,
+      @JsonPropertyDescription("the metadata fields to index for full-text search")
+          @Nullable List<String> textFields,
+      @Nullable Embedder embedder) {
+    Operation.Builder toOperation() {
+      Operation.Builder operation = Operation.newBuilder();
+      Collection.Builder created =
+          operation
+              .getCreateCollectionBuilder()
+              .getCollectionBuilder()
+              .setName(collection)
+              .setDimension(dimension == null ? 0 : dimension)
+              .addAllIndexes(orEmpty(indexes))
+              .addAllTextFields(orEmpty(textFields));
+      if (metric != null) {
+        created.setMetric(DistanceMetric.valueOf(metric.name()));
+      }
+      if (embedder != null) {
+        created.setEmbedder(embedder.toProto());
+      }
+      return operation;
+    }
+  }
+
+  record Alter(
+      String collection,
+      @JsonPropertyDescription("the metadata fields to index in the background")
+          @Nullable List<String> addIndexes,
+      @Nullable List<String> dropIndexes,
+      @Nullable Embedder embedder) {}
+
+  record Name(String collection) {}
+
+  record Page(@JsonPropertyDescription(DocumentFields.PAGE) @Nullable String page) {}
+
+  record CollectionInfo(
+      String name,
+      @JsonPropertyDescription("the vector dimension, or 0 if the documents have no vectors")
+          long dimension,
+      Metric metric,
+      List<String> indexes,
+      @JsonPropertyDescription("the indexes that are still being built")
+          List<String> buildingIndexes,
+      List<String> textFields,
+      @Nullable Embedder embedder,
+      @JsonPropertyDescription("the number of documents") long documents,
+      List<IndexProgress> indexing) {
+    static CollectionInfo of(Collection collection) {
+      EmbedderConfig embedder = collection.getEmbedder();
+      return new CollectionInfo(
+          collection.getName(),
+          collection.getDimension(),
+          Metric.valueOf(collection.getMetric().name()),
+          collection.getIndexesList(),
+          collection.getBuildingIndexesList(),
+          collection.getTextFieldsList(),
+          collection.hasEmbedder()
+              ? new Embedder(embedder.getUrl(), embedder.getModel(), embedder.getField())
+              : null,
+          collection.getDocuments(),
+          collection.getIndexingList());
+    }
+  }
+
+  record CollectionResponse(@JsonUnwrapped CollectionInfo collection, ReadHeader header) {}
+
+  record CollectionPage(
+      List<CollectionInfo> collections,
+      @JsonPropertyDescription(DocumentFields.NEXT_PAGE) @Nullable String nextPage,
+      ReadHeader header) {}
+
+  record CollectionWritten(
+      @JsonUnwrapped CollectionInfo collection, @JsonUnwrapped WriteReceipt receipt) {
+    static CollectionWritten of(WriteReply reply) {
+      return new CollectionWritten(
+          CollectionInfo.of(reply.getResult().getCollection().getCollection()),
+          WriteReceipt.of(reply));
+    }
+  }
+
+  public static List<Route<?, ?>> all() {
+    return List.of(
+        Route.v1("GET", "/v1/collections", "listCollections", "lists the collections")
+            .read(Page.class, CollectionPage.class, CollectionRoutes::list),
+        Route.v1(
+                "PUT", PATH, "createCollection", "creates a collection, unless an equal one exists")
+            .withStatuses(201, 200)
+            .write(Definition.class, CollectionWritten.class, CollectionRoutes::create),
+        Route.v1("GET", PATH, "getCollection", "describes a collection")
+            .read(Name.class, CollectionResponse.class, CollectionRoutes::get),
+        Route.v1("PATCH", PATH, "alterCollection", "adds or drops indexes, or sets the embedder")
+            .write(Alter.class, CollectionWritten.class, CollectionRoutes::alter),
+        Route.v1("DELETE", PATH, "dropCollection", "deletes a collection and its documents")
+            .write(Name.class, CollectionWritten.class, CollectionRoutes::drop));
+  }
+
+  private static CompletableFuture<CollectionPage> list(Page request, ApiCall call) {
+    var list = ListCollections.newBuilder().setFrom(orEmpty(request.page));
+    return call.read(ReadRequest.newBuilder().setListCollections(list))
+        .thenApply(
+            reply ->
+                new CollectionPage(
+                    reply.getCollections().getCollectionsList().stream()
+                        .map(CollectionInfo::of)
+                        .toList(),
+                    emptyToNull(reply.getCollections().getNext()),
+                    ReadHeader.of(reply)));
+  }
+
+  private static CompletableFuture<CollectionResponse> get(Name request, ApiCall call) {
+    return read(request.collection, call)
+        .thenApply(
+            reply ->
+                new CollectionResponse(
+                    CollectionInfo.of(reply.getCollections().getCollections(0)),
+                    ReadHeader.of(reply)));
+  }
+
+  /** Reads the list that consists of one collection, or fails with NOT_FOUND. */
+  static CompletableFuture<ReadReply> read(String name, ApiCall call) {
+    var list = ListCollections.newBuilder().setName(name);
+    return call.read(ReadRequest.newBuilder().setListCollections(list))
+        .thenApply(
+            reply -> {
+              if (reply.getCollections().getCollectionsCount() == 0) {
+                throw RequestException.notFound("collection " + name + " does not exist");
+              }
+              return reply;
+            });
+  }
+
+  private static CompletableFuture<CollectionWritten> create(Definition request, ApiCall call) {
+    Operation.Builder create = request.toOperation();
+    Collection wanted = create.getCreateCollection().getCollection();
+    return call.write(create)
+        .thenApply(CollectionWritten::of)
+        // The write may complete on the apply thread, which the read must not block.
+        .exceptionallyComposeAsync(
+            failure ->
+                KvRequestExecutor.hasCode(failure, ErrorCode.ALREADY_EXISTS)
+                    ? read(wanted.getName(), call).thenApply(reply -> existing(wanted, reply, call))
+                    : CompletableFuture.failedFuture(failure),
+            AsyncCalls.VIRTUAL_THREADS);
+  }
+
+  private static CollectionWritten existing(Collection wanted, ReadReply reply, ApiCall call) {
+    Collection found = reply.getCollections().getCollections(0);
+    Collection normalized = new DocumentOperation.CreateCollection(wanted).collection();
+    if (!definition(found).equals(definition(normalized))) {
+      throw new HttpException(
+          409,
+          ErrorCode.ALREADY_EXISTS,
+          "collection %s exists with a different definition; use PATCH to change its indexes or its embedder"
+              .formatted(found.getName()));
+    }
+    call.setStatus(200);
+    return new CollectionWritten(
+        CollectionInfo.of(found), new WriteReceipt("0", ReadHeader.of(reply).token(), List.of()));
+  }
+
+  /** Returns the properties that a client chooses, in a form that can be compared. */
+  private static List<Object> definition(Collection collection) {
+    return List.of(
+        collection.getDimension(),
+        collection.getMetric(),
+        Set.copyOf(collection.getIndexesList()),
+        Set.copyOf(collection.getTextFieldsList()),
+        collection.getEmbedder());
+  }
+
+  private static CompletableFuture<CollectionWritten> alter(Alter request, ApiCall call) {
+    var alter =
+        AlterCollection.newBuilder()
+            .setName(request.collection)
+            .addAllAddIndexes(orEmpty(request.addIndexes))
+            .addAllDropIndexes(orEmpty(request.dropIndexes));
+    if (request.embedder != null) {
+      alter.setEmbedder(request.embedder.toProto());
+    }
+    return call.write(Operation.newBuilder().setAlterCollection(alter))
+        .thenApply(CollectionWritten::of);
+  }
+
+  private static CompletableFuture<CollectionWritten> drop(Name request, ApiCall call) {
+    var drop = DropCollection.newBuilder().setName(request.collection);
+    return call.write(Operation.newBuilder().setDropCollection(drop))
+        .thenApply(CollectionWritten::of);
+  }
+}

@@ -1,0 +1,263 @@
+package io.quorate.server.http.v1;
+
+import static io.quorate.server.http.route.JsonFields.isTrue;
+import static io.quorate.server.http.route.JsonFields.orEmpty;
+import static io.quorate.server.http.v1.DocumentFields.fields;
+
+import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.quorate.proto.v1.CountDocuments;
+import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.GetDocuments;
+import io.quorate.proto.v1.Highlight;
+import io.quorate.proto.v1.Hit;
+import io.quorate.proto.v1.QueryDocuments;
+import io.quorate.proto.v1.ReadReply;
+import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.SearchDocuments;
+import io.quorate.server.api.DocumentJson;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.http.route.ApiCall;
+import io.quorate.server.http.route.HttpException;
+import io.quorate.server.http.route.JsonFields;
+import io.quorate.server.http.route.Route;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Defines the {@code /v1} endpoints that get, query, count and search documents. */
+public final class DocumentReadRoutes {
+  private static final String COLLECTION = CollectionRoutes.PATH;
+
+  private static final String FILTER =
+      "a filter on metadata, for example {\"lang\": \"en\", \"year\": {\"$gte\": 2020}}; default:"
+          + " all documents";
+  private static final String VECTORS = "whether to include the documents' vectors; default: false";
+  private static final String IDS_ONLY = "if true, the results contain no metadata or vectors";
+
+  private DocumentReadRoutes() {}
+
+  record GetOne(
+      String collection,
+      String id,
+      @JsonPropertyDescription("whether to include the document's vector; default: true")
+          @Nullable Boolean vectors) {
+    ReadRequest.Builder toRead() {
+      return new GetMany(collection, List.of(id), !Boolean.FALSE.equals(vectors)).toRead();
+    }
+  }
+
+  record GetMany(
+      String collection,
+      @JsonDeserialize(contentUsing = JsonFields.StringOrInteger.class) List<String> ids,
+      @JsonPropertyDescription(VECTORS) @Nullable Boolean vectors) {
+    ReadRequest.Builder toRead() {
+      return ReadRequest.newBuilder()
+          .setGetDocuments(
+              GetDocuments.newBuilder()
+                  .setCollection(collection)
+                  .addAllIds(ids)
+                  .setVectors(isTrue(vectors)));
+    }
+  }
+
+  record Query(
+      String collection,
+      @JsonPropertyDescription(FILTER) @Nullable ObjectNode filter,
+      @JsonPropertyDescription("the metadata field to sort by; default: the document ID")
+          @Nullable String orderBy,
+      @Nullable Boolean descending,
+      @JsonPropertyDescription("the maximum number of documents to return, 1 to 1000; default: 100")
+          @Nullable Integer limit,
+      @JsonPropertyDescription(DocumentFields.PAGE) @Nullable String page,
+      @JsonPropertyDescription(VECTORS) @Nullable Boolean vectors,
+      @JsonPropertyDescription(IDS_ONLY) @Nullable Boolean idsOnly) {
+    ReadRequest.Builder toRead() {
+      checkContent(idsOnly, vectors);
+      return ReadRequest.newBuilder()
+          .setQueryDocuments(
+              QueryDocuments.newBuilder()
+                  .setCollection(collection)
+                  .setFilter(fields(filter))
+                  .setOrderBy(orEmpty(orderBy))
+                  .setDescending(isTrue(descending))
+                  .setLimit(limit == null ? 0 : limit)
+                  .setPage(JsonFields.decodeBase64("page", orEmpty(page)))
+                  .setVectors(isTrue(vectors))
+                  .setIdsOnly(isTrue(idsOnly)));
+    }
+  }
+
+  record Count(String collection, @JsonPropertyDescription(FILTER) @Nullable ObjectNode filter) {}
+
+  record Search(
+      String collection,
+      @JsonPropertyDescription("the query vector for nearest-neighbor search")
+          @Nullable List<Double> vector,
+      @JsonPropertyDescription("a text that the collection's embedder turns into the query vector")
+          @Nullable String query,
+      @JsonPropertyDescription(
+              "the full-text query, with phrases in quotes; with a vector, the two rankings are"
+                  + " combined")
+          @Nullable String text,
+      @JsonPropertyDescription(
+              "the text fields to search; default: all text fields of the collection")
+          @Nullable List<String> textFields,
+      @JsonPropertyDescription("if true, a document must contain every term of the text")
+          @Nullable Boolean allTerms,
+      @JsonPropertyDescription(
+              "the weight of the text ranking relative to the vector ranking; default: 1")
+          @Nullable Double textWeight,
+      @JsonPropertyDescription("the maximum number of hits, 1 to 1000; default: 10")
+          @Nullable Integer limit,
+      @JsonPropertyDescription(FILTER) @Nullable ObjectNode filter,
+      @JsonPropertyDescription(VECTORS) @Nullable Boolean vectors,
+      @JsonPropertyDescription(IDS_ONLY) @Nullable Boolean idsOnly,
+      @JsonPropertyDescription(
+              "if true, the search compares all vectors instead of using an approximate index")
+          @Nullable Boolean exact) {
+    ReadRequest.Builder toRead() {
+      if (textWeight != null && !(textWeight > 0)) {
+        throw HttpException.invalid("\"text_weight\" must be greater than 0");
+      }
+      checkContent(idsOnly, vectors);
+      return ReadRequest.newBuilder()
+          .setSearchDocuments(
+              SearchDocuments.newBuilder()
+                  .setCollection(collection)
+                  .addAllVector(DocumentFields.vector(vector))
+                  .setEmbedText(orEmpty(query))
+                  .setK(limit == null ? 10 : limit)
+                  .setFilter(fields(filter))
+                  .setVectors(isTrue(vectors))
+                  .setIdsOnly(isTrue(idsOnly))
+                  .setExact(isTrue(exact))
+                  .setText(orEmpty(text))
+                  .addAllTextFields(orEmpty(textFields))
+                  .setMatchAllTerms(isTrue(allTerms))
+                  .setTextWeight(textWeight == null ? 1 : textWeight));
+    }
+  }
+
+  private static void checkContent(@Nullable Boolean idsOnly, @Nullable Boolean vectors) {
+    if (isTrue(idsOnly) && isTrue(vectors)) {
+      throw HttpException.invalid("\"ids_only\" and \"vectors\" are mutually exclusive");
+    }
+  }
+
+  record StoredDocument(
+      String id,
+      @Nullable ObjectNode metadata,
+      @Nullable List<Float> vector,
+      @JsonPropertyDescription("true if the document has a vector that was not requested")
+          @Nullable Boolean vectorOmitted,
+      @JsonPropertyDescription("the revision of the last write") String revision,
+      String createRevision,
+      long version) {
+    static StoredDocument of(Document document) {
+      return new StoredDocument(
+          document.getId(),
+          document.getMetadataOmitted() ? null : DocumentJson.of(document.getMetadata()),
+          document.getVectorCount() == 0 ? null : document.getVectorList(),
+          document.getVectorOmitted() ? true : null,
+          JsonFields.unsigned(document.getRevision()),
+          JsonFields.unsigned(document.getCreateRevision()),
+          document.getVersion());
+    }
+  }
+
+  record DocumentResponse(@JsonUnwrapped StoredDocument document, ReadHeader header) {}
+
+  record DocumentPage(
+      List<StoredDocument> documents,
+      @JsonPropertyDescription(DocumentFields.NEXT_PAGE) @Nullable String nextPage,
+      ReadHeader header) {
+    static DocumentPage of(ReadReply reply) {
+      return new DocumentPage(
+          reply.getDocuments().getDocumentsList().stream().map(StoredDocument::of).toList(),
+          JsonFields.pageToken(reply.getDocuments().getNextPage()),
+          ReadHeader.of(reply));
+    }
+  }
+
+  record DocumentCount(long count, ReadHeader header) {}
+
+  record SearchHit(
+      @JsonUnwrapped StoredDocument document,
+      @JsonPropertyDescription("the relevance, where higher is better") double score,
+      double distance,
+      @JsonPropertyDescription("passages that contain the search terms, at most one per field")
+          List<Highlight> highlights) {
+    static SearchHit of(Hit hit) {
+      return new SearchHit(
+          StoredDocument.of(hit.getDocument()),
+          hit.getScore(),
+          hit.getDistance(),
+          hit.getHighlightsList());
+    }
+  }
+
+  record SearchHits(
+      @JsonPropertyDescription("the hits, best match first") List<SearchHit> hits,
+      @JsonPropertyDescription("whether the hits are guaranteed to be the best") boolean exact,
+      ReadHeader header) {
+    static SearchHits of(ReadReply reply) {
+      return new SearchHits(
+          reply.getSearch().getHitsList().stream().map(SearchHit::of).toList(),
+          reply.getSearch().getExact(),
+          ReadHeader.of(reply));
+    }
+  }
+
+  public static List<Route<?, ?>> all() {
+    return Route.withQueryVariants(
+        "/documents/{id}",
+        "/document",
+        Route.v1("GET", COLLECTION + "/documents/{id}", "getDocument", "returns a document")
+            .read(GetOne.class, DocumentResponse.class, DocumentReadRoutes::get),
+        Route.v1("POST", COLLECTION + "/get", "getDocuments", "returns documents by their IDs")
+            .read(
+                GetMany.class,
+                DocumentPage.class,
+                (request, call) -> call.read(request.toRead()).thenApply(DocumentPage::of)),
+        Route.v1("POST", COLLECTION + "/query", "queryDocuments", "finds documents by metadata")
+            .read(
+                Query.class,
+                DocumentPage.class,
+                (request, call) -> call.read(request.toRead()).thenApply(DocumentPage::of)),
+        Route.v1("POST", COLLECTION + "/count", "countDocuments", "counts matching documents")
+            .read(Count.class, DocumentCount.class, DocumentReadRoutes::count),
+        Route.v1("POST", COLLECTION + "/search", "searchDocuments", "searches by vector or text")
+            .read(
+                Search.class,
+                SearchHits.class,
+                (request, call) -> call.read(request.toRead()).thenApply(SearchHits::of)));
+  }
+
+  private static CompletableFuture<DocumentResponse> get(GetOne request, ApiCall call) {
+    return call.read(request.toRead())
+        .thenApply(
+            reply -> {
+              if (reply.getDocuments().getDocumentsCount() == 0) {
+                throw RequestException.notFound(
+                    "document "
+                        + request.id
+                        + " does not exist in collection "
+                        + request.collection);
+              }
+              return new DocumentResponse(
+                  StoredDocument.of(reply.getDocuments().getDocuments(0)), ReadHeader.of(reply));
+            });
+  }
+
+  private static CompletableFuture<DocumentCount> count(Count request, ApiCall call) {
+    var count =
+        CountDocuments.newBuilder()
+            .setCollection(request.collection)
+            .setFilter(fields(request.filter));
+    return call.read(ReadRequest.newBuilder().setCountDocuments(count))
+        .thenApply(reply -> new DocumentCount(reply.getCount(), ReadHeader.of(reply)));
+  }
+}

@@ -1,0 +1,157 @@
+package io.quorate.server.http.v1;
+
+import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.quorate.proto.v1.LeaseGet;
+import io.quorate.proto.v1.LeaseGrant;
+import io.quorate.proto.v1.LeaseInfo;
+import io.quorate.proto.v1.LeaseKeepAlive;
+import io.quorate.proto.v1.LeaseList;
+import io.quorate.proto.v1.LeaseResult;
+import io.quorate.proto.v1.LeaseRevoke;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.WriteReply;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.http.route.ApiCall;
+import io.quorate.server.http.route.JsonFields;
+import io.quorate.server.http.route.Route;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Defines the endpoints for leases. */
+public final class LeaseRoutes {
+  private LeaseRoutes() {}
+
+  record GrantLease(
+      @JsonPropertyDescription("the time to live, from 1 second to 31 days") Long ttlMs,
+      @JsonPropertyDescription("the ID of the new lease; default: a random ID")
+          @Nullable String id) {}
+
+  record LeaseId(String id) {
+    long value() {
+      return JsonFields.parseUnsigned("id", id);
+    }
+  }
+
+  record LeaseResponse(
+      String id, long ttlMs, long remainingMs, @JsonUnwrapped WriteReceipt receipt) {
+    static LeaseResponse of(WriteReply reply) {
+      LeaseResult lease = reply.getResult().getLease();
+      return new LeaseResponse(
+          JsonFields.unsigned(lease.getLeaseId()),
+          lease.getTtlMs(),
+          lease.getRemainingMs(),
+          WriteReceipt.of(reply));
+    }
+  }
+
+  record RevokeLeaseResponse(
+      String id,
+      long keysDeleted,
+      @JsonPropertyDescription("whether the cluster is still deleting the lease's remaining keys")
+          boolean more,
+      @JsonUnwrapped WriteReceipt receipt) {}
+
+  record Lease(
+      String id,
+      long ttlMs,
+      long remainingMs,
+      @JsonPropertyDescription("the number of keys that are attached to the lease") long keys) {
+    static Lease of(LeaseInfo lease) {
+      return new Lease(
+          JsonFields.unsigned(lease.getLeaseId()),
+          lease.getTtlMs(),
+          lease.getRemainingMs(),
+          lease.getKeys());
+    }
+  }
+
+  record GetLeaseResponse(@JsonUnwrapped Lease lease, ReadHeader header) {}
+
+  record ListLeases(
+      @JsonPropertyDescription("the maximum number of leases; a page ends after 1000")
+          @Nullable Long limit,
+      @JsonPropertyDescription("next_page from the previous response") @Nullable String page) {}
+
+  record ListLeasesResponse(
+      List<Lease> items,
+      @JsonPropertyDescription("absent on the last page") @Nullable String nextPage,
+      ReadHeader header) {}
+
+  public static List<Route<?, ?>> all() {
+    return List.of(
+        Route.v1("POST", "/v1/leases", "grantLease", "grants a lease")
+            .withStatuses(201)
+            .write(GrantLease.class, LeaseResponse.class, LeaseRoutes::grant),
+        Route.v1("GET", "/v1/leases", "listLeases", "lists leases")
+            .read(ListLeases.class, ListLeasesResponse.class, LeaseRoutes::list),
+        Route.v1("GET", "/v1/leases/{id}", "getLease", "returns a lease without renewing it")
+            .read(LeaseId.class, GetLeaseResponse.class, LeaseRoutes::get),
+        Route.v1("POST", "/v1/leases/{id}/keep-alive", "keepLeaseAlive", "renews a lease")
+            .write(LeaseId.class, LeaseResponse.class, LeaseRoutes::keepAlive),
+        Route.v1("DELETE", "/v1/leases/{id}", "revokeLease", "revokes a lease and deletes its keys")
+            .write(LeaseId.class, RevokeLeaseResponse.class, LeaseRoutes::revoke));
+  }
+
+  private static CompletableFuture<LeaseResponse> grant(GrantLease request, ApiCall call) {
+    LeaseGrant.Builder grant =
+        LeaseGrant.newBuilder()
+            .setTtlMs(JsonFields.positive("ttl_ms", request.ttlMs))
+            .setLeaseId(request.id == null ? 0 : JsonFields.parseUnsigned("id", request.id));
+    return call.write(Operation.newBuilder().setLeaseGrant(grant))
+        .thenApply(
+            reply -> {
+              LeaseResponse lease = LeaseResponse.of(reply);
+              call.setResponseHeader("Location", "/v1/leases/" + lease.id);
+              return lease;
+            });
+  }
+
+  private static CompletableFuture<LeaseResponse> keepAlive(LeaseId id, ApiCall call) {
+    LeaseKeepAlive.Builder keepAlive = LeaseKeepAlive.newBuilder().setLeaseId(id.value());
+    return call.write(Operation.newBuilder().setLeaseKeepAlive(keepAlive))
+        .thenApply(LeaseResponse::of);
+  }
+
+  private static CompletableFuture<RevokeLeaseResponse> revoke(LeaseId id, ApiCall call) {
+    LeaseRevoke.Builder revoke = LeaseRevoke.newBuilder().setLeaseId(id.value());
+    return call.write(Operation.newBuilder().setLeaseRevoke(revoke))
+        .thenApply(
+            reply -> {
+              LeaseResult lease = reply.getResult().getLease();
+              return new RevokeLeaseResponse(
+                  id.id, lease.getKeysDeleted(), lease.getMore(), WriteReceipt.of(reply));
+            });
+  }
+
+  private static CompletableFuture<GetLeaseResponse> get(LeaseId id, ApiCall call) {
+    LeaseGet.Builder get = LeaseGet.newBuilder().setLeaseId(id.value());
+    return call.read(ReadRequest.newBuilder().setLeaseGet(get))
+        .thenApply(
+            reply -> {
+              if (!reply.getLease().getFound()) {
+                throw RequestException.notFound("lease " + id.id + " does not exist");
+              }
+              return new GetLeaseResponse(Lease.of(reply.getLease()), ReadHeader.of(reply));
+            });
+  }
+
+  private static CompletableFuture<ListLeasesResponse> list(ListLeases request, ApiCall call) {
+    LeaseList.Builder list = LeaseList.newBuilder();
+    if (request.limit != null) {
+      list.setLimit((int) JsonFields.inRange("limit", request.limit, 1, Integer.MAX_VALUE));
+    }
+    if (request.page != null) {
+      list.setFrom(JsonFields.parseUnsigned("page", request.page));
+    }
+    return call.read(ReadRequest.newBuilder().setLeaseList(list))
+        .thenApply(
+            reply ->
+                new ListLeasesResponse(
+                    reply.getLeases().getLeasesList().stream().map(Lease::of).toList(),
+                    JsonFields.unsignedUnlessZero(reply.getLeases().getNext()),
+                    ReadHeader.of(reply)));
+  }
+}

@@ -1,0 +1,290 @@
+package io.quorate.server.http.v1;
+
+import static io.quorate.server.http.route.JsonFields.orEmpty;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.protobuf.ByteString;
+import io.quorate.proto.v1.Compare;
+import io.quorate.proto.v1.Delete;
+import io.quorate.proto.v1.DeleteDocuments;
+import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.DocumentCompare;
+import io.quorate.proto.v1.Get;
+import io.quorate.proto.v1.GetResult;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.PutDocuments;
+import io.quorate.proto.v1.Relation;
+import io.quorate.proto.v1.Transaction;
+import io.quorate.proto.v1.TransactionOperation;
+import io.quorate.proto.v1.TransactionResult;
+import io.quorate.proto.v1.UpdateDocuments;
+import io.quorate.server.http.route.ApiCall;
+import io.quorate.server.http.route.HttpException;
+import io.quorate.server.http.route.JsonFields;
+import io.quorate.server.http.route.JsonFields.StringOrInteger;
+import io.quorate.server.http.route.Route;
+import io.quorate.server.http.v1.KeyRoutes.KeyDeleteResult;
+import io.quorate.server.http.v1.KeyRoutes.KeyPutResult;
+import io.quorate.server.http.v1.KeyRoutes.RangeDeleteResult;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Defines the endpoint for transactions, which have the same JSON form as in {@code quorate txn}.
+ */
+public final class TransactionRoutes {
+  private TransactionRoutes() {}
+
+  record RunTransaction(
+      @Nullable List<Comparison> compare,
+      @JsonPropertyDescription("the operations to apply if all comparisons hold")
+          @Nullable List<TransactionStep> then,
+      @JsonProperty("else") @JsonPropertyDescription("the operations to apply otherwise")
+          @Nullable List<TransactionStep> otherwise) {}
+
+  record Comparison(
+      @Nullable String key,
+      @Nullable String keyBase64,
+      @JsonPropertyDescription("if given, key is the ID of a document in this collection")
+          @Nullable String collection,
+      @JsonPropertyDescription("the operator: = (default), !=, < or >") @Nullable String is,
+      @Nullable String revision,
+      @Nullable String createRevision,
+      @Nullable Long version,
+      @JsonDeserialize(using = StringOrInteger.class) @Nullable String lease,
+      @Nullable Boolean exists,
+      @Nullable String value,
+      @Nullable String valueBase64) {}
+
+  record TransactionStep(
+      @Nullable PutStep put,
+      @Nullable DeleteStep delete,
+      KeyRoutes.@Nullable DeleteKeys deleteRange,
+      KeyRoutes.@Nullable GetKey get,
+      @Nullable PutDocumentsStep putDocuments,
+      @Nullable UpdateDocumentsStep updateDocuments,
+      @Nullable DeleteDocumentsStep deleteDocuments) {}
+
+  record PutStep(
+      @Nullable String key,
+      @Nullable String keyBase64,
+      @Nullable String value,
+      @Nullable String valueBase64,
+      @JsonDeserialize(using = StringOrInteger.class) @Nullable String lease,
+      @JsonPropertyDescription(KeyRoutes.TTL) @Nullable Long ttlMs,
+      @Nullable Boolean previous) {}
+
+  record DeleteStep(@Nullable String key, @Nullable String keyBase64, @Nullable Boolean previous) {}
+
+  record TransactionDocument(
+      @JsonDeserialize(using = StringOrInteger.class) String id,
+      @Nullable ObjectNode metadata,
+      @Nullable List<Double> vector) {}
+
+  record PutDocumentsStep(String collection, List<TransactionDocument> documents) {}
+
+  record UpdateDocumentsStep(
+      String collection,
+      @JsonDeserialize(contentUsing = StringOrInteger.class) List<String> ids,
+      @JsonPropertyDescription("the values to set, by dotted path") @Nullable ObjectNode set,
+      @JsonPropertyDescription("the dotted paths to remove") @Nullable List<String> unset) {}
+
+  record DeleteDocumentsStep(
+      String collection, @JsonDeserialize(contentUsing = StringOrInteger.class) List<String> ids) {}
+
+  record TransactionResponse(
+      @JsonPropertyDescription("whether all comparisons held") boolean succeeded,
+      @JsonPropertyDescription("one result for each operation of the branch that ran")
+          List<StepResult> results,
+      @JsonUnwrapped WriteReceipt receipt) {}
+
+  /** The result of one operation. Only the field that is named after the operation is present. */
+  record StepResult(
+      @Nullable KeyPutResult put,
+      @Nullable KeyDeleteResult delete,
+      @Nullable RangeDeleteResult deleteRange,
+      @Nullable GetStepResult get,
+      @Nullable DocumentVersions putDocuments,
+      @Nullable DocumentVersions updateDocuments,
+      @Nullable DeletedDocumentCount deleteDocuments) {}
+
+  record GetStepResult(boolean found, @JsonUnwrapped @Nullable KeyRecord record) {
+    static GetStepResult of(GetResult get) {
+      return new GetStepResult(get.getFound(), get.getFound() ? KeyRecord.of(get.getKv()) : null);
+    }
+  }
+
+  record DocumentVersions(List<Long> versions) {}
+
+  record DeletedDocumentCount(long deleted) {}
+
+  public static List<Route<?, ?>> all() {
+    return List.of(
+        Route.v1(
+                "POST",
+                "/v1/transactions",
+                "runTransaction",
+                "evaluates comparisons and applies one of two lists of operations atomically")
+            .write(RunTransaction.class, TransactionResponse.class, TransactionRoutes::run));
+  }
+
+  private static CompletableFuture<TransactionResponse> run(RunTransaction request, ApiCall call) {
+    Transaction.Builder transaction = Transaction.newBuilder();
+    orEmpty(request.compare).forEach(comparison -> transaction.addCompares(compare(comparison)));
+    orEmpty(request.then).forEach(step -> transaction.addThen(operation(step)));
+    orEmpty(request.otherwise).forEach(step -> transaction.addOtherwise(operation(step)));
+    return call.write(Operation.newBuilder().setTransaction(transaction))
+        .thenApply(
+            reply -> {
+              TransactionResult result = reply.getResult().getTransaction();
+              return new TransactionResponse(
+                  result.getSucceeded(),
+                  result.getResultsList().stream().map(TransactionRoutes::result).toList(),
+                  WriteReceipt.of(reply));
+            });
+  }
+
+  private static void requireOne(String message, @Nullable Object... alternatives) {
+    if (Arrays.stream(alternatives).filter(Objects::nonNull).count() != 1) {
+      throw HttpException.invalid(message);
+    }
+  }
+
+  private static Compare.Builder compare(Comparison json) {
+    ByteString value = JsonFields.optionalBytes("value", json.value, json.valueBase64);
+    requireOne(
+        "a comparison needs exactly one of revision, create_revision, version, lease, exists and"
+            + " value",
+        json.revision,
+        json.createRevision,
+        json.version,
+        json.lease,
+        json.exists,
+        value);
+    Compare.Builder compare =
+        Compare.newBuilder()
+            .setKey(JsonFields.bytes("key", json.key, json.keyBase64))
+            .setRelation(relation(Objects.requireNonNullElse(json.is, "=")));
+    if (json.revision != null) {
+      compare.setRevision(JsonFields.parseUnsigned("revision", json.revision));
+    } else if (json.createRevision != null) {
+      compare.setCreateRevision(JsonFields.parseUnsigned("create_revision", json.createRevision));
+    } else if (json.version != null) {
+      compare.setVersion(notNegative("version", json.version));
+    } else if (json.lease != null) {
+      compare.setLeaseId(JsonFields.parseUnsigned("lease", json.lease));
+    } else if (json.exists != null) {
+      compare.setExists(json.exists);
+    } else if (value != null) {
+      compare.setValue(value);
+    }
+    return json.collection == null
+        ? compare
+        : Compare.newBuilder()
+            .setDocument(
+                DocumentCompare.newBuilder().setCollection(json.collection).setCompare(compare));
+  }
+
+  private static long notNegative(String name, long value) {
+    return JsonFields.inRange(name, value, 0, Long.MAX_VALUE);
+  }
+
+  private static Relation relation(String symbol) {
+    return switch (symbol) {
+      case "=" -> Relation.EQUAL;
+      case "!=" -> Relation.NOT_EQUAL;
+      case "<" -> Relation.LESS;
+      case ">" -> Relation.GREATER;
+      default -> throw HttpException.invalid("\"is\" must be =, !=, < or >; found " + symbol);
+    };
+  }
+
+  private static TransactionOperation.Builder operation(TransactionStep step) {
+    requireOne(
+        "an operation needs exactly one of put, delete, delete_range, get, put_documents,"
+            + " update_documents and delete_documents",
+        step.put,
+        step.delete,
+        step.deleteRange,
+        step.get,
+        step.putDocuments,
+        step.updateDocuments,
+        step.deleteDocuments);
+    TransactionOperation.Builder operation = TransactionOperation.newBuilder();
+    if (step.put != null) {
+      PutStep put = step.put;
+      operation.setPut(
+          KeyRoutes.put(
+                  JsonFields.bytes("key", put.key, put.keyBase64),
+                  JsonFields.bytes("value", put.value, put.valueBase64),
+                  put.lease,
+                  put.ttlMs)
+              .setReturnPrevious(Boolean.TRUE.equals(put.previous)));
+    } else if (step.delete != null) {
+      DeleteStep delete = step.delete;
+      operation.setDelete(
+          Delete.newBuilder()
+              .setKey(JsonFields.bytes("key", delete.key, delete.keyBase64))
+              .setReturnPrevious(Boolean.TRUE.equals(delete.previous)));
+    } else if (step.deleteRange != null) {
+      KeyRoutes.DeleteKeys range = step.deleteRange;
+      operation.setDeleteRange(range.toDelete(range.limit()));
+    } else if (step.get != null) {
+      KeyRoutes.GetKey get = step.get;
+      operation.setGet(
+          Get.newBuilder().setKey(JsonFields.bytes("key", get.key(), get.keyBase64())));
+    } else if (step.putDocuments != null) {
+      PutDocumentsStep put = step.putDocuments;
+      operation.setPutDocuments(
+          PutDocuments.newBuilder()
+              .setCollection(put.collection)
+              .addAllDocuments(put.documents.stream().map(TransactionRoutes::document).toList()));
+    } else if (step.updateDocuments != null) {
+      UpdateDocumentsStep update = step.updateDocuments;
+      operation.setUpdateDocuments(
+          UpdateDocuments.newBuilder()
+              .setCollection(update.collection)
+              .addAllIds(update.ids)
+              .setSet(DocumentFields.fields(update.set))
+              .addAllUnset(orEmpty(update.unset)));
+    } else if (step.deleteDocuments != null) {
+      DeleteDocumentsStep delete = step.deleteDocuments;
+      operation.setDeleteDocuments(
+          DeleteDocuments.newBuilder().setCollection(delete.collection).addAllIds(delete.ids));
+    }
+    return operation;
+  }
+
+  private static Document document(TransactionDocument json) {
+    return Document.newBuilder()
+        .setId(json.id)
+        .setMetadata(DocumentFields.fields(json.metadata))
+        .addAllVector(DocumentFields.vector(json.vector))
+        .build();
+  }
+
+  private static StepResult result(OperationResult result) {
+    return new StepResult(
+        result.hasPut() ? KeyPutResult.of(result.getPut()) : null,
+        result.hasDelete() ? KeyDeleteResult.of(result.getDelete()) : null,
+        result.hasDeleteRange() ? RangeDeleteResult.of(result.getDeleteRange()) : null,
+        result.hasGet() ? GetStepResult.of(result.getGet()) : null,
+        result.hasPutDocuments()
+            ? new DocumentVersions(result.getPutDocuments().getVersionsList())
+            : null,
+        result.hasUpdateDocuments()
+            ? new DocumentVersions(result.getUpdateDocuments().getVersionsList())
+            : null,
+        result.hasDeleteDocuments()
+            ? new DeletedDocumentCount(result.getDeleteDocuments().getDeleted())
+            : null);
+  }
+}
