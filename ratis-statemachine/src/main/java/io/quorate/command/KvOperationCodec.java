@@ -10,7 +10,7 @@ import io.quorate.command.KvOperation.Put;
 import io.quorate.command.KvOperation.Step;
 import io.quorate.command.KvOperation.Transaction;
 import io.quorate.proto.v1.DocumentCompare;
-import io.quorate.proto.v1.TransactionOperation;
+import io.quorate.proto.v1.Operation;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -121,16 +121,16 @@ final class KvOperationCodec {
         wire.hasReplay() ? Replay.decode(wire.getReplay()) : null);
   }
 
-  private static List<Step> steps(List<TransactionOperation> wire) {
+  private static List<Step> steps(List<Operation> wire) {
     var steps = new ArrayList<Step>(wire.size());
-    for (TransactionOperation step : wire) {
+    for (Operation step : wire) {
       steps.add(step(step));
     }
     return steps;
   }
 
-  private static TransactionOperation step(Step step) {
-    var wire = TransactionOperation.newBuilder();
+  private static Operation step(Step step) {
+    var wire = Operation.newBuilder();
     switch (step) {
       case Put put -> wire.setPut(encode(put));
       case Delete delete -> wire.setDelete(encode(delete));
@@ -145,7 +145,7 @@ final class KvOperationCodec {
     return wire.build();
   }
 
-  private static Step step(TransactionOperation wire) {
+  private static Step step(Operation wire) {
     return switch (wire.getKindCase()) {
       case PUT -> decode(wire.getPut());
       case DELETE -> decode(wire.getDelete());
@@ -154,9 +154,9 @@ final class KvOperationCodec {
       case PUT_DOCUMENTS -> DocumentOperationCodec.decode(wire.getPutDocuments());
       case DELETE_DOCUMENTS -> DocumentOperationCodec.decode(wire.getDeleteDocuments());
       case UPDATE_DOCUMENTS -> DocumentOperationCodec.decode(wire.getUpdateDocuments());
-      case KIND_NOT_SET ->
+      default ->
           throw new InvalidCommandException(
-              "transaction operation is empty or has a type that this version does not support");
+              "a transaction may contain only operations on keys and documents");
     };
   }
 

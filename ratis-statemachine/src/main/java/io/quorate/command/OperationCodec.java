@@ -75,7 +75,7 @@ public final class OperationCodec {
       case DELETE_DOCUMENTS -> DocumentOperationCodec.decode(wire.getDeleteDocuments());
       case UPDATE_DOCUMENTS -> DocumentOperationCodec.decode(wire.getUpdateDocuments());
       case ALTER_COLLECTION -> DocumentOperationCodec.decode(wire.getAlterCollection());
-      case KIND_NOT_SET ->
+      case GET, KIND_NOT_SET ->
           throw new InvalidCommandException(
               "the operation is empty or has a type that this version does not support");
     };

@@ -18,7 +18,6 @@ import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Transaction;
-import io.quorate.proto.v1.TransactionOperation;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -226,7 +225,7 @@ class CodecTest {
     assertThrows(
         InvalidCommandException.class,
         () -> ResultCodec.decode(OperationResult.getDefaultInstance()));
-    var step = Transaction.newBuilder().addThen(TransactionOperation.getDefaultInstance());
+    var step = Transaction.newBuilder().addThen(Operation.getDefaultInstance());
     var compare = Transaction.newBuilder();
     compare.addComparesBuilder().setKey(KeyValueCodec.wire(KEY));
     for (var transaction : List.of(step, compare)) {

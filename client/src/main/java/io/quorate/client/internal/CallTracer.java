@@ -5,7 +5,7 @@ import io.opentelemetry.api.trace.SpanKind;
 import io.opentelemetry.api.trace.Tracer;
 import io.opentelemetry.context.Context;
 import io.quorate.client.RequestListener;
-import io.quorate.proto.v1.Operation;
+import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.ReadRequest;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +37,8 @@ record CallTracer(Tracer tracer, Context parent, @Nullable RequestListener liste
   /** Starts the span of a request, or returns null if the request only selects a connection. */
   @Nullable CallSpan start(Request request) {
     if (request instanceof Request.Write write) {
-      return start(write.operation().getKindCase(), collection(write.operation()), true);
+      return start(
+          write.operation().getKindCase(), OperationInfo.of(write.operation()).collection(), true);
     } else if (request instanceof Request.Read read) {
       return start(read.request().getKindCase(), collection(read.request()), false);
     } else if (request instanceof Request.Page page) {
@@ -59,18 +60,6 @@ record CallTracer(Tracer tracer, Context parent, @Nullable RequestListener liste
       span.setAttribute("db.collection.name", collection);
     }
     return new CallSpan(span.startSpan(), operation, write, listener);
-  }
-
-  private static String collection(Operation operation) {
-    return switch (operation.getKindCase()) {
-      case CREATE_COLLECTION -> operation.getCreateCollection().getCollection().getName();
-      case ALTER_COLLECTION -> operation.getAlterCollection().getName();
-      case DROP_COLLECTION -> operation.getDropCollection().getName();
-      case PUT_DOCUMENTS -> operation.getPutDocuments().getCollection();
-      case UPDATE_DOCUMENTS -> operation.getUpdateDocuments().getCollection();
-      case DELETE_DOCUMENTS -> operation.getDeleteDocuments().getCollection();
-      default -> "";
-    };
   }
 
   private static String collection(ReadRequest read) {

@@ -11,6 +11,7 @@ import io.quorate.client.ReadPreference;
 import io.quorate.client.RolledBackException;
 import io.quorate.client.UnauthenticatedException;
 import io.quorate.client.WriteLostException;
+import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.MultiGet;
 import io.quorate.proto.v1.ReadOptions;
@@ -133,12 +134,10 @@ final class LostWriteCheck {
    */
   private static boolean isSubjectToCheck(Call call) {
     if (call.request instanceof Request.Write write) {
-      var operation = write.operation();
+
       return write.inSession()
           && !call.mayHaveBeenSent()
-          && !operation.hasLeaseGrant()
-          && !operation.hasLeaseKeepAlive()
-          && !operation.hasLeaseRevoke();
+          && OperationInfo.of(write.operation()).scope() != OperationInfo.Scope.LEASE;
     }
     if (!(call.request instanceof Request.Read read)) {
       return false;

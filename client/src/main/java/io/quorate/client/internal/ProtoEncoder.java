@@ -13,11 +13,11 @@ import io.quorate.proto.v1.Delete;
 import io.quorate.proto.v1.DeleteRange;
 import io.quorate.proto.v1.DocumentCompare;
 import io.quorate.proto.v1.Get;
+import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.Relation;
 import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.Transaction;
-import io.quorate.proto.v1.TransactionOperation;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -150,8 +150,8 @@ final class ProtoEncoder {
             .build();
   }
 
-  private static TransactionOperation op(Op op) {
-    var message = TransactionOperation.newBuilder();
+  private static Operation op(Op op) {
+    var message = Operation.newBuilder();
     if (op instanceof Op.Put put) {
       message.setPut(
           put(put.key(), put.value(), put.ttl())

@@ -1,6 +1,7 @@
 package io.quorate.server.security;
 
 import com.google.protobuf.Message;
+import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.CollectionList;
 import io.quorate.proto.v1.Operation;
@@ -90,12 +91,9 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
 
   /** Returns the request that the audit log records for an operation, or null if there is none. */
   private static @Nullable Message auditedPart(Operation operation) {
-    return switch (operation.getKindCase()) {
-      case CREATE_COLLECTION -> operation.getCreateCollection();
-      case ALTER_COLLECTION -> operation.getAlterCollection();
-      case DROP_COLLECTION -> operation.getDropCollection();
-      default -> null;
-    };
+    return OperationInfo.of(operation).scope() == OperationInfo.Scope.COLLECTION
+        ? OperationInfo.message(operation)
+        : null;
   }
 
   private static void requireAccepted(WriteReply reply) {

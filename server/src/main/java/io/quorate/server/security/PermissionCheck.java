@@ -22,7 +22,6 @@ import io.quorate.proto.v1.PutDocuments;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.Transaction;
-import io.quorate.proto.v1.TransactionOperation;
 import io.quorate.proto.v1.UpdateDocuments;
 import io.quorate.proto.v1.WatchRequest;
 import io.quorate.server.api.RequestException;
@@ -52,6 +51,7 @@ record PermissionCheck(Identity caller) {
       case PUT -> put(operation.getPut());
       case DELETE -> delete(operation.getDelete());
       case DELETE_RANGE -> deleteRange(operation.getDeleteRange());
+      case GET -> key(READ, operation.getGet().getKey());
       case TRANSACTION -> transaction(operation.getTransaction());
       // The state machine checks the owners of leases and sessions.
       case LEASE_GRANT, LEASE_KEEP_ALIVE, LEASE_REVOKE -> leases();
@@ -116,8 +116,8 @@ record PermissionCheck(Identity caller) {
     // A replay records results in the sessions and under the idempotency keys of other users.
     return (!transaction.hasReplay() || rule(Rule.CLUSTER_ADMIN))
         && transaction.getComparesList().stream().allMatch(this::compare)
-        && transaction.getThenList().stream().allMatch(this::step)
-        && transaction.getOtherwiseList().stream().allMatch(this::step);
+        && transaction.getThenList().stream().allMatch(this::write)
+        && transaction.getOtherwiseList().stream().allMatch(this::write);
   }
 
   private boolean compare(Compare compare) {
@@ -131,19 +131,6 @@ record PermissionCheck(Identity caller) {
         yield collection(READ, compare.getDocument().getCollection());
       }
       case TARGET_NOT_SET -> throw unsupported();
-    };
-  }
-
-  private boolean step(TransactionOperation step) {
-    return switch (step.getKindCase()) {
-      case PUT -> put(step.getPut());
-      case DELETE -> delete(step.getDelete());
-      case DELETE_RANGE -> deleteRange(step.getDeleteRange());
-      case GET -> key(READ, step.getGet().getKey());
-      case PUT_DOCUMENTS -> putDocuments(step.getPutDocuments());
-      case DELETE_DOCUMENTS -> deleteDocuments(step.getDeleteDocuments());
-      case UPDATE_DOCUMENTS -> updateDocuments(step.getUpdateDocuments());
-      case KIND_NOT_SET -> throw unsupported();
     };
   }
 

@@ -37,7 +37,6 @@ import io.quorate.proto.v1.Request;
 import io.quorate.proto.v1.ServerFrame;
 import io.quorate.proto.v1.SnapshotManifest;
 import io.quorate.proto.v1.SnapshotsGrpc;
-import io.quorate.proto.v1.TransactionOperation;
 import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.proto.v1.WhoAmIReply;
 import io.quorate.proto.v1.WriteReply;
@@ -133,7 +132,6 @@ class AccessControlTest {
     Stream.of(
             Request.getDescriptor(),
             Operation.getDescriptor(),
-            TransactionOperation.getDescriptor(),
             Compare.getDescriptor(),
             ReadRequest.getDescriptor())
         .flatMap(message -> message.getRealOneofs().stream())

@@ -20,7 +20,6 @@ import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.PutDocuments;
 import io.quorate.proto.v1.Relation;
 import io.quorate.proto.v1.Transaction;
-import io.quorate.proto.v1.TransactionOperation;
 import io.quorate.proto.v1.TransactionResult;
 import io.quorate.proto.v1.UpdateDocuments;
 import io.quorate.server.http.route.ApiCall;
@@ -207,7 +206,7 @@ public final class TransactionRoutes {
     };
   }
 
-  private static TransactionOperation.Builder operation(TransactionStep step) {
+  private static Operation.Builder operation(TransactionStep step) {
     requireOne(
         "an operation needs exactly one of put, delete, delete_range, get, put_documents,"
             + " update_documents and delete_documents",
@@ -218,7 +217,7 @@ public final class TransactionRoutes {
         step.putDocuments,
         step.updateDocuments,
         step.deleteDocuments);
-    TransactionOperation.Builder operation = TransactionOperation.newBuilder();
+    Operation.Builder operation = Operation.newBuilder();
     if (step.put != null) {
       PutStep put = step.put;
       operation.setPut(

@@ -10,7 +10,6 @@ import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.PutDocuments;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ResolveResult;
-import io.quorate.proto.v1.TransactionOperation;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.Deadline;
@@ -126,8 +125,8 @@ public record EmbeddingWrites(
       puts =
           Stream.of(transaction.getThenBuilderList(), transaction.getOtherwiseBuilderList())
               .flatMap(List::stream)
-              .filter(TransactionOperation.Builder::hasPutDocuments)
-              .map(TransactionOperation.Builder::getPutDocumentsBuilder);
+              .filter(Operation.Builder::hasPutDocuments)
+              .map(Operation.Builder::getPutDocumentsBuilder);
     } else {
       puts = Stream.of(embedded.getPutDocumentsBuilder());
     }

@@ -6,11 +6,11 @@ import io.quorate.proto.v1.Compare;
 import io.quorate.proto.v1.Delete;
 import io.quorate.proto.v1.Get;
 import io.quorate.proto.v1.KeyValue;
+import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.Relation;
 import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.Transaction;
-import io.quorate.proto.v1.TransactionOperation;
 import io.quorate.server.api.RequestException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -139,7 +139,7 @@ record LockKeys(ByteString prefix, ByteString holder, ByteString waiters) {
   }
 
   private Transaction thenRead(long lease, Transaction.Builder transaction) {
-    List<TransactionOperation> reads = List.of(get(holder), get(waiter(lease)));
+    List<Operation> reads = List.of(get(holder), get(waiter(lease)));
     return transaction.addAllThen(reads).addAllOtherwise(reads).build();
   }
 
@@ -160,16 +160,16 @@ record LockKeys(ByteString prefix, ByteString holder, ByteString waiters) {
   }
 
   /** Deletes the key first, so that it does not inherit the create revision of an unused one. */
-  private static List<TransactionOperation> create(ByteString key, ByteString value, long lease) {
+  private static List<Operation> create(ByteString key, ByteString value, long lease) {
     var put = Put.newBuilder().setKey(key).setValue(value).setLeaseId(lease);
-    return List.of(delete(key), TransactionOperation.newBuilder().setPut(put).build());
+    return List.of(delete(key), Operation.newBuilder().setPut(put).build());
   }
 
-  private static TransactionOperation delete(ByteString key) {
-    return TransactionOperation.newBuilder().setDelete(Delete.newBuilder().setKey(key)).build();
+  private static Operation delete(ByteString key) {
+    return Operation.newBuilder().setDelete(Delete.newBuilder().setKey(key)).build();
   }
 
-  private static TransactionOperation get(ByteString key) {
-    return TransactionOperation.newBuilder().setGet(Get.newBuilder().setKey(key)).build();
+  private static Operation get(ByteString key) {
+    return Operation.newBuilder().setGet(Get.newBuilder().setKey(key)).build();
   }
 }

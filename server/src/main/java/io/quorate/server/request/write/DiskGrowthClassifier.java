@@ -3,12 +3,12 @@ package io.quorate.server.request.write;
 import com.google.protobuf.ByteString;
 import io.quorate.command.Bytes;
 import io.quorate.lease.LockKeyFormat;
+import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.Compare;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.Relation;
 import io.quorate.proto.v1.Transaction;
-import io.quorate.proto.v1.TransactionOperation;
 import java.util.List;
 
 /**
@@ -19,31 +19,17 @@ final class DiskGrowthClassifier {
   private DiskGrowthClassifier() {}
 
   static boolean needsSpace(Operation operation) {
-    return switch (operation.getKindCase()) {
-      case PUT, LEASE_GRANT, CREATE_COLLECTION, PUT_DOCUMENTS, UPDATE_DOCUMENTS -> true;
-      case ALTER_COLLECTION -> operation.getAlterCollection().getAddIndexesCount() > 0;
-      case TRANSACTION ->
-          operation.getTransaction().getOtherwiseList().stream()
-                  .anyMatch(DiskGrowthClassifier::writes)
-              || (operation.getTransaction().getThenList().stream()
-                      .anyMatch(DiskGrowthClassifier::writes)
-                  && !replacesLockKey(operation.getTransaction()));
-      case DELETE,
-          DELETE_RANGE,
-          LEASE_KEEP_ALIVE,
-          LEASE_REVOKE,
-          OPEN_SESSION,
-          CLOSE_SESSION,
-          RESOLVE,
-          DROP_COLLECTION,
-          DELETE_DOCUMENTS,
-          KIND_NOT_SET ->
-          false;
-    };
+    if (!operation.hasTransaction()) {
+      return stores(operation);
+    }
+    Transaction transaction = operation.getTransaction();
+    return transaction.getOtherwiseList().stream().anyMatch(DiskGrowthClassifier::stores)
+        || (transaction.getThenList().stream().anyMatch(DiskGrowthClassifier::stores)
+            && !replacesLockKey(transaction));
   }
 
-  private static boolean writes(TransactionOperation step) {
-    return step.hasPut() || step.hasPutDocuments() || step.hasUpdateDocuments();
+  private static boolean stores(Operation operation) {
+    return OperationInfo.of(operation).effect() == OperationInfo.Effect.STORE;
   }
 
   /**
@@ -51,8 +37,8 @@ final class DiskGrowthClassifier {
    * a waiter does to become the holder.
    */
   private static boolean replacesLockKey(Transaction transaction) {
-    List<TransactionOperation> writes =
-        transaction.getThenList().stream().filter(DiskGrowthClassifier::writes).toList();
+    List<Operation> writes =
+        transaction.getThenList().stream().filter(DiskGrowthClassifier::stores).toList();
     if (writes.size() != 1 || transaction.getComparesCount() == 0) {
       return false;
     }

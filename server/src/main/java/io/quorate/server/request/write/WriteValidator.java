@@ -1,21 +1,17 @@
 package io.quorate.server.request.write;
 
-import com.google.protobuf.ByteString;
 import io.quorate.command.IdempotencyKey;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.Limits;
 import io.quorate.command.OperationCodec;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.TooLargeException;
+import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.Operation;
-import io.quorate.proto.v1.PutDocuments;
-import io.quorate.proto.v1.TransactionOperation;
-import io.quorate.proto.v1.UpdateDocuments;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WriteApi;
-import java.util.List;
 
 /**
  * Decodes write requests and rejects those that are invalid or too large.
@@ -34,7 +30,7 @@ public record WriteValidator(int valueBytes) {
       // EmbeddingWrites passed the write on while this node was still a replica.
       throw RequestException.unavailable("this node has just become the leader; retry the request");
     }
-    checkValues(operation);
+    OperationInfo.steps(operation).forEach(this::checkValueSize);
     int values = WriteApi.metadataValues(operation);
     if (values > Limits.WRITE_VALUES) {
       throw RequestException.tooLarge(
@@ -62,50 +58,16 @@ public record WriteValidator(int valueBytes) {
     }
   }
 
-  private void checkValues(Operation operation) {
-    switch (operation.getKindCase()) {
-      case PUT -> checkValue(operation.getPut().getValue());
-      case TRANSACTION -> {
-        checkValues(operation.getTransaction().getThenList());
-        checkValues(operation.getTransaction().getOtherwiseList());
-      }
-      case PUT_DOCUMENTS -> checkDocuments(operation.getPutDocuments());
-      case UPDATE_DOCUMENTS -> checkUpdate(operation.getUpdateDocuments());
-      default -> {}
-    }
-  }
-
-  private void checkValues(List<TransactionOperation> steps) {
-    for (TransactionOperation step : steps) {
-      if (step.hasPut()) {
-        checkValue(step.getPut().getValue());
-      }
-      checkDocuments(step.getPutDocuments());
-      checkUpdate(step.getUpdateDocuments());
-    }
-  }
-
-  private void checkUpdate(UpdateDocuments update) {
-    checkSize("update", update.getSet().getSerializedSize());
-  }
-
-  private void checkDocuments(PutDocuments put) {
-    put.getDocumentsList().forEach(document -> checkSize("document", document.getSerializedSize()));
-  }
-
-  private void checkValue(ByteString value) {
-    checkSize("value", value.size());
-  }
-
-  private void checkSize(String label, int size) {
+  private void checkValueSize(Operation operation) {
+    int size = OperationInfo.of(operation).valueBytes();
     if (size > valueBytes) {
+      String label =
+          operation.hasPutDocuments()
+              ? "document"
+              : operation.hasUpdateDocuments() ? "update" : "value";
       throw RequestException.tooLarge(
-          label
-              + " of "
-              + size
-              + " bytes; this node accepts at most "
-              + valueBytes
-              + " (limits.value_bytes)");
+          "%s of %d bytes; this node accepts at most %d (limits.value_bytes)"
+              .formatted(label, size, valueBytes));
     }
   }
 

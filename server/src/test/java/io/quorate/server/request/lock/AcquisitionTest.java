@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.proto.v1.AcquireLockRequest;
 import io.quorate.proto.v1.GetResult;
 import io.quorate.proto.v1.KeyValue;
+import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.TransactionOperation;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.Caller;
@@ -77,7 +77,7 @@ class AcquisitionTest {
     public List<CompletableFuture<WriteReply>> writeAll(
         List<WriteRequest> writes, RequestContext context, Executor replyExecutor) {
       var steps = writes.getFirst().getOperation().getTransaction().getThenList();
-      rewritten |= steps.stream().anyMatch(TransactionOperation::hasPut);
+      rewritten |= steps.stream().anyMatch(Operation::hasPut);
       var reply = WriteReply.newBuilder();
       reply.getTokenBuilder().setEpoch(2);
       reply

@@ -9,15 +9,14 @@ import io.quorate.proto.v1.LeaseRevoke;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.Transaction;
-import io.quorate.proto.v1.TransactionOperation;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class DiskGrowthClassifierTest {
   @Test
   void deletesDoNotNeedSpace() {
-    var put = TransactionOperation.newBuilder().setPut(Put.getDefaultInstance());
-    var delete = TransactionOperation.newBuilder().setDelete(Delete.getDefaultInstance());
+    var put = Operation.newBuilder().setPut(Put.getDefaultInstance());
+    var delete = Operation.newBuilder().setDelete(Delete.getDefaultInstance());
     assertGrows(true, Operation.newBuilder().setPut(Put.getDefaultInstance()));
     assertGrows(false, Operation.newBuilder().setDelete(Delete.getDefaultInstance()));
     assertGrows(false, Operation.newBuilder().setDeleteRange(DeleteRange.getDefaultInstance()));
