@@ -10,6 +10,32 @@ import java.util.Optional;
  * methods. Immutable.
  */
 public sealed interface Op {
+  /** The types of operations. Each constant stands for the record of the same name. */
+  enum Kind {
+    /** {@link Put}. */
+    PUT,
+    /** {@link Delete}. */
+    DELETE,
+    /** {@link DeleteRange}. */
+    DELETE_RANGE,
+    /** {@link Get}. */
+    GET,
+    /** {@link PutDocuments}. */
+    PUT_DOCUMENTS,
+    /** {@link UpdateDocuments}. */
+    UPDATE_DOCUMENTS,
+    /** {@link DeleteDocuments}. */
+    DELETE_DOCUMENTS
+  }
+
+  /**
+   * Returns the type of this operation. Java 17 cannot switch over the records, but it checks that
+   * a switch expression over their kinds is complete.
+   *
+   * @return the type
+   */
+  Kind kind();
+
   /**
    * Stores a value under a key.
    *
@@ -47,6 +73,11 @@ public sealed interface Op {
     public Put(Bytes key, Bytes value, long leaseId, boolean returnPrevious) {
       this(key, value, leaseId, returnPrevious, Optional.empty());
     }
+
+    @Override
+    public Kind kind() {
+      return Kind.PUT;
+    }
   }
 
   /**
@@ -55,7 +86,12 @@ public sealed interface Op {
    * @param key the key, 1 to 4,096 bytes
    * @param returnPrevious whether the result includes the deleted record
    */
-  record Delete(Bytes key, boolean returnPrevious) implements Op {}
+  record Delete(Bytes key, boolean returnPrevious) implements Op {
+    @Override
+    public Kind kind() {
+      return Kind.DELETE;
+    }
+  }
 
   /**
    * Deletes the first keys of a range, up to a limit.
@@ -79,6 +115,11 @@ public sealed interface Op {
             "the start key or prefix of a range delete must not be empty");
       }
     }
+
+    @Override
+    public Kind kind() {
+      return Kind.DELETE_RANGE;
+    }
   }
 
   /**
@@ -86,7 +127,12 @@ public sealed interface Op {
    *
    * @param key the key, 1 to 4,096 bytes
    */
-  record Get(Bytes key) implements Op {}
+  record Get(Bytes key) implements Op {
+    @Override
+    public Kind kind() {
+      return Kind.GET;
+    }
+  }
 
   /**
    * Creates or replaces documents.
@@ -103,6 +149,11 @@ public sealed interface Op {
      */
     public PutDocuments {
       documents = List.copyOf(documents);
+    }
+
+    @Override
+    public Kind kind() {
+      return Kind.PUT_DOCUMENTS;
     }
   }
 
@@ -138,6 +189,11 @@ public sealed interface Op {
         }
       }
     }
+
+    @Override
+    public Kind kind() {
+      return Kind.UPDATE_DOCUMENTS;
+    }
   }
 
   /**
@@ -155,6 +211,11 @@ public sealed interface Op {
      */
     public DeleteDocuments {
       ids = List.copyOf(ids);
+    }
+
+    @Override
+    public Kind kind() {
+      return Kind.DELETE_DOCUMENTS;
     }
   }
 

@@ -442,7 +442,7 @@ final class FakeCluster implements AutoCloseable {
     if (put.getReturnPrevious() && before != null) {
       done.setPrevious(before);
     }
-    result.setPut(done);
+    result.setPut(done).setRevision(index);
   }
 
   private ReadReply read(FakeNode node, ReadRequest request) {

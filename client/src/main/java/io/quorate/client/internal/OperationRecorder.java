@@ -224,21 +224,22 @@ final class OperationRecorder implements AutoCloseable {
   }
 
   private Step step(Op operation) {
-    if (operation instanceof Op.Put put) {
-      var leased = put.leaseId() == 0 && put.ttl().isEmpty() ? null : leaseExpiry(put.key());
-      return new Step(invoke(OperationKind.WRITE, put.key(), value(put.value())), leased);
-    }
-    if (operation instanceof Op.Delete delete) {
-      return new Step(invoke(OperationKind.DELETE, delete.key(), null), null);
-    }
-    if (operation instanceof Op.DeleteRange range) {
-      return new Step(range(range.start(), range.end()), null);
-    }
-    if (operation instanceof Op.Get get) {
-      return new Step(invoke(OperationKind.READ, get.key(), null), null);
-    }
-    // Return an empty step, because the history records only key-value operations.
-    return new Step(null, null);
+    return switch (operation.kind()) {
+      case PUT -> {
+        var put = (Op.Put) operation;
+        var leased = put.leaseId() == 0 && put.ttl().isEmpty() ? null : leaseExpiry(put.key());
+        yield new Step(invoke(OperationKind.WRITE, put.key(), value(put.value())), leased);
+      }
+      case DELETE ->
+          new Step(invoke(OperationKind.DELETE, ((Op.Delete) operation).key(), null), null);
+      case DELETE_RANGE -> {
+        var range = (Op.DeleteRange) operation;
+        yield new Step(range(range.start(), range.end()), null);
+      }
+      case GET -> new Step(invoke(OperationKind.READ, ((Op.Get) operation).key(), null), null);
+      // The history records only operations on keys.
+      case PUT_DOCUMENTS, UPDATE_DOCUMENTS, DELETE_DOCUMENTS -> new Step(null, null);
+    };
   }
 
   private void done(Step step, OpResult result, WriteInfo write, boolean withVersion) {

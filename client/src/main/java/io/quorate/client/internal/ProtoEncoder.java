@@ -10,6 +10,7 @@ import io.quorate.proto.v1.Compare;
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.Delete;
+import io.quorate.proto.v1.DeleteDocuments;
 import io.quorate.proto.v1.DeleteRange;
 import io.quorate.proto.v1.DocumentCompare;
 import io.quorate.proto.v1.Get;
@@ -150,32 +151,43 @@ final class ProtoEncoder {
             .build();
   }
 
-  private static Operation op(Op op) {
+  static Operation op(Op op) {
     var message = Operation.newBuilder();
-    if (op instanceof Op.Put put) {
-      message.setPut(
-          put(put.key(), put.value(), put.ttl())
-              .setLeaseId(put.leaseId())
-              .setReturnPrevious(put.returnPrevious()));
-    } else if (op instanceof Op.Delete delete) {
-      message.setDelete(
-          Delete.newBuilder()
-              .setKey(bytes(delete.key()))
-              .setReturnPrevious(delete.returnPrevious()));
-    } else if (op instanceof Op.DeleteRange range) {
-      message.setDeleteRange(deleteRange(range.start(), range.end(), range.limit()));
-    } else if (op instanceof Op.Get get) {
-      message.setGet(Get.newBuilder().setKey(bytes(get.key())));
-    } else if (op instanceof Op.PutDocuments put) {
-      message.setPutDocuments(DocumentCodec.put(put.collection(), put.documents()));
-    } else if (op instanceof Op.UpdateDocuments update) {
-      message.setUpdateDocuments(DocumentCodec.update(update));
-    } else if (op instanceof Op.DeleteDocuments delete) {
-      message
-          .getDeleteDocumentsBuilder()
-          .setCollection(delete.collection())
-          .addAllIds(DocumentCodec.ids(delete.ids()));
-    }
-    return message.build();
+    var encoded =
+        switch (op.kind()) {
+          case PUT -> {
+            var put = (Op.Put) op;
+            yield message.setPut(
+                put(put.key(), put.value(), put.ttl())
+                    .setLeaseId(put.leaseId())
+                    .setReturnPrevious(put.returnPrevious()));
+          }
+          case DELETE -> {
+            var delete = (Op.Delete) op;
+            yield message.setDelete(
+                Delete.newBuilder()
+                    .setKey(bytes(delete.key()))
+                    .setReturnPrevious(delete.returnPrevious()));
+          }
+          case DELETE_RANGE -> {
+            var range = (Op.DeleteRange) op;
+            yield message.setDeleteRange(deleteRange(range.start(), range.end(), range.limit()));
+          }
+          case GET -> message.setGet(Get.newBuilder().setKey(bytes(((Op.Get) op).key())));
+          case PUT_DOCUMENTS -> {
+            var put = (Op.PutDocuments) op;
+            yield message.setPutDocuments(DocumentCodec.put(put.collection(), put.documents()));
+          }
+          case UPDATE_DOCUMENTS ->
+              message.setUpdateDocuments(DocumentCodec.update((Op.UpdateDocuments) op));
+          case DELETE_DOCUMENTS -> {
+            var delete = (Op.DeleteDocuments) op;
+            yield message.setDeleteDocuments(
+                DeleteDocuments.newBuilder()
+                    .setCollection(delete.collection())
+                    .addAllIds(DocumentCodec.ids(delete.ids())));
+          }
+        };
+    return encoded.build();
   }
 }

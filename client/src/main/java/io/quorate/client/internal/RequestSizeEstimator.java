@@ -20,12 +20,10 @@ final class RequestSizeEstimator {
   }
 
   private static long of(Op op) {
-    if (op instanceof Op.PutDocuments put) {
-      return DocumentCodec.put(put.collection(), put.documents()).getSerializedSize();
-    }
-    if (op instanceof Op.UpdateDocuments update) {
-      return DocumentCodec.update(update).getSerializedSize();
-    }
-    return op instanceof Op.Put put ? put.key().size() + put.value().size() : 64;
+    return switch (op.kind()) {
+      case PUT -> ((Op.Put) op).key().size() + ((Op.Put) op).value().size();
+      case PUT_DOCUMENTS, UPDATE_DOCUMENTS -> ProtoEncoder.op(op).getSerializedSize();
+      case DELETE, DELETE_RANGE, GET, DELETE_DOCUMENTS -> 64;
+    };
   }
 }

@@ -134,18 +134,9 @@ final class SessionTokenTracker {
     }
   }
 
+  /** Lease operations are not tracked, even if they delete keys; see {@link LostWriteCheck}. */
   private static boolean hasChangedData(OperationResult result) {
-    return switch (result.getKindCase()) {
-      case PUT -> true;
-      case DELETE -> result.getDelete().getDeleted();
-      case DELETE_RANGE -> result.getDeleteRange().getDeleted() > 0;
-      case COLLECTION, PUT_DOCUMENTS, UPDATE_DOCUMENTS -> true;
-      case DELETE_DOCUMENTS -> result.getDeleteDocuments().getDeleted() > 0;
-      case TRANSACTION ->
-          result.getTransaction().getResultsList().stream()
-              .anyMatch(SessionTokenTracker::hasChangedData);
-      default -> false;
-    };
+    return result.getRevision() != 0 && !result.hasLease();
   }
 
   void observe(ConsistencyToken token) {

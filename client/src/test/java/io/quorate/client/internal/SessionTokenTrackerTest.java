@@ -15,7 +15,7 @@ class SessionTokenTrackerTest {
   private final SessionTokenTracker token = new SessionTokenTracker();
 
   private void put(ConsistencyToken at) {
-    var result = OperationResult.newBuilder().setPut(PutResult.getDefaultInstance());
+    var result = OperationResult.newBuilder().setPut(PutResult.getDefaultInstance()).setRevision(1);
     token.observe(
         Reply.newBuilder()
             .setWrite(WriteReply.newBuilder().setResult(result).setToken(at))
