@@ -46,7 +46,7 @@
     <!-- JVM arguments for tests, in addition to the C1-only flag. The Java 17 modules clear this property, because JDK 17 does not
          know the second option. -->
     <test.jvm.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
-    <!-- The modules with a public API set this to all/protected, which requires complete Javadoc. -->
+    <!-- The modules with a public API set this to check their Javadoc. Tags that only repeat a name may be missing. -->
     <javadoc.checks>none</javadoc.checks>
     <skipTests>false</skipTests>
     <!-- JUnit tag expressions that select the *Test and *IT classes of a tier. The profiles below override them. -->

@@ -13,7 +13,7 @@
   <description>The Java client</description>
 
   <properties>
-    <javadoc.checks>all/protected</javadoc.checks>
+    <javadoc.checks>all/protected,-missing</javadoc.checks>
     <maven.compiler.release>17</maven.compiler.release>
     <test.jvm.args></test.jvm.args>
     <jdk17.tests.phase>integration-test</jdk17.tests.phase>

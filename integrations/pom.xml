@@ -21,7 +21,7 @@
   </modules>
 
   <properties>
-    <javadoc.checks>all/protected</javadoc.checks>
+    <javadoc.checks>all/protected,-missing</javadoc.checks>
     <maven.compiler.release>17</maven.compiler.release>
     <!-- The test kit needs Java 25. -->
     <maven.compiler.testRelease>25</maven.compiler.testRelease>

@@ -14,7 +14,7 @@
   <description>Runs a Quorate node inside an application, for tests and small services</description>
 
   <properties>
-    <javadoc.checks>all/protected</javadoc.checks>
+    <javadoc.checks>all/protected,-missing</javadoc.checks>
   </properties>
 
   <dependencies>

@@ -14,7 +14,7 @@
   <description>Runs a real cluster and injects faults in the tests of applications that use Quorate</description>
 
   <properties>
-    <javadoc.checks>all/protected</javadoc.checks>
+    <javadoc.checks>all/protected,-missing</javadoc.checks>
   </properties>
 
   <dependencies>

@@ -7,10 +7,10 @@ import java.util.function.Consumer;
 
 /**
  * Reports the cluster's status, and manages its membership and leadership. Obtain an instance from
- * {@link QuorateClient#admin()}.
+ * {@link QuorateClient#admin()}. A {@code node} parameter is the name or the ID of a node.
  *
  * <p>Instances are immutable and thread-safe. Methods that contact the cluster block until they
- * complete or time out, and report failures as {@link QuorateException}. Calls that change the
+ * complete, and throw {@link QuorateException} if they fail or time out. Calls that change the
  * cluster are sent only once; after an {@link Outcome#UNKNOWN} outcome, check {@link #status}
  * before retrying.
  *
@@ -26,7 +26,6 @@ public interface Admin {
    * Returns a view whose calls use the given timeout.
    *
    * @param timeout the time limit for each call, including retries; must be positive
-   * @return the new view
    * @throws IllegalArgumentException if the timeout is zero or negative
    */
   Admin withTimeout(Duration timeout);
@@ -34,12 +33,7 @@ public interface Admin {
   /** {@return the API for users, roles and tokens, with this view's timeout} */
   Auth auth();
 
-  /**
-   * Returns the cluster's status, as reported by any reachable node.
-   *
-   * @return the status of the cluster and of each member
-   * @throws QuorateException if the call fails or times out
-   */
+  /** Returns the cluster's status, as reported by any reachable node. */
   ClusterStatus status();
 
   /**
@@ -59,7 +53,6 @@ public interface Admin {
    *
    * @param endpoint the node's gRPC address, {@code host:port}
    * @return the status that the node reports for itself
-   * @throws QuorateException if the call fails or times out
    */
   NodeStatus localStatus(String endpoint);
 
@@ -68,7 +61,6 @@ public interface Admin {
    *
    * @return the plan, including the {@linkplain PromotionResult#uncommittedWrites uncommitted
    *     writes} that the recovery would commit
-   * @throws QuorateException if the call fails or times out
    */
   PromotionResult planRecovery();
 
@@ -78,7 +70,6 @@ public interface Admin {
    *
    * @param dataLoss whether to accept the possible loss of writes that are stored only on the
    *     missing members
-   * @return the result, including the leader and the new epoch number
    * @throws UnsafeOperationException if a possible loss is not accepted, the reachable members have
    *     a leader, or the cluster has a single primary (use {@link Replication#promote} instead);
    *     nothing has changed
@@ -112,7 +103,6 @@ public interface Admin {
    *
    * @param limit the maximum number of changes; 0 means all that the server retains
    * @return the changes, newest first
-   * @throws QuorateException if the call fails or times out
    */
   List<Election> elections(int limit);
 
@@ -120,8 +110,6 @@ public interface Admin {
    * Adds a running node with an empty data directory to the cluster.
    *
    * @param address the new node's gRPC address, {@code host:port}
-   * @param role the node's role
-   * @return the resulting membership
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the change may have been made
    */
@@ -131,8 +119,6 @@ public interface Admin {
    * Removes a node from the cluster permanently. A leader transfers leadership before it is
    * removed.
    *
-   * @param node the name or ID of the node
-   * @return the resulting membership
    * @throws UnsafeOperationException if a safety check rejects the change
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the change may have been made
@@ -143,8 +129,6 @@ public interface Admin {
    * Removes a node from the cluster permanently, without checking that enough members remain and
    * are reachable.
    *
-   * @param node the name or ID of the node
-   * @return the resulting membership
    * @throws UnsafeOperationException if a safety check rejects the change
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the change may have been made
@@ -154,8 +138,6 @@ public interface Admin {
   /**
    * Promotes a learner to a voter. If it does not catch up in time, it remains a learner.
    *
-   * @param node the name or ID of the node
-   * @return the resulting membership
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the change may have been made
    */
@@ -164,8 +146,6 @@ public interface Admin {
   /**
    * Demotes a voter to a learner. A leader transfers leadership before it is demoted.
    *
-   * @param node the name or ID of the node
-   * @return the resulting membership
    * @throws UnsafeOperationException if a safety check rejects the change
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the change may have been made
@@ -177,8 +157,6 @@ public interface Admin {
    * the leader while another node can, until {@link #undrainNode} is called or the node restarts.
    * Draining the leader is rejected, without any effect, if no other voter can take over.
    *
-   * @param node the name or ID of the node
-   * @return the current membership
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the change may have been made
    */
@@ -187,8 +165,6 @@ public interface Admin {
   /**
    * Cancels a drain, so that the node can become the leader again.
    *
-   * @param node the name or ID of the node
-   * @return the current membership
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the change may have been made
    */
@@ -197,9 +173,7 @@ public interface Admin {
   /**
    * Checks whether a node can be stopped safely now.
    *
-   * @param node the name or ID of the node
    * @return the verdict, and the consequences of stopping the node
-   * @throws QuorateException if the call fails or times out
    */
   OkToStopResult okToStop(String node);
 
@@ -210,7 +184,6 @@ public interface Admin {
    * @param address the mirror's gRPC address, {@code host:port}
    * @return the recovery point, or the result of the promotion if it has already happened
    * @throws UnsafeOperationException if the node is not a mirror, or has no usable data
-   * @throws QuorateException if the call fails or times out
    */
   MirrorPromotion planMirrorPromotion(String address);
 
@@ -248,21 +221,16 @@ public interface Admin {
    * progress. The node serves its old data until the copy is complete. Use {@link #resyncStatus} to
    * follow the progress.
    *
-   * @param node the name or ID of the node
-   * @return the status of the resync
    * @throws UnsafeOperationException if the node is the leader or has the only copy of the data
    * @throws IllegalArgumentException if the cluster has no such node
-   * @throws QuorateException if the call fails or times out
    */
   ResyncStatus startResync(String node);
 
   /**
    * Reports the progress of a resync, which replaces a node's data with a copy of the leader's.
    *
-   * @param node the name or ID of the node
    * @return the status of the resync in progress, or of the last one since the node started
    * @throws IllegalArgumentException if the cluster has no such node
-   * @throws QuorateException if the call fails or times out
    */
   ResyncStatus resyncStatus(String node);
 
@@ -273,7 +241,6 @@ public interface Admin {
    * @return the index of the last log entry that would be kept. An index below the restore point's
    *     index means that the cluster's history has diverged from the backup's.
    * @throws UnsafeOperationException if the cluster does not recognize the backup's history
-   * @throws QuorateException if the call fails or times out
    */
   long planRestore(RestorePoint backup);
 
@@ -290,10 +257,8 @@ public interface Admin {
    * <p>Unlike {@code quorate backup restore}, this method does not write to the backup repository.
    * The cluster's next backup records the restore there.
    *
-   * @param backup the point to restore
    * @param progress a callback that receives each node's copy progress, by node name, several times
    *     per second. Nodes whose copy fails fetch the state from other members later.
-   * @return the result, including the leader and the new epoch number
    * @throws UnsafeOperationException if fewer nodes than a write quorum have copied the backup;
    *     nothing has changed
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
@@ -306,7 +271,6 @@ public interface Admin {
    * Use {@link #scrubReport} to follow the progress.
    *
    * @return the report of the scrub so far
-   * @throws QuorateException if the call fails or times out
    */
   default ScrubReport startScrub() {
     return startScrub("");
@@ -318,7 +282,6 @@ public interface Admin {
    *
    * @param node the name or ID of the node; an empty string compares all nodes
    * @return the report of the scrub so far
-   * @throws QuorateException if the call fails or times out
    */
   ScrubReport startScrub(String node);
 
@@ -327,7 +290,6 @@ public interface Admin {
    *
    * @return the report of the scrub in progress, or of the last one that the current leader knows
    *     of
-   * @throws QuorateException if the call fails or times out
    */
   ScrubReport scrubReport();
 }

@@ -7,11 +7,12 @@ import java.util.List;
  * Manages users, roles and tokens. Obtain an instance from {@link Admin#auth()}, whose timeout it
  * uses. All methods except {@link #whoAmI} need {@link Permission#ADMIN} on the cluster.
  *
- * <p>Instances are immutable and thread-safe, and their methods block. A change returns once a
- * majority has stored it, and each node enforces it as soon as that node has applied it. A change
- * is retried only if the previous attempt had no effect; after an {@link Outcome#UNKNOWN} outcome,
- * check {@link #policy} before retrying. A change is rejected if it would remove the last
- * administrator or the caller's own admin permission.
+ * <p>Instances are immutable and thread-safe, and their methods block, and throw {@link
+ * QuorateException} if they fail or time out. A change returns once a majority has stored it, and
+ * each node enforces it as soon as that node has applied it. A change is retried only if the
+ * previous attempt had no effect; after an {@link Outcome#UNKNOWN} outcome, check {@link #policy}
+ * before retrying. A change is rejected if it would remove the last administrator or the caller's
+ * own admin permission.
  *
  * <pre>{@code
  * Auth auth = client.admin().auth();
@@ -27,7 +28,6 @@ public interface Auth {
    * Returns this client's identity and permissions.
    *
    * @return the identity, as the responding node sees it
-   * @throws QuorateException if the call fails or times out
    */
   CallerIdentity whoAmI();
 
@@ -35,15 +35,12 @@ public interface Auth {
    * Returns all users, roles and tokens. The read is linearizable.
    *
    * @return the policy, which contains no secrets
-   * @throws QuorateException if the call fails or times out
    */
   AuthPolicy policy();
 
   /**
    * Turns access control on. The nodes must have {@code tls.mode: require}, and this client must be
    * authenticated as an administrator.
-   *
-   * @throws QuorateException if the call fails or times out
    */
   void enable();
 
@@ -51,7 +48,6 @@ public interface Auth {
    * Turns access control off. Users, roles and tokens are kept.
    *
    * @throws UnsafeOperationException if the responding node or the leader has {@code auth.required}
-   * @throws QuorateException if the call fails or times out
    */
   void disable();
 
@@ -62,46 +58,35 @@ public interface Auth {
    * @param user the name: 1 to 64 letters, digits, periods, underscores, hyphens and at signs
    * @param roles the names of at most 100 existing roles
    * @throws PreconditionFailedException if the user exists
-   * @throws QuorateException if the call fails or times out
    */
   void createUser(String user, List<String> roles);
 
   /**
    * Deletes a user, and revokes the user's tokens.
    *
-   * @param user the user's name
    * @throws NotFoundException if the user does not exist
-   * @throws QuorateException if the call fails or times out
    */
   void deleteUser(String user);
 
   /**
    * Gives a role to a user.
    *
-   * @param user the user's name
-   * @param role the role's name
    * @throws NotFoundException if the user or the role does not exist
-   * @throws QuorateException if the call fails or times out
    */
   void grantRole(String user, String role);
 
   /**
    * Takes a role from a user.
    *
-   * @param user the user's name
-   * @param role the role's name
    * @throws NotFoundException if the user does not exist
-   * @throws QuorateException if the call fails or times out
    */
   void revokeRole(String user, String role);
 
   /**
    * Replaces a user's limits.
    *
-   * @param user the user's name
    * @param limits the limits that each node applies
    * @throws NotFoundException if the user does not exist
-   * @throws QuorateException if the call fails or times out
    */
   void setLimits(String user, UserLimits limits);
 
@@ -111,36 +96,28 @@ public interface Auth {
    * @param role the name: 1 to 64 letters, digits, periods, underscores, hyphens and at signs
    * @param grants at most 1,000 grants
    * @throws PreconditionFailedException if the role exists
-   * @throws QuorateException if the call fails or times out
    */
   void createRole(String role, List<Grant> grants);
 
   /**
    * Deletes a role, and takes it from all users.
    *
-   * @param role the role's name
    * @throws NotFoundException if the role does not exist
-   * @throws QuorateException if the call fails or times out
    */
   void deleteRole(String role);
 
   /**
    * Adds grants to a role.
    *
-   * @param role the role's name
-   * @param grants the grants to add
    * @throws NotFoundException if the role does not exist
-   * @throws QuorateException if the call fails or times out
    */
   void addGrants(String role, List<Grant> grants);
 
   /**
    * Removes grants from a role. Removes nothing if the role lacks one of them.
    *
-   * @param role the role's name
    * @param grants the grants to remove, exactly as they were added
    * @throws NotFoundException if the role does not exist
-   * @throws QuorateException if the call fails or times out
    */
   void removeGrants(String role, List<Grant> grants);
 
@@ -148,11 +125,9 @@ public interface Auth {
    * Creates a token that never expires. The token is generated in this process, and only its hash
    * is sent.
    *
-   * @param user the user's name
    * @param description the token's purpose, at most 200 characters
    * @return the token, whose secret cannot be retrieved again
    * @throws NotFoundException if the user does not exist
-   * @throws QuorateException if the call fails or times out
    */
   IssuedToken createToken(String user, String description);
 
@@ -160,14 +135,12 @@ public interface Auth {
    * Creates a token that expires. The token is generated in this process, and only its hash is
    * sent.
    *
-   * @param user the user's name
    * @param ttl the token's lifetime, measured from the current time on this machine; must be
    *     positive
    * @param description the token's purpose, at most 200 characters
    * @return the token, whose secret cannot be retrieved again
    * @throws IllegalArgumentException if the lifetime is not positive, or exceeds 100 years
    * @throws NotFoundException if the user does not exist
-   * @throws QuorateException if the call fails or times out
    */
   IssuedToken createToken(String user, Duration ttl, String description);
 
@@ -177,7 +150,6 @@ public interface Auth {
    * @param id the token's public ID, 16 hexadecimal digits
    * @throws IllegalArgumentException if the ID is malformed
    * @throws NotFoundException if the token does not exist
-   * @throws QuorateException if the call fails or times out
    */
   void revokeToken(String id);
 }

@@ -13,15 +13,7 @@ import java.util.List;
  */
 public record AuthPolicy(
     boolean enabled, List<AuthUser> users, List<AuthRole> roles, List<TokenInfo> tokens) {
-  /**
-   * Creates the record, copying the lists.
-   *
-   * @param enabled whether access control has been enabled; a node with {@code auth.required}
-   *     enforces it regardless
-   * @param users the users, ordered by name
-   * @param roles the roles, ordered by name
-   * @param tokens the tokens that have not been revoked, ordered by ID
-   */
+  /** Creates the record, copying the lists. */
   public AuthPolicy {
     users = List.copyOf(users);
     roles = List.copyOf(roles);

@@ -22,12 +22,7 @@ public final class Bytes implements Comparable<Bytes> {
     this.array = array;
   }
 
-  /**
-   * Creates a byte string from a copy of an array.
-   *
-   * @param array the bytes to copy
-   * @return the byte string
-   */
+  /** Creates a byte string from a copy of an array. */
   public static Bytes of(byte[] array) {
     return array.length == 0 ? EMPTY : new Bytes(array.clone());
   }
@@ -36,7 +31,6 @@ public final class Bytes implements Comparable<Bytes> {
    * Creates a byte string from a copy of a buffer's remaining bytes.
    *
    * @param buffer the buffer to copy from; its position does not change
-   * @return the byte string
    */
   public static Bytes copyOf(ByteBuffer buffer) {
     var copy = new byte[buffer.remaining()];
@@ -44,12 +38,7 @@ public final class Bytes implements Comparable<Bytes> {
     return copy.length == 0 ? EMPTY : new Bytes(copy);
   }
 
-  /**
-   * Encodes a string as UTF-8.
-   *
-   * @param text the string to encode
-   * @return the byte string
-   */
+  /** Encodes a string as UTF-8. */
   public static Bytes utf8(String text) {
     return text.isEmpty() ? EMPTY : new Bytes(text.getBytes(StandardCharsets.UTF_8));
   }
@@ -84,7 +73,6 @@ public final class Bytes implements Comparable<Bytes> {
   /**
    * Tests whether this byte string starts with a prefix.
    *
-   * @param prefix the prefix to look for
    * @return true if the prefix matches, which an empty prefix always does
    */
   public boolean startsWith(Bytes prefix) {

@@ -31,20 +31,7 @@ public record ClientSettings(
     String region,
     int maxInFlight,
     long maxInFlightBytes) {
-  /**
-   * Creates the settings, copying the list of endpoints.
-   *
-   * @param endpoints the seed endpoints, each as {@code host:port}
-   * @param discover whether the client discovers and uses members other than the endpoints
-   * @param timeout the time limit for each call, including retries
-   * @param clientName the name shown in the server's list of sessions
-   * @param consistency the default consistency level of reads
-   * @param readPreference the default read preference
-   * @param writeConcern the default write concern
-   * @param region the region whose nodes are preferred for reads
-   * @param maxInFlight the maximum number of calls in flight
-   * @param maxInFlightBytes the maximum size of the keys and values in flight, in bytes
-   */
+  /** Creates the settings, copying the list of endpoints. */
   public ClientSettings {
     endpoints = List.copyOf(endpoints);
   }

@@ -45,25 +45,7 @@ public record ClusterStatus(
     Optional<ArchiveStatus> archive,
     List<NodeStatus> nodes,
     List<MirrorStatus> mirrors) {
-  /**
-   * Creates an instance, copying the lists.
-   *
-   * @param cluster the configured name of the cluster
-   * @param groupId the ID of the cluster's Raft group
-   * @param mode how the leader is selected
-   * @param epoch the current epoch
-   * @param term the current Raft term
-   * @param leader the name of the leader
-   * @param commitIndex the index of the last committed log entry
-   * @param health the cluster's availability and its current problems
-   * @param successors the nodes that would become the leader next
-   * @param writeQuorum the write quorum of async, semi-sync or sync replication
-   * @param replication the state of replication from the leader to the other nodes
-   * @param backup the state of scheduled backups
-   * @param archive the state of the continuous archive
-   * @param nodes the status of each member
-   * @param mirrors the status of each mirror
-   */
+  /** Creates an instance, copying the lists. */
   public ClusterStatus {
     successors = List.copyOf(successors);
     nodes = List.copyOf(nodes);
@@ -80,7 +62,6 @@ public record ClusterStatus(
   /**
    * Returns whether a node is the leader.
    *
-   * @param name the name of the node
    * @return true if {@link #leader} is that name
    */
   public boolean isLeader(String name) {
@@ -122,18 +103,7 @@ public record ClusterStatus(
       int failureTolerance,
       Optional<Unreplicated> unreplicated,
       List<String> warnings) {
-    /**
-     * Creates an instance, copying the lists.
-     *
-     * @param writable whether the cluster accepts writes
-     * @param healthy whether the cluster accepts writes and every member is {@link
-     *     NodeStatus.State#RUNNING}
-     * @param reason the reason why the cluster does not accept writes
-     * @param failureTolerance the number of additional voters that may fail without a loss of
-     *     quorum
-     * @param unreplicated the acknowledged writes that are not replicated yet
-     * @param warnings descriptions of degraded conditions
-     */
+    /** Creates an instance, copying the lists. */
     public Health {
       warnings = List.copyOf(warnings);
     }

@@ -23,10 +23,6 @@ public record CollectionChanges(
   /**
    * Validates the changes, and copies the lists.
    *
-   * @param addIndexes the metadata fields to index
-   * @param dropIndexes the metadata fields whose indexes are dropped
-   * @param embedder the new embedder, if any
-   * @param removeEmbedder whether to remove the embedder
    * @throws IllegalArgumentException if the embedder is both set and removed
    */
   public CollectionChanges {
@@ -41,7 +37,6 @@ public record CollectionChanges(
    * Returns a copy that adds indexes.
    *
    * @param fields the field names or dotted paths, which replace any set earlier
-   * @return the new changes
    */
   public CollectionChanges withAddedIndexes(String... fields) {
     return new CollectionChanges(List.of(fields), dropIndexes, embedder, removeEmbedder);
@@ -51,18 +46,12 @@ public record CollectionChanges(
    * Returns a copy that drops indexes.
    *
    * @param fields the field names or dotted paths, which replace any set earlier
-   * @return the new changes
    */
   public CollectionChanges withDroppedIndexes(String... fields) {
     return new CollectionChanges(addIndexes, List.of(fields), embedder, removeEmbedder);
   }
 
-  /**
-   * Returns a copy that sets the embedder. Stored vectors are not recomputed.
-   *
-   * @param config the new embedder
-   * @return the new changes
-   */
+  /** Returns a copy that sets the embedder. Stored vectors are not recomputed. */
   public CollectionChanges withEmbedder(EmbedderConfig config) {
     return new CollectionChanges(addIndexes, dropIndexes, Optional.of(config), false);
   }

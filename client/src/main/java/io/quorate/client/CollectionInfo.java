@@ -6,7 +6,6 @@ import java.util.List;
 /**
  * Describes a collection that exists or was just dropped. Immutable.
  *
- * @param name the name of the collection
  * @param options the current options
  * @param analyzer the version of the text analyzer; it is fixed at creation, and is 0 without text
  *     fields
@@ -23,17 +22,7 @@ public record CollectionInfo(
     long documents,
     List<IndexProgress> indexing,
     List<String> buildingIndexes) {
-  /**
-   * Creates a description, copying the lists.
-   *
-   * @param name the name of the collection
-   * @param options the current options
-   * @param analyzer the version of the text analyzer
-   * @param createRevision the revision of the write that created the collection
-   * @param documents the number of documents
-   * @param indexing the progress of the collection's search indexes on the responding node
-   * @param buildingIndexes the indexed fields whose indexes are still being built
-   */
+  /** Creates a description, copying the lists. */
   public CollectionInfo {
     indexing = List.copyOf(indexing);
     buildingIndexes = List.copyOf(buildingIndexes);

@@ -23,10 +23,6 @@ public record CollectionOptions(
    * Creates options, copying the lists.
    *
    * @param dimension the vector dimension, 1 to 4,096
-   * @param metric the distance metric for vector search
-   * @param indexes the metadata fields to index for filtering, at most 16
-   * @param textFields the metadata fields to index for full-text search, at most 16
-   * @param embedder the service with which the cluster computes vectors from text, if any
    * @throws IllegalArgumentException if the dimension is negative
    */
   public CollectionOptions {
@@ -42,9 +38,6 @@ public record CollectionOptions(
    * Creates options without an embedder.
    *
    * @param dimension the vector dimension, 1 to 4,096
-   * @param metric the distance metric for vector search
-   * @param indexes the metadata fields to index for filtering, at most 16
-   * @param textFields the metadata fields to index for full-text search, at most 16
    * @throws IllegalArgumentException if the dimension is negative
    */
   public CollectionOptions(
@@ -74,7 +67,6 @@ public record CollectionOptions(
    * every document.
    *
    * @param fields at most 16 field names, which replace any set earlier
-   * @return the new options
    */
   public CollectionOptions withIndexes(String... fields) {
     return new CollectionOptions(dimension, metric, List.of(fields), textFields, embedder);
@@ -85,7 +77,6 @@ public record CollectionOptions(
    * search} on the given metadata fields.
    *
    * @param fields at most 16 field names, which replace any set earlier
-   * @return the new options
    */
   public CollectionOptions withTextFields(String... fields) {
     return new CollectionOptions(dimension, metric, indexes, List.of(fields), embedder);
@@ -97,7 +88,6 @@ public record CollectionOptions(
    * needs the admin permission on the cluster.
    *
    * @param config the embedder, whose vectors must have the collection's dimension
-   * @return the new options
    */
   public CollectionOptions withEmbedder(EmbedderConfig config) {
     return new CollectionOptions(dimension, metric, indexes, textFields, Optional.of(config));

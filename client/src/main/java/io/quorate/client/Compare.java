@@ -18,13 +18,7 @@ import java.util.function.LongFunction;
  * @param operand the attribute to compare and the value to compare it with
  */
 public record Compare(String collection, Bytes key, Relation relation, Operand operand) {
-  /**
-   * Creates a condition on a key.
-   *
-   * @param key the key
-   * @param relation the comparison operator
-   * @param operand the attribute to compare and the value to compare it with
-   */
+  /** Creates a condition on a key. */
   public Compare(Bytes key, Relation relation, Operand operand) {
     this("", key, relation, operand);
   }
@@ -86,197 +80,97 @@ public record Compare(String collection, Bytes key, Relation relation, Operand o
     record Exists(boolean exists) implements Operand {}
   }
 
-  /**
-   * Starts a condition on the revision of the last write to a string key.
-   *
-   * @param key the key
-   * @return a builder that completes the condition
-   */
+  /** Starts a condition on the revision of the last write to a string key. */
   public static OfNumber revision(String key) {
     return revision(Bytes.utf8(key));
   }
 
-  /**
-   * Starts a condition on the revision of the last write to a key.
-   *
-   * @param key the key
-   * @return a builder that completes the condition
-   */
+  /** Starts a condition on the revision of the last write to a key. */
   public static OfNumber revision(Bytes key) {
     return new OfNumber(key, Operand.Revision::new);
   }
 
-  /**
-   * Starts a condition on the revision of the last write to a document.
-   *
-   * @param collection the name of the collection
-   * @param id the document ID
-   * @return a builder that completes the condition
-   */
+  /** Starts a condition on the revision of the last write to a document. */
   public static OfNumber revision(String collection, String id) {
     return new OfNumber(collection, Bytes.utf8(id), Operand.Revision::new);
   }
 
-  /**
-   * Starts a condition on the revision of the write that created a string key.
-   *
-   * @param key the key
-   * @return a builder that completes the condition
-   */
+  /** Starts a condition on the revision of the write that created a string key. */
   public static OfNumber createRevision(String key) {
     return createRevision(Bytes.utf8(key));
   }
 
-  /**
-   * Starts a condition on the revision of the write that created a key.
-   *
-   * @param key the key
-   * @return a builder that completes the condition
-   */
+  /** Starts a condition on the revision of the write that created a key. */
   public static OfNumber createRevision(Bytes key) {
     return new OfNumber(key, Operand.CreateRevision::new);
   }
 
-  /**
-   * Starts a condition on the revision of the write that created a document.
-   *
-   * @param collection the name of the collection
-   * @param id the document ID
-   * @return a builder that completes the condition
-   */
+  /** Starts a condition on the revision of the write that created a document. */
   public static OfNumber createRevision(String collection, String id) {
     return new OfNumber(collection, Bytes.utf8(id), Operand.CreateRevision::new);
   }
 
-  /**
-   * Starts a condition on the version of a string key.
-   *
-   * @param key the key
-   * @return a builder that completes the condition
-   */
+  /** Starts a condition on the version of a string key. */
   public static OfNumber version(String key) {
     return version(Bytes.utf8(key));
   }
 
-  /**
-   * Starts a condition on the version of a key.
-   *
-   * @param key the key
-   * @return a builder that completes the condition
-   */
+  /** Starts a condition on the version of a key. */
   public static OfNumber version(Bytes key) {
     return new OfNumber(key, Operand.Version::new);
   }
 
-  /**
-   * Starts a condition on the version of a document.
-   *
-   * @param collection the name of the collection
-   * @param id the document ID
-   * @return a builder that completes the condition
-   */
+  /** Starts a condition on the version of a document. */
   public static OfNumber version(String collection, String id) {
     return new OfNumber(collection, Bytes.utf8(id), Operand.Version::new);
   }
 
-  /**
-   * Starts a condition on the lease ID of a string key, which is 0 without a lease.
-   *
-   * @param key the key
-   * @return a builder that completes the condition
-   */
+  /** Starts a condition on the lease ID of a string key, which is 0 without a lease. */
   public static OfNumber leaseId(String key) {
     return leaseId(Bytes.utf8(key));
   }
 
-  /**
-   * Starts a condition on the lease ID of a key, which is 0 without a lease.
-   *
-   * @param key the key
-   * @return a builder that completes the condition
-   */
+  /** Starts a condition on the lease ID of a key, which is 0 without a lease. */
   public static OfNumber leaseId(Bytes key) {
     return new OfNumber(key, Operand.LeaseId::new);
   }
 
-  /**
-   * Starts a condition on the value of a string key. The condition fails if the key is absent.
-   *
-   * @param key the key
-   * @return a builder that completes the condition
-   */
+  /** Starts a condition on the value of a string key. The condition fails if the key is absent. */
   public static OfValue value(String key) {
     return value(Bytes.utf8(key));
   }
 
-  /**
-   * Starts a condition on the value of a key. The condition fails if the key is absent.
-   *
-   * @param key the key
-   * @return a builder that completes the condition
-   */
+  /** Starts a condition on the value of a key. The condition fails if the key is absent. */
   public static OfValue value(Bytes key) {
     return new OfValue(key);
   }
 
-  /**
-   * Requires that a string key exists.
-   *
-   * @param key the key
-   * @return the condition
-   */
+  /** Requires that a string key exists. */
   public static Compare exists(String key) {
     return exists(Bytes.utf8(key));
   }
 
-  /**
-   * Requires that a key exists.
-   *
-   * @param key the key
-   * @return the condition
-   */
+  /** Requires that a key exists. */
   public static Compare exists(Bytes key) {
     return new Compare(key, Relation.EQUAL, new Operand.Exists(true));
   }
 
-  /**
-   * Requires that a document exists.
-   *
-   * @param collection the name of the collection
-   * @param id the document ID
-   * @return the condition
-   */
+  /** Requires that a document exists. */
   public static Compare exists(String collection, String id) {
     return new Compare(collection, Bytes.utf8(id), Relation.EQUAL, new Operand.Exists(true));
   }
 
-  /**
-   * Requires that a document does not exist.
-   *
-   * @param collection the name of the collection
-   * @param id the document ID
-   * @return the condition
-   */
+  /** Requires that a document does not exist. */
   public static Compare absent(String collection, String id) {
     return new Compare(collection, Bytes.utf8(id), Relation.EQUAL, new Operand.Exists(false));
   }
 
-  /**
-   * Requires that a string key does not exist.
-   *
-   * @param key the key
-   * @return the condition
-   */
+  /** Requires that a string key does not exist. */
   public static Compare absent(String key) {
     return absent(Bytes.utf8(key));
   }
 
-  /**
-   * Requires that a key does not exist.
-   *
-   * @param key the key
-   * @return the condition
-   */
+  /** Requires that a key does not exist. */
   public static Compare absent(Bytes key) {
     return new Compare(key, Relation.EQUAL, new Operand.Exists(false));
   }
@@ -301,7 +195,6 @@ public record Compare(String collection, Bytes key, Relation relation, Operand o
      * Requires that the attribute equals a number.
      *
      * @param number the number to compare with; must not be negative
-     * @return the condition
      */
     public Compare equalTo(long number) {
       return new Compare(collection, key, Relation.EQUAL, operand.apply(number));
@@ -311,7 +204,6 @@ public record Compare(String collection, Bytes key, Relation relation, Operand o
      * Requires that the attribute differs from a number.
      *
      * @param number the number to compare with; must not be negative
-     * @return the condition
      */
     public Compare notEqualTo(long number) {
       return new Compare(collection, key, Relation.NOT_EQUAL, operand.apply(number));
@@ -321,7 +213,6 @@ public record Compare(String collection, Bytes key, Relation relation, Operand o
      * Requires that the attribute is less than a number.
      *
      * @param number the number to compare with; must not be negative
-     * @return the condition
      */
     public Compare lessThan(long number) {
       return new Compare(collection, key, Relation.LESS, operand.apply(number));
@@ -331,7 +222,6 @@ public record Compare(String collection, Bytes key, Relation relation, Operand o
      * Requires that the attribute is greater than a number.
      *
      * @param number the number to compare with; must not be negative
-     * @return the condition
      */
     public Compare greaterThan(long number) {
       return new Compare(collection, key, Relation.GREATER, operand.apply(number));
@@ -346,12 +236,7 @@ public record Compare(String collection, Bytes key, Relation relation, Operand o
       this.key = key;
     }
 
-    /**
-     * Requires that the stored value equals the given bytes.
-     *
-     * @param value the bytes to compare with
-     * @return the condition
-     */
+    /** Requires that the stored value equals the given bytes. */
     public Compare equalTo(Bytes value) {
       return compare(Relation.EQUAL, value);
     }
@@ -360,18 +245,12 @@ public record Compare(String collection, Bytes key, Relation relation, Operand o
      * Requires that the stored value equals the given string.
      *
      * @param value the string to compare with, encoded as UTF-8
-     * @return the condition
      */
     public Compare equalTo(String value) {
       return equalTo(Bytes.utf8(value));
     }
 
-    /**
-     * Requires that the key exists and its value differs from the given bytes.
-     *
-     * @param value the bytes to compare with
-     * @return the condition
-     */
+    /** Requires that the key exists and its value differs from the given bytes. */
     public Compare notEqualTo(Bytes value) {
       return compare(Relation.NOT_EQUAL, value);
     }
@@ -380,28 +259,17 @@ public record Compare(String collection, Bytes key, Relation relation, Operand o
      * Requires that the key exists and its value differs from the given string.
      *
      * @param value the string to compare with, encoded as UTF-8
-     * @return the condition
      */
     public Compare notEqualTo(String value) {
       return notEqualTo(Bytes.utf8(value));
     }
 
-    /**
-     * Requires that the stored value sorts before the given bytes.
-     *
-     * @param value the bytes to compare with
-     * @return the condition
-     */
+    /** Requires that the stored value sorts before the given bytes. */
     public Compare lessThan(Bytes value) {
       return compare(Relation.LESS, value);
     }
 
-    /**
-     * Requires that the stored value sorts after the given bytes.
-     *
-     * @param value the bytes to compare with
-     * @return the condition
-     */
+    /** Requires that the stored value sorts after the given bytes. */
     public Compare greaterThan(Bytes value) {
       return compare(Relation.GREATER, value);
     }

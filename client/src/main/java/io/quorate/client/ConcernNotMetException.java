@@ -27,7 +27,6 @@ public final class ConcernNotMetException extends QuorateException {
   /**
    * Creates an exception for a committed write.
    *
-   * @param details the error code, the outcome and the other details of the failure
    * @param index the log index of the write
    * @param acknowledgedBy the names of the nodes that have stored the write
    * @param requiredMembers the number of members that the write concern required

@@ -28,12 +28,7 @@ public sealed interface Consistency {
   /** Returns the node's local data immediately, however stale it is. */
   Consistency EVENTUAL = new Plain("eventual");
 
-  /**
-   * Returns a level at which reads see at least the state that a token identifies.
-   *
-   * @param token a token from an earlier write or read
-   * @return the consistency level
-   */
+  /** Returns a level at which reads see at least the state that a token identifies. */
   static Consistency atLeast(ConsistencyToken token) {
     return new AtLeast(token);
   }
@@ -43,7 +38,6 @@ public sealed interface Consistency {
    * the read fails with {@link StalenessNotMetException}.
    *
    * @param staleness the maximum age of the data, from 1 millisecond to 24 days
-   * @return the consistency level
    * @throws IllegalArgumentException if the bound is out of range
    */
   static Consistency bounded(Duration staleness) {
@@ -84,7 +78,6 @@ public sealed interface Consistency {
     /**
      * Validates the staleness bound.
      *
-     * @param staleness the maximum age of the data, from 1 millisecond to 24 days
      * @throws IllegalArgumentException if the bound is out of range
      */
     public Bounded {
@@ -106,7 +99,6 @@ public sealed interface Consistency {
    *
    * @param text {@code "linearizable"}, {@code "lease"}, {@code "session"}, {@code "eventual"}, a
    *     bound such as {@code "bounded:500ms"}, or {@code "at-least:TOKEN"}
-   * @return the consistency level
    * @throws IllegalArgumentException if the input is not a valid level; the message suggests the
    *     closest one
    */

@@ -21,14 +21,7 @@ import io.quorate.client.internal.ConsistencyTokenCodec;
 public record ConsistencyToken(
     Bytes group, long epoch, long term, long index, long revision, int operation) {
 
-  /**
-   * Creates a token for the end of a log entry.
-   *
-   * @param group the opaque ID of the cluster's Raft group
-   * @param epoch the epoch of the entry
-   * @param term the Raft term of the entry
-   * @param index the log index of the entry
-   */
+  /** Creates a token for the end of a log entry. */
   public ConsistencyToken(Bytes group, long epoch, long term, long index) {
     this(group, epoch, term, index, 0, 0);
   }
@@ -60,7 +53,6 @@ public record ConsistencyToken(
    * Parses a token in the format of {@link #toString}.
    *
    * @param text the encoded token
-   * @return the token
    * @throws IllegalArgumentException if the input is not a valid token
    */
   public static ConsistencyToken parse(String text) {

@@ -20,7 +20,6 @@ public record DeleteOptions(Precondition precondition, boolean returnPrevious) {
    * backup.
    *
    * @param current the key's record, as returned by an earlier read
-   * @return the new options
    */
   public DeleteOptions ifUnchanged(KeyValue current) {
     return new DeleteOptions(precondition.unchanged(current), returnPrevious);
@@ -32,7 +31,6 @@ public record DeleteOptions(Precondition precondition, boolean returnPrevious) {
    * again, or when the cluster is restored from a backup.
    *
    * @param revision the expected {@link KeyValue#revision}, at least 1
-   * @return the new options
    * @throws IllegalArgumentException if the revision is less than 1
    */
   public DeleteOptions ifRevision(long revision) {
@@ -43,7 +41,6 @@ public record DeleteOptions(Precondition precondition, boolean returnPrevious) {
    * Returns a copy that deletes the key only if it has the given version.
    *
    * @param version the expected version, at least 1
-   * @return the new options
    * @throws IllegalArgumentException if the version is less than 1
    */
   public DeleteOptions ifVersion(long version) {
@@ -60,7 +57,6 @@ public record DeleteOptions(Precondition precondition, boolean returnPrevious) {
    * a key that was deleted and created again.
    *
    * @param revision the expected {@link KeyValue#createRevision}; 0 means any
-   * @return the new options
    * @throws IllegalArgumentException if the revision is negative
    */
   public DeleteOptions ifCreateRevision(long revision) {

@@ -26,16 +26,12 @@ public interface DistributedLock extends AutoCloseable {
   /**
    * Returns the ID of the lock's lease. Keys that are attached to it are deleted when the lock is
    * closed or expires.
-   *
-   * @return the lease ID
    */
   long leaseId();
 
   /**
    * Returns a condition that is true only while this acquisition holds the lock. Use it in {@link
    * Transaction#when} so that a former holder cannot write.
-   *
-   * @return the condition
    */
   Compare guard();
 

@@ -63,7 +63,6 @@ public final class Document {
    * Creates a document without metadata or a vector.
    *
    * @param id the document ID, 1 to 512 bytes in UTF-8
-   * @return the document
    */
   public static Document of(String id) {
     return of(id, new float[0], Map.of());
@@ -76,7 +75,6 @@ public final class Document {
    * @param vector a vector of the collection's dimension, or an empty array for none; the array is
    *     copied
    * @param metadata the metadata fields, with names of 1 to 256 bytes
-   * @return the document
    * @throws IllegalArgumentException if a metadata value cannot be converted
    */
   public static Document of(String id, float[] vector, Map<String, ?> metadata) {
@@ -94,7 +92,6 @@ public final class Document {
    * @param version the version of the stored document
    * @param revision the revision of the last write
    * @param createRevision the revision of the write that created the document
-   * @return the document
    * @throws IllegalArgumentException if a metadata value cannot be converted
    */
   public static Document stored(
@@ -134,7 +131,6 @@ public final class Document {
    *
    * @param field the field name, 1 to 256 bytes in UTF-8
    * @param value the field value, which may be null
-   * @return the new document
    * @throws IllegalArgumentException if the value cannot be converted
    */
   public Document with(String field, @Nullable Object value) {
@@ -148,7 +144,6 @@ public final class Document {
    * Returns a copy with the given vector. The copy's version is 0.
    *
    * @param components the components of the vector, or none to remove the vector
-   * @return the new document
    */
   public Document withVector(float... components) {
     return new Document(id, metadata, components.clone(), 0, 0, 0, false, metadataOmitted);

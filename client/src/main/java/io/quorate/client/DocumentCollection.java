@@ -10,7 +10,8 @@ import java.util.Optional;
  * Obtain an instance from {@link QuorateClient#collection}.
  *
  * <p>Instances are immutable and thread-safe. Methods that contact the cluster block until they
- * complete or time out, and report failures as {@link QuorateException}. Operations on documents
+ * complete, and throw {@link QuorateException} if they fail or time out. For a write, {@link
+ * QuorateException#outcome()} then says whether it may have been applied. Operations on documents
  * throw {@link NotFoundException} if the collection does not exist.
  *
  * <pre>{@code
@@ -24,44 +25,25 @@ public interface DocumentCollection {
   /** {@return the name of the collection} */
   String name();
 
-  /**
-   * Returns a view whose reads use the given consistency level.
-   *
-   * @param consistency the consistency level of reads
-   * @return the new view
-   */
+  /** Returns a view whose reads use the given consistency level. */
   DocumentCollection withConsistency(Consistency consistency);
 
   /**
    * Returns a view whose reads see at least the state that the token identifies. The token combines
    * with the consistency level as in {@link Kv#withToken}.
-   *
-   * @param token a token from an earlier write or read
-   * @return the new view
    */
   DocumentCollection withToken(ConsistencyToken token);
 
-  /**
-   * Returns a view whose reads use the given read preference.
-   *
-   * @param preference the policy that selects the node for each read
-   * @return the new view
-   */
+  /** Returns a view whose reads use the given read preference. */
   DocumentCollection withReadPreference(ReadPreference preference);
 
-  /**
-   * Returns a view whose writes use the given write concern.
-   *
-   * @param concern the condition that a write must meet before it is acknowledged
-   * @return the new view
-   */
+  /** Returns a view whose writes use the given write concern. */
   DocumentCollection withWriteConcern(WriteConcern concern);
 
   /**
    * Returns a view whose calls use the given timeout.
    *
    * @param timeout the time limit for each call, including retries; must be positive
-   * @return the new view
    * @throws IllegalArgumentException if the timeout is zero or negative
    */
   DocumentCollection withTimeout(Duration timeout);
@@ -71,8 +53,6 @@ public interface DocumentCollection {
    * collection's {@linkplain CollectionOptions#embedder embedder}. The receiving node embeds the
    * text in the embedder's field before the write is replicated. If that fails, the write throws
    * {@link EmbedderFailedException} and changes nothing.
-   *
-   * @return the new view
    */
   DocumentCollection withServerEmbedding();
 
@@ -82,23 +62,15 @@ public interface DocumentCollection {
   /**
    * Creates the collection.
    *
-   * @param options the dimension, the metric, the indexes, the text fields and the embedder
-   * @return the new collection
    * @throws PreconditionFailedException if the collection already exists
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   CollectionInfo create(CollectionOptions options);
 
   /**
    * Creates the collection unless it exists. Several clients may call this method concurrently.
    *
-   * @param options the dimension, the metric, the indexes, the text fields and the embedder
-   * @return the new or existing collection
    * @throws PreconditionFailedException if the collection exists with a different dimension, metric
    *     or set of text fields, or lacks a requested index or embedder
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   CollectionInfo createIfAbsent(CollectionOptions options);
 
@@ -106,7 +78,6 @@ public interface DocumentCollection {
    * Reads the collection's options and statistics.
    *
    * @return the description, or an empty optional if the collection does not exist
-   * @throws QuorateException if the call fails or times out
    */
   Optional<CollectionInfo> describe();
 
@@ -118,10 +89,7 @@ public interface DocumentCollection {
    * return the same results with and without an index.
    *
    * @param changes at least one change; a collection may have at most 16 indexes
-   * @return the altered collection
    * @throws NotFoundException if the collection or an index to drop does not exist
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   CollectionInfo alter(CollectionChanges changes);
 
@@ -129,9 +97,6 @@ public interface DocumentCollection {
    * Adds an index unless it exists. See {@link #alter} for details.
    *
    * @param field the field name or dotted path
-   * @return the altered collection
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   default CollectionInfo addIndex(String field) {
     return alter(CollectionChanges.NONE.withAddedIndexes(field));
@@ -141,10 +106,7 @@ public interface DocumentCollection {
    * Drops an index. Its disk space is reclaimed in the background.
    *
    * @param field the field name or dotted path
-   * @return the altered collection
    * @throws NotFoundException if the index does not exist
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   default CollectionInfo dropIndex(String field) {
     return alter(CollectionChanges.NONE.withDroppedIndexes(field));
@@ -155,8 +117,6 @@ public interface DocumentCollection {
    *
    * @return a description of the dropped collection
    * @throws NotFoundException if the collection does not exist
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   CollectionInfo drop();
 
@@ -168,21 +128,16 @@ public interface DocumentCollection {
    * @throws PreconditionFailedException if any of the documents already exists; nothing was written
    * @throws IllegalArgumentException if a document comes from a query or search that omitted its
    *     vector or metadata, which this write would erase
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   WriteDocumentsResult insert(List<Document> documents);
 
   /**
    * Inserts a new document.
    *
-   * @param document the document to write
    * @return the document's new version, and the acknowledgment of the write
    * @throws PreconditionFailedException if a document with this ID already exists
    * @throws IllegalArgumentException if a document comes from a query or search that omitted its
    *     vector or metadata, which this write would erase
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   default WriteDocumentsResult insert(Document document) {
     return insert(List.of(document));
@@ -197,8 +152,6 @@ public interface DocumentCollection {
    * @return the document's new version, and the acknowledgment of the write
    * @throws PreconditionFailedException if a document with this ID already exists
    * @throws IllegalArgumentException if a metadata value cannot be converted
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   default WriteDocumentsResult insert(String id, float[] vector, Map<String, ?> metadata) {
     return insert(Document.of(id, vector, metadata));
@@ -212,8 +165,6 @@ public interface DocumentCollection {
    * @return the versions of the documents, and the acknowledgment of the write
    * @throws IllegalArgumentException if a document comes from a query or search that omitted its
    *     vector or metadata, which this write would erase
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   WriteDocumentsResult upsert(List<Document> documents);
 
@@ -222,25 +173,19 @@ public interface DocumentCollection {
    * as the server's limits on document count, size and work per log entry require. Each request is
    * atomic and has its own timeout.
    *
-   * @param documents the documents to write
    * @return the versions of all documents, and the last request's acknowledgment
    * @throws TooLargeException if a single document exceeds a limit
    * @throws OutcomeUnknownException if a request fails after others succeeded; the message says how
    *     many documents were written, and the call is safe to retry
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   WriteDocumentsResult upsertAll(List<Document> documents);
 
   /**
    * Creates or replaces a document.
    *
-   * @param document the document to write
    * @return the document's new version, and the acknowledgment of the write
    * @throws IllegalArgumentException if a document comes from a query or search that omitted its
    *     vector or metadata, which this write would erase
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   default WriteDocumentsResult upsert(Document document) {
     return upsert(List.of(document));
@@ -254,8 +199,6 @@ public interface DocumentCollection {
    * @param metadata the metadata fields; see {@link Document} for the supported types
    * @return the document's new version, and the acknowledgment of the write
    * @throws IllegalArgumentException if a metadata value cannot be converted
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   default WriteDocumentsResult upsert(String id, float[] vector, Map<String, ?> metadata) {
     return upsert(Document.of(id, vector, metadata));
@@ -264,14 +207,11 @@ public interface DocumentCollection {
   /**
    * Replaces a document if it has the given version.
    *
-   * @param document the document to write
    * @param version the expected version, at least 1
    * @return the document's new version, and the acknowledgment of the write
    * @throws PreconditionFailedException if the document is absent or has another version
    * @throws IllegalArgumentException if the version is less than 1, or the document comes from a
    *     query or search that omitted its vector or metadata, which this write would erase
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   WriteDocumentsResult replace(Document document, long version);
 
@@ -279,14 +219,11 @@ public interface DocumentCollection {
    * Replaces a document if it has the given revision. Unlike a version, a revision is not reused
    * when the document is deleted and created again, or when the cluster is restored from a backup.
    *
-   * @param document the document to write
    * @param revision the expected {@link Document#revision}, at least 1
    * @return the document's new version and revision, and the acknowledgment of the write
    * @throws PreconditionFailedException if the document is absent or has another revision
    * @throws IllegalArgumentException if the revision is less than 1, or the document comes from a
    *     query or search that omitted its vector or metadata, which this write would erase
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   WriteDocumentsResult replaceIfRevision(Document document, long revision);
 
@@ -307,8 +244,6 @@ public interface DocumentCollection {
    * @throws TooLargeException if a document or the write would exceed a limit
    * @throws IllegalArgumentException if a value cannot be converted (see {@link Document}), or a
    *     field is both set and removed
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   WriteDocumentsResult updateMetadata(List<String> ids, Map<String, ?> set, List<String> remove);
 
@@ -317,14 +252,9 @@ public interface DocumentCollection {
    * details.
    *
    * @param id the document ID, 1 to 512 bytes in UTF-8
-   * @param set the fields to add or overwrite; a null value is stored as null
    * @param remove the names of the fields to remove; absent fields are ignored
    * @return the document's new version, and the acknowledgment of the write
    * @throws NotFoundException if the document does not exist
-   * @throws IllegalArgumentException if a value cannot be converted (see {@link Document}), or a
-   *     field is both set and removed
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   default WriteDocumentsResult updateMetadata(String id, Map<String, ?> set, List<String> remove) {
     return updateMetadata(List.of(id), set, remove);
@@ -339,8 +269,6 @@ public interface DocumentCollection {
    * @return the document's new version, and the acknowledgment of the write
    * @throws NotFoundException if the document does not exist
    * @throws IllegalArgumentException if a metadata value cannot be converted
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   default WriteDocumentsResult updateMetadata(String id, Map<String, ?> set) {
     return updateMetadata(id, set, List.of());
@@ -351,7 +279,6 @@ public interface DocumentCollection {
    *
    * @param id the document ID, 1 to 512 bytes in UTF-8
    * @return the document, or an empty optional if it does not exist
-   * @throws QuorateException if the call fails or times out
    */
   Optional<Document> get(String id);
 
@@ -364,7 +291,6 @@ public interface DocumentCollection {
    *
    * @param ids any number of document IDs
    * @return the documents that exist
-   * @throws QuorateException if the call fails or times out
    */
   DocumentPage getAll(List<String> ids);
 
@@ -379,8 +305,6 @@ public interface DocumentCollection {
    * @return the number of deleted documents, and the acknowledgment of the last write
    * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is
    *     safe to retry
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   DeleteDocumentsResult delete(List<String> ids);
 
@@ -388,12 +312,9 @@ public interface DocumentCollection {
    * Deletes any number of documents, in as many requests as necessary. The call is not atomic, and
    * the timeout applies to each request.
    *
-   * @param ids any number of document IDs
    * @return the number of deleted documents, and the acknowledgment of the last write
    * @throws OutcomeUnknownException if a request fails after others succeeded; the call is safe to
    *     retry
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   DeleteDocumentsResult deleteAll(List<String> ids);
 
@@ -401,11 +322,6 @@ public interface DocumentCollection {
    * Deletes documents by ID, as {@link #delete(List)} does.
    *
    * @param ids at most 1,000 document IDs
-   * @return the number of deleted documents, and the acknowledgment of the last write
-   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is
-   *     safe to retry
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   default DeleteDocumentsResult delete(String... ids) {
     return delete(List.of(ids));
@@ -422,26 +338,20 @@ public interface DocumentCollection {
    *     empty {@link Filter#hasAll}; nothing was deleted
    * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is
    *     safe to retry
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   DeleteDocumentsResult deleteWhere(Filter filter);
 
   /**
    * Reads one page of the documents that match a query.
    *
-   * @param query the filter, the sort order, the page size and the page token
    * @return the page, with a token for the next page if there is one
-   * @throws QuorateException if the call fails or times out
    */
   DocumentPage query(DocumentQuery query);
 
   /**
    * Reads the first 100 documents that match a filter, ordered by ID and without their vectors.
    *
-   * @param filter the filter that documents must match
    * @return the page, with a token for the next page if there is one
-   * @throws QuorateException if the call fails or times out
    */
   default DocumentPage query(Filter filter) {
     return query(DocumentQuery.where(filter));
@@ -453,7 +363,6 @@ public interface DocumentCollection {
    * @param filter the filter; {@link Filter#all()} takes constant time, and any other filter reads
    *     the documents that no index excludes
    * @return the exact number of matching documents
-   * @throws QuorateException if the call fails or times out
    */
   long count(Filter filter);
 
@@ -462,10 +371,8 @@ public interface DocumentCollection {
    * in a large collection; see {@link SearchResult#exact}.
    *
    * @param vector the query vector, of the collection's dimension
-   * @param options the number of hits, the filter and the other search options
    * @return the hits, best first
    * @throws ResultTooLargeException if the hits exceed 3 MiB; see {@link #searchAll}
-   * @throws QuorateException if the call fails or times out
    */
   SearchResult search(float[] vector, SearchOptions options);
 
@@ -475,32 +382,25 @@ public interface DocumentCollection {
    * #getAll}. Documents that are changed or deleted in between are left out.
    *
    * @param vector the query vector, of the collection's dimension
-   * @param options the number of hits, the filter and the other search options
    * @return the hits, best first
-   * @throws QuorateException if a request fails or times out
    */
   SearchResult searchAll(float[] vector, SearchOptions options);
 
   /**
-   * Finds the k documents whose vectors are nearest to a query vector.
+   * Finds the k documents whose vectors are nearest to a query vector. See {@link #search(float[],
+   * SearchOptions)}.
    *
-   * @param vector the query vector, of the collection's dimension
    * @param k the maximum number of hits, 1 to 1,000
-   * @return the hits, best first
-   * @throws QuorateException if the call fails or times out
    */
   default SearchResult search(float[] vector, int k) {
     return search(vector, SearchOptions.nearest(k));
   }
 
   /**
-   * Finds the k nearest documents among those that match a filter.
+   * Finds the k nearest documents among those that match a filter. See {@link #search(float[],
+   * SearchOptions)}.
    *
-   * @param vector the query vector, of the collection's dimension
    * @param k the maximum number of hits, 1 to 1,000
-   * @param filter the filter that documents must match
-   * @return the hits, best first
-   * @throws QuorateException if the call fails or times out
    */
   default SearchResult search(float[] vector, int k, Filter filter) {
     return search(vector, SearchOptions.nearest(k).where(filter));
@@ -512,20 +412,15 @@ public interface DocumentCollection {
    *
    * @param text the search terms, with phrases in double quotes; at most 4,096 characters and 256
    *     terms
-   * @param options the number of hits, the filter and the other search options
    * @return the hits, best first
-   * @throws QuorateException if the call fails or times out
    */
   SearchResult search(String text, SearchOptions options);
 
   /**
-   * Runs a full-text search and returns the k best documents.
+   * Runs a full-text search and returns the k best documents. See {@link #search(String,
+   * SearchOptions)}.
    *
-   * @param text the search terms, with phrases in double quotes; at most 4,096 characters and 256
-   *     terms
    * @param k the maximum number of hits, 1 to 1,000
-   * @return the hits, best first
-   * @throws QuorateException if the call fails or times out
    */
   default SearchResult search(String text, int k) {
     return search(text, SearchOptions.nearest(k));
@@ -538,9 +433,7 @@ public interface DocumentCollection {
    * @param vector the query vector, of the collection's dimension
    * @param text the search terms, with phrases in double quotes; at most 4,096 characters and 256
    *     terms
-   * @param options the number of hits, the filter and the other search options
    * @return the hits, best first
-   * @throws QuorateException if the call fails or times out
    */
   SearchResult search(float[] vector, String text, SearchOptions options);
 
@@ -554,13 +447,8 @@ public interface DocumentCollection {
 
   /**
    * Finds the documents that are nearest to a query, which the collection's {@linkplain
-   * CollectionOptions#embedder embedder} converts to a vector.
-   *
-   * @param query the text to embed; must not be empty
-   * @param options the number of hits, the filter and the other search options
-   * @return the hits, best first
-   * @throws EmbedderFailedException if the embedder is unreachable or its response is invalid
-   * @throws QuorateException if the call fails or times out
+   * CollectionOptions#embedder embedder} converts to a vector. See {@link #searchSimilar(String,
+   * String, SearchOptions)}.
    */
   default SearchResult searchSimilar(String query, SearchOptions options) {
     return searchSimilar(query, "", options);
@@ -572,10 +460,8 @@ public interface DocumentCollection {
    *
    * @param query the text to embed; must not be empty
    * @param text the terms for the full-text search, or an empty string for a pure vector search
-   * @param options the number of hits, the filter and the other search options
    * @return the hits, best first
    * @throws EmbedderFailedException if the embedder is unreachable or its response is invalid
-   * @throws QuorateException if the call fails or times out
    */
   SearchResult searchSimilar(String query, String text, SearchOptions options);
 
@@ -584,7 +470,6 @@ public interface DocumentCollection {
    *
    * @param embedder the embedder, whose vectors must have the collection's dimension
    * @param field the metadata field that stores each document's text
-   * @return the new view
    */
   default TextCollection withEmbeddings(Embedder embedder, String field) {
     return new TextCollection(this, embedder, field);

@@ -6,21 +6,13 @@ import java.util.Optional;
 /**
  * Holds one page of documents. Immutable.
  *
- * @param documents the documents of this page
  * @param next the token for the next page; empty on the last page. Any node accepts the token, and
  *     reads the next page from its current state rather than from a snapshot.
  * @param header the response header, which identifies the node that served the read and how fresh
  *     its data was
  */
 public record DocumentPage(List<Document> documents, Optional<String> next, ResponseHeader header) {
-  /**
-   * Creates a page, copying the list of documents.
-   *
-   * @param documents the documents of this page
-   * @param next the token for the next page
-   * @param header the response header, which identifies the node that served the read and how fresh
-   *     its data was
-   */
+  /** Creates a page, copying the list of documents. */
   public DocumentPage {
     documents = List.copyOf(documents);
   }

@@ -16,12 +16,6 @@ public record DocumentQuery(
   /**
    * Validates the query.
    *
-   * @param filter the filter that documents must match
-   * @param orderBy the metadata field to sort by
-   * @param descending whether to sort in descending order
-   * @param limit the maximum number of documents per page, 1 to 1,000
-   * @param page the {@link DocumentPage#next} token of the previous page
-   * @param vectors whether to return the documents' vectors
    * @throws IllegalArgumentException if the limit is less than 1
    */
   public DocumentQuery {
@@ -33,9 +27,6 @@ public record DocumentQuery(
   /**
    * Returns a query for the documents that match a filter, ordered by ID, in pages of 100 and
    * without vectors.
-   *
-   * @param filter the filter that documents must match
-   * @return the new query
    */
   public static DocumentQuery where(Filter filter) {
     return new DocumentQuery(filter, "", false, 100, "", false);
@@ -44,20 +35,12 @@ public record DocumentQuery(
   /**
    * Returns a copy that sorts by a field in ascending order. Documents without the field come
    * first, followed by null, false, true, numbers and strings. A list sorts by its first element.
-   *
-   * @param field the metadata field to sort by
-   * @return the new query
    */
   public DocumentQuery ascending(String field) {
     return new DocumentQuery(filter, field, false, limit, page, vectors);
   }
 
-  /**
-   * Returns a copy that sorts by a field in descending order.
-   *
-   * @param field the metadata field to sort by
-   * @return the new query
-   */
+  /** Returns a copy that sorts by a field in descending order. */
   public DocumentQuery descending(String field) {
     return new DocumentQuery(filter, field, true, limit, page, vectors);
   }
@@ -66,7 +49,6 @@ public record DocumentQuery(
    * Returns a copy with the given page size.
    *
    * @param maxDocuments the maximum number of documents per page, 1 to 1,000
-   * @return the new query
    * @throws IllegalArgumentException if the page size is less than 1
    */
   public DocumentQuery withLimit(int maxDocuments) {
@@ -77,7 +59,6 @@ public record DocumentQuery(
    * Returns a copy that continues after an earlier page of the same query.
    *
    * @param pageToken the {@link DocumentPage#next} token of that page
-   * @return the new query
    */
   public DocumentQuery after(String pageToken) {
     return new DocumentQuery(filter, orderBy, descending, limit, pageToken, vectors);

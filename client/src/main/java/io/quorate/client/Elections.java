@@ -18,21 +18,20 @@ import java.util.function.Consumer;
  * }</pre>
  *
  * <p>An election is a {@linkplain Locks lock} whose holder publishes a value, and has the same
- * guarantees and limits. Instances are immutable and thread-safe.
+ * guarantees and limits. Instances are immutable and thread-safe. Methods that contact the cluster
+ * throw {@link QuorateException} if they fail or time out.
  */
 public interface Elections {
   /**
    * Returns a view whose candidates have the given time to live; see {@link Locks#withTtl}.
    *
    * @param ttl the time to live of each candidate's lease, from 1 second to 31 days
-   * @return the new view
    */
   Elections withTtl(Duration ttl);
 
   /**
    * Waits until this candidate is the leader; see {@link Locks#acquire}.
    *
-   * @param name the name of the election
    * @param value what others read while this candidate leads, at most 4,096 bytes in UTF-8
    * @return the leadership, which the caller must close
    * @throws CancelledException if the thread is interrupted; its interrupt status stays set
@@ -43,7 +42,6 @@ public interface Elections {
   /**
    * Waits a limited time to become the leader; see {@link Locks#tryAcquire(String, Duration)}.
    *
-   * @param name the name of the election
    * @param value what others read while this candidate leads, at most 4,096 bytes in UTF-8
    * @param wait how long to wait; zero succeeds only if there is no leader and no other candidate
    * @return the leadership, which the caller must close, or empty if the time has passed
@@ -54,9 +52,7 @@ public interface Elections {
   /**
    * Reads the current leader, with a linearizable read.
    *
-   * @param name the name of the election
    * @return the leader, or empty if there is none
-   * @throws QuorateException if the call fails or times out
    */
   Optional<LockHolder> leader(String name);
 
@@ -65,7 +61,6 @@ public interface Elections {
    * Blocks until the current leader is known. The observation continues across failovers and
    * restores, and needs only the read permission.
    *
-   * @param name the name of the election
    * @param listener receives the leader, or empty if there is none, which is also briefly the case
    *     between two leaders. Its calls never overlap and may block; if it throws, the observation
    *     ends
@@ -79,8 +74,6 @@ public interface Elections {
     /**
      * Returns a future that completes when the observation or its client is closed. It fails if the
      * caller loses the read permission or the listener throws.
-     *
-     * @return the future
      */
     CompletableFuture<Void> completion();
 

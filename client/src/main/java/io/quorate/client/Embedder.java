@@ -24,7 +24,6 @@ public interface Embedder {
    * Computes the vector of one text.
    *
    * @param text the text to embed
-   * @return the vector
    */
   default float[] embed(String text) {
     return embed(List.of(text)).get(0);
@@ -38,7 +37,6 @@ public interface Embedder {
    *
    * @param dimension the vector dimension, 1 to 4,096; below 256, hash collisions degrade the
    *     results
-   * @return the embedder
    * @throws IllegalArgumentException if the dimension is out of range
    */
   static Embedder hashing(int dimension) {
@@ -57,7 +55,6 @@ public interface Embedder {
    *     URL that ends in {@code /v1}
    * @param model the name of the embedding model
    * @param headers the HTTP headers to send with every request, for example {@code Authorization}
-   * @return the embedder
    */
   static Embedder http(URI endpoint, String model, Map<String, String> headers) {
     return new HttpEmbedder(endpoint, model, headers);

@@ -13,9 +13,6 @@ public record EmbedderConfig(String url, String model, String field) {
   /**
    * Validates the embedder. The cluster checks the form of the URL.
    *
-   * @param url the HTTP or HTTPS URL of the embeddings endpoint, without credentials
-   * @param model the name of the model, or an empty string if the service needs none
-   * @param field the metadata field that contains each document's text
    * @throws IllegalArgumentException if the URL or the field is empty
    */
   public EmbedderConfig {
@@ -29,7 +26,6 @@ public record EmbedderConfig(String url, String model, String field) {
    *
    * @param url the HTTP or HTTPS URL of the embeddings endpoint, without credentials
    * @param model the name of the model, or an empty string if the service needs none
-   * @return the embedder
    */
   public static EmbedderConfig of(String url, String model) {
     return new EmbedderConfig(url, model, "text");

@@ -30,19 +30,7 @@ public record ErrorDetails(
     List<String> attempts,
     Optional<OperationId> operationId,
     @Nullable Throwable cause) {
-  /**
-   * Creates the details, copying the list of attempts.
-   *
-   * @param code the error code that identifies the cause
-   * @param outcome whether the operation took effect
-   * @param message a description of what failed, why, and what to do next
-   * @param retryable whether the same call may succeed later
-   * @param retryAfter the delay that the server requested before a retry, if any
-   * @param node the name or address of the last node that responded
-   * @param attempts a description of each attempt
-   * @param operationId the ID of the write, if it had been assigned one
-   * @param cause the underlying exception, or null
-   */
+  /** Creates the details, copying the list of attempts. */
   public ErrorDetails {
     attempts = List.copyOf(attempts);
   }
@@ -53,7 +41,6 @@ public record ErrorDetails(
    * @param code the error code
    * @param outcome whether the operation took effect
    * @param message a description of the failure
-   * @return the details
    */
   public static ErrorDetails of(ErrorCode code, Outcome outcome, String message) {
     return new ErrorDetails(

@@ -55,7 +55,6 @@ public final class Filter {
    * The cluster validates the operators when the filter is used.
    *
    * @param json the filter, with maps for JSON objects and lists for JSON arrays
-   * @return the filter
    * @throws IllegalArgumentException if a value cannot be converted
    */
   public static Filter of(Map<String, ?> json) {
@@ -76,9 +75,7 @@ public final class Filter {
   /**
    * Matches documents whose field equals a value.
    *
-   * @param field the name of the metadata field
    * @param value the value to compare with, which may be null
-   * @return the filter
    */
   public static Filter eq(String field, @Nullable Object value) {
     return comparison(field, "$eq", value);
@@ -87,9 +84,7 @@ public final class Filter {
   /**
    * Matches the documents that {@link #eq} does not match, including those without the field.
    *
-   * @param field the name of the metadata field
    * @param value the value to compare with, which may be null
-   * @return the filter
    */
   public static Filter ne(String field, @Nullable Object value) {
     return comparison(field, "$ne", value);
@@ -98,9 +93,7 @@ public final class Filter {
   /**
    * Matches documents whose field equals any of the values.
    *
-   * @param field the name of the metadata field
    * @param values the values to compare with, or a single collection or array of them
-   * @return the filter
    */
   public static Filter in(String field, Object... values) {
     return comparison(field, "$in", list(values));
@@ -109,74 +102,38 @@ public final class Filter {
   /**
    * Matches the documents that {@link #in} does not match, including those without the field.
    *
-   * @param field the name of the metadata field
    * @param values the values to compare with, or a single collection or array of them
-   * @return the filter
    */
   public static Filter notIn(String field, Object... values) {
     return comparison(field, "$nin", list(values));
   }
 
-  /**
-   * Matches documents whose field is greater than a value.
-   *
-   * @param field the name of the metadata field
-   * @param value the value to compare with
-   * @return the filter
-   */
+  /** Matches documents whose field is greater than a value. */
   public static Filter gt(String field, Object value) {
     return comparison(field, "$gt", value);
   }
 
-  /**
-   * Matches documents whose field is greater than or equal to a value.
-   *
-   * @param field the name of the metadata field
-   * @param value the value to compare with
-   * @return the filter
-   */
+  /** Matches documents whose field is greater than or equal to a value. */
   public static Filter gte(String field, Object value) {
     return comparison(field, "$gte", value);
   }
 
-  /**
-   * Matches documents whose field is less than a value.
-   *
-   * @param field the name of the metadata field
-   * @param value the value to compare with
-   * @return the filter
-   */
+  /** Matches documents whose field is less than a value. */
   public static Filter lt(String field, Object value) {
     return comparison(field, "$lt", value);
   }
 
-  /**
-   * Matches documents whose field is less than or equal to a value.
-   *
-   * @param field the name of the metadata field
-   * @param value the value to compare with
-   * @return the filter
-   */
+  /** Matches documents whose field is less than or equal to a value. */
   public static Filter lte(String field, Object value) {
     return comparison(field, "$lte", value);
   }
 
-  /**
-   * Matches documents that have the field, even if its value is null.
-   *
-   * @param field the name of the metadata field
-   * @return the filter
-   */
+  /** Matches documents that have the field, even if its value is null. */
   public static Filter exists(String field) {
     return comparison(field, "$exists", true);
   }
 
-  /**
-   * Matches documents that do not have the field.
-   *
-   * @param field the name of the metadata field
-   * @return the filter
-   */
+  /** Matches documents that do not have the field. */
   public static Filter missing(String field) {
     return comparison(field, "$exists", false);
   }
@@ -184,9 +141,7 @@ public final class Filter {
   /**
    * Matches documents whose field is a list that contains all of the values.
    *
-   * @param field the name of the metadata field
    * @param values the values to compare with, or a single collection or array of them
-   * @return the filter
    */
   public static Filter hasAll(String field, Object... values) {
     return comparison(field, "$all", list(values));
@@ -196,21 +151,12 @@ public final class Filter {
    * Matches documents whose field is a string that contains the given text, or a list with such a
    * string. The comparison is case-sensitive and never uses an index. A filter may have at most 16
    * of these conditions.
-   *
-   * @param field the name of the metadata field
-   * @param text the substring to find
-   * @return the filter
    */
   public static Filter contains(String field, String text) {
     return comparison(field, "$contains", text);
   }
 
-  /**
-   * Matches documents that match both this filter and another.
-   *
-   * @param other the second filter
-   * @return the filter
-   */
+  /** Matches documents that match both this filter and another. */
   public Filter and(Filter other) {
     // deleteWhere treats Filter.all() as an explicit request to delete everything. The conjunction
     // keeps that meaning only if both operands are Filter.all().
@@ -220,12 +166,7 @@ public final class Filter {
     return json.isEmpty() ? other : other.json.isEmpty() ? this : join("$and", other);
   }
 
-  /**
-   * Matches documents that match this filter, another filter, or both.
-   *
-   * @param other the second filter
-   * @return the filter
-   */
+  /** Matches documents that match this filter, another filter, or both. */
   public Filter or(Filter other) {
     return json.isEmpty() ? this : other.json.isEmpty() ? other : join("$or", other);
   }

@@ -8,9 +8,7 @@ public sealed interface Grant {
   /**
    * Returns a grant on all keys that start with a prefix.
    *
-   * @param permission the permission
    * @param prefix the prefix, encoded as UTF-8; empty for all keys
-   * @return the grant
    */
   static Grant keys(Permission permission, String prefix) {
     return new Keys(permission, Bytes.utf8(prefix));
@@ -19,9 +17,7 @@ public sealed interface Grant {
   /**
    * Returns a grant on one or more collections.
    *
-   * @param permission the permission
    * @param pattern a collection's name; a trailing {@code *} matches any suffix
-   * @return the grant
    */
   static Grant collection(Permission permission, String pattern) {
     return new Collections(permission, pattern);
@@ -31,7 +27,6 @@ public sealed interface Grant {
    * Returns a grant on the cluster itself.
    *
    * @param permission {@link Permission#READ} or {@link Permission#ADMIN}
-   * @return the grant
    */
   static Grant cluster(Permission permission) {
     return new Cluster(permission);
@@ -40,7 +35,6 @@ public sealed interface Grant {
   /**
    * Gives a permission on all keys that start with a prefix.
    *
-   * @param permission the permission
    * @param prefix the prefix; empty for all keys
    */
   record Keys(Permission permission, Bytes prefix) implements Grant {}
@@ -48,7 +42,6 @@ public sealed interface Grant {
   /**
    * Gives a permission on one or more collections.
    *
-   * @param permission the permission
    * @param pattern a collection's name; a trailing {@code *} matches any suffix
    */
   record Collections(Permission permission, String pattern) implements Grant {}

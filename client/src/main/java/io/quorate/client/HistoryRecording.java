@@ -18,11 +18,6 @@ public record HistoryRecording(Path file, double sampleRatio, boolean hashValues
   /**
    * Validates the options.
    *
-   * @param file the history file, which must not exist
-   * @param sampleRatio the fraction of keys to record, 0 to 1
-   * @param hashValues whether to record a SHA-256 hash, truncated to 128 bits, in place of each
-   *     value
-   * @param capacity the maximum number of lines queued for writing, at least 1
    * @throws IllegalArgumentException if the sample ratio or the capacity is out of range
    */
   public HistoryRecording {
@@ -39,7 +34,6 @@ public record HistoryRecording(Path file, double sampleRatio, boolean hashValues
    * Returns options that record all keys with unhashed values, and queue at most 65,536 lines.
    *
    * @param file the history file, which must not exist
-   * @return the new options
    */
   public static HistoryRecording to(Path file) {
     return new HistoryRecording(file, 1, false, 1 << 16);
@@ -49,7 +43,6 @@ public record HistoryRecording(Path file, double sampleRatio, boolean hashValues
    * Returns a copy that records only a fraction of the keys.
    *
    * @param ratio the fraction of keys to record, 0 to 1
-   * @return the new options
    * @throws IllegalArgumentException if the ratio is out of range
    */
   public HistoryRecording withSampleRatio(double ratio) {
@@ -65,7 +58,6 @@ public record HistoryRecording(Path file, double sampleRatio, boolean hashValues
    * Returns a copy with the given queue capacity.
    *
    * @param lines the maximum number of lines queued for writing, at least 1
-   * @return the new options
    * @throws IllegalArgumentException if the capacity is less than 1
    */
   public HistoryRecording withCapacity(int lines) {

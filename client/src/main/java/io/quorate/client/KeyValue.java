@@ -7,8 +7,6 @@ import java.util.OptionalLong;
 /**
  * Holds a key with its value and metadata. Immutable.
  *
- * @param key the key
- * @param value the value
  * @param version the version, which starts at 1 and increases with every put
  * @param leaseId the ID of the lease that the key is attached to, if any
  * @param revision the revision of the last write. Revisions increase across the whole cluster and

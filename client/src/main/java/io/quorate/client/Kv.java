@@ -9,10 +9,12 @@ import java.util.Optional;
  * Reads and writes keys and values. Obtain an instance from {@link QuorateClient#kv()}.
  *
  * <p>A key has 1 to 4,096 bytes, and a value at most 1 MiB, unless the nodes are configured with a
- * lower limit. Strings are encoded as UTF-8. Keys are ordered as unsigned bytes.
+ * lower limit. A put that exceeds a limit throws {@link TooLargeException}. Strings are encoded as
+ * UTF-8. Keys are ordered as unsigned bytes.
  *
  * <p>Instances are immutable and thread-safe. Methods that contact the cluster block until they
- * complete or time out, and report failures as {@link QuorateException}. The {@code with...}
+ * complete, and throw {@link QuorateException} if they fail or time out. For a write, {@link
+ * QuorateException#outcome()} then says whether it may have been applied. The {@code with...}
  * methods return a new view and leave this one unchanged.
  *
  * <pre>{@code
@@ -24,12 +26,7 @@ import java.util.Optional;
  * }</pre>
  */
 public interface Kv {
-  /**
-   * Returns a view whose reads use the given consistency level.
-   *
-   * @param consistency the consistency level of reads
-   * @return the new view
-   */
+  /** Returns a view whose reads use the given consistency level. */
   Kv withConsistency(Consistency consistency);
 
   /**
@@ -38,33 +35,19 @@ public interface Kv {
    * <p>If this view uses {@link Consistency#SESSION}, reads wait for the later of this token and
    * the session's own token. Any other consistency level is replaced by {@link
    * Consistency#atLeast}.
-   *
-   * @param token a token from an earlier write or read
-   * @return the new view
    */
   Kv withToken(ConsistencyToken token);
 
-  /**
-   * Returns a view whose reads use the given read preference.
-   *
-   * @param preference the policy that selects the node for each read
-   * @return the new view
-   */
+  /** Returns a view whose reads use the given read preference. */
   Kv withReadPreference(ReadPreference preference);
 
-  /**
-   * Returns a view whose writes use the given write concern.
-   *
-   * @param concern the condition that a write must meet before it is acknowledged
-   * @return the new view
-   */
+  /** Returns a view whose writes use the given write concern. */
   Kv withWriteConcern(WriteConcern concern);
 
   /**
    * Returns a view whose calls use the given timeout.
    *
    * @param timeout the time limit for each call, including retries; must be positive
-   * @return the new view
    * @throws IllegalArgumentException if the timeout is zero or negative
    */
   Kv withTimeout(Duration timeout);
@@ -78,121 +61,65 @@ public interface Kv {
    * <p>Blocks until the write concern is met. Retries after a failover are deduplicated, so the
    * write is applied at most once.
    *
-   * @param key the key, 1 to 4,096 bytes
-   * @param value the value, at most 1 MiB
    * @param options the precondition, the lease, and whether to return the previous value
    * @return the key's new version, and a token for read-your-writes
    * @throws PreconditionFailedException if the precondition in {@code options} does not hold;
    *     nothing was written
    * @throws NotFoundException if the lease in {@code options} does not exist
-   * @throws TooLargeException if the key or the value exceeds its size limit
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   PutResult put(Bytes key, Bytes value, PutOptions options);
 
   /**
-   * Stores a value under a key unconditionally and without a lease.
-   *
-   * @param key the key, 1 to 4,096 bytes
-   * @param value the value, at most 1 MiB
-   * @return the key's new version, and a token for read-your-writes
-   * @throws TooLargeException if the key or the value exceeds its size limit
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
+   * Stores a value under a key unconditionally and without a lease. See {@link #put(Bytes, Bytes,
+   * PutOptions)}.
    */
   default PutResult put(Bytes key, Bytes value) {
     return put(key, value, PutOptions.defaults());
   }
 
   /**
-   * Stores a string under a key unconditionally and without a lease.
-   *
-   * @param key the key, 1 to 4,096 bytes in UTF-8
-   * @param value the value, at most 1 MiB in UTF-8
-   * @return the key's new version, and a token for read-your-writes
-   * @throws TooLargeException if the key or the value exceeds its size limit
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
+   * Stores a string under a key unconditionally and without a lease. See {@link #put(Bytes, Bytes,
+   * PutOptions)}.
    */
   default PutResult put(String key, String value) {
     return put(Bytes.utf8(key), Bytes.utf8(value));
   }
 
   /**
-   * Stores a string under a key, with the given options.
-   *
-   * @param key the key, 1 to 4,096 bytes in UTF-8
-   * @param value the value, at most 1 MiB in UTF-8
-   * @param options the precondition, the lease, and whether to return the previous value
-   * @return the key's new version, and a token for read-your-writes
-   * @throws PreconditionFailedException if the precondition in {@code options} does not hold;
-   *     nothing was written
-   * @throws TooLargeException if the key or the value exceeds its size limit
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
+   * Stores a string under a key, with the given options. See {@link #put(Bytes, Bytes,
+   * PutOptions)}.
    */
   default PutResult put(String key, String value, PutOptions options) {
     return put(Bytes.utf8(key), Bytes.utf8(value), options);
   }
 
   /**
-   * Stores a byte array under a string key unconditionally and without a lease.
-   *
-   * @param key the key, 1 to 4,096 bytes in UTF-8
-   * @param value the value, at most 1 MiB
-   * @return the key's new version, and a token for read-your-writes
-   * @throws TooLargeException if the key or the value exceeds its size limit
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
+   * Stores a byte array under a string key unconditionally and without a lease. See {@link
+   * #put(Bytes, Bytes, PutOptions)}.
    */
   default PutResult put(String key, byte[] value) {
     return put(Bytes.utf8(key), Bytes.of(value));
   }
 
   /**
-   * Stores a byte array under a string key, with the given options.
-   *
-   * @param key the key, 1 to 4,096 bytes in UTF-8
-   * @param value the value, at most 1 MiB
-   * @param options the precondition, the lease, and whether to return the previous value
-   * @return the key's new version, and a token for read-your-writes
-   * @throws PreconditionFailedException if the precondition in {@code options} does not hold;
-   *     nothing was written
-   * @throws TooLargeException if the key or the value exceeds its size limit
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
+   * Stores a byte array under a string key, with the given options. See {@link #put(Bytes, Bytes,
+   * PutOptions)}.
    */
   default PutResult put(String key, byte[] value, PutOptions options) {
     return put(Bytes.utf8(key), Bytes.of(value), options);
   }
 
   /**
-   * Stores a byte array under a binary key unconditionally and without a lease.
-   *
-   * @param key the key, 1 to 4,096 bytes
-   * @param value the value, at most 1 MiB
-   * @return the key's new version, and a token for read-your-writes
-   * @throws TooLargeException if the key or the value exceeds its size limit
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
+   * Stores a byte array under a binary key unconditionally and without a lease. See {@link
+   * #put(Bytes, Bytes, PutOptions)}.
    */
   default PutResult put(byte[] key, byte[] value) {
     return put(Bytes.of(key), Bytes.of(value));
   }
 
   /**
-   * Stores a byte array under a binary key, with the given options.
-   *
-   * @param key the key, 1 to 4,096 bytes
-   * @param value the value, at most 1 MiB
-   * @param options the precondition, the lease, and whether to return the previous value
-   * @return the key's new version, and a token for read-your-writes
-   * @throws PreconditionFailedException if the precondition in {@code options} does not hold;
-   *     nothing was written
-   * @throws TooLargeException if the key or the value exceeds its size limit
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
+   * Stores a byte array under a binary key, with the given options. See {@link #put(Bytes, Bytes,
+   * PutOptions)}.
    */
   default PutResult put(byte[] key, byte[] value, PutOptions options) {
     return put(Bytes.of(key), Bytes.of(value), options);
@@ -201,30 +128,16 @@ public interface Kv {
   /**
    * Reads a key at this view's consistency level. A missing key is not an error.
    *
-   * @param key the key, 1 to 4,096 bytes
    * @return the key's record if the key exists, and the response header
-   * @throws QuorateException if the call fails or times out
    */
   GetResult get(Bytes key);
 
-  /**
-   * Reads a string key. A missing key is not an error.
-   *
-   * @param key the key, 1 to 4,096 bytes in UTF-8
-   * @return the key's record if the key exists, and the response header
-   * @throws QuorateException if the call fails or times out
-   */
+  /** Reads a string key. A missing key is not an error. See {@link #get(Bytes)}. */
   default GetResult get(String key) {
     return get(Bytes.utf8(key));
   }
 
-  /**
-   * Reads a binary key. A missing key is not an error.
-   *
-   * @param key the key, 1 to 4,096 bytes
-   * @return the key's record if the key exists, and the response header
-   * @throws QuorateException if the call fails or times out
-   */
+  /** Reads a binary key. A missing key is not an error. See {@link #get(Bytes)}. */
   default GetResult get(byte[] key) {
     return get(Bytes.of(key));
   }
@@ -236,19 +149,10 @@ public interface Kv {
    * @return the records in the order of the keys, and the response header
    * @throws TooLargeException if there are more than 1,000 keys, or their values exceed 4 MiB in
    *     total
-   * @throws QuorateException if the call fails or times out
    */
   MultiGetResult multiGet(List<Bytes> keys);
 
-  /**
-   * Reads several string keys from one snapshot.
-   *
-   * @param keys at most 1,000 keys
-   * @return the records in the order of the keys, and the response header
-   * @throws TooLargeException if there are more than 1,000 keys, or their values exceed 4 MiB in
-   *     total
-   * @throws QuorateException if the call fails or times out
-   */
+  /** Reads several string keys from one snapshot. See {@link #multiGet(List)}. */
   default MultiGetResult multiGet(String... keys) {
     return multiGet(List.of(keys).stream().map(Bytes::utf8).toList());
   }
@@ -257,62 +161,37 @@ public interface Kv {
    * Deletes a key. A missing key is not an error, unless the precondition requires the key to
    * exist.
    *
-   * @param key the key, 1 to 4,096 bytes
    * @param options the precondition, and whether to return the deleted value
    * @return a result that says whether the key existed, with a token for read-your-writes
    * @throws PreconditionFailedException if the precondition in {@code options} does not hold;
    *     nothing was written
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   DeleteResult delete(Bytes key, DeleteOptions options);
 
   /**
-   * Deletes a key unconditionally. A missing key is not an error.
-   *
-   * @param key the key, 1 to 4,096 bytes
-   * @return a result that says whether the key existed, with a token for read-your-writes
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
+   * Deletes a key unconditionally. A missing key is not an error. See {@link #delete(Bytes,
+   * DeleteOptions)}.
    */
   default DeleteResult delete(Bytes key) {
     return delete(key, DeleteOptions.defaults());
   }
 
   /**
-   * Deletes a string key unconditionally. A missing key is not an error.
-   *
-   * @param key the key, 1 to 4,096 bytes in UTF-8
-   * @return a result that says whether the key existed, with a token for read-your-writes
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
+   * Deletes a string key unconditionally. A missing key is not an error. See {@link #delete(Bytes,
+   * DeleteOptions)}.
    */
   default DeleteResult delete(String key) {
     return delete(Bytes.utf8(key));
   }
 
-  /**
-   * Deletes a string key, with the given options.
-   *
-   * @param key the key, 1 to 4,096 bytes in UTF-8
-   * @param options the precondition, and whether to return the deleted value
-   * @return a result that says whether the key existed, with a token for read-your-writes
-   * @throws PreconditionFailedException if the precondition in {@code options} does not hold;
-   *     nothing was written
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
-   */
+  /** Deletes a string key, with the given options. See {@link #delete(Bytes, DeleteOptions)}. */
   default DeleteResult delete(String key, DeleteOptions options) {
     return delete(Bytes.utf8(key), options);
   }
 
   /**
-   * Deletes a binary key unconditionally. A missing key is not an error.
-   *
-   * @param key the key, 1 to 4,096 bytes
-   * @return a result that says whether the key existed, with a token for read-your-writes
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
+   * Deletes a binary key unconditionally. A missing key is not an error. See {@link #delete(Bytes,
+   * DeleteOptions)}.
    */
   default DeleteResult delete(byte[] key) {
     return delete(Bytes.of(key));
@@ -331,8 +210,6 @@ public interface Kv {
    *     {@link #deleteFrom} or {@link #deleteAll} for an unbounded range
    * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is
    *     safe to retry
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   DeleteRangeResult deleteRange(Bytes start, Bytes end);
 
@@ -345,8 +222,6 @@ public interface Kv {
    * @throws IllegalArgumentException if the start key is empty
    * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is
    *     safe to retry
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   DeleteRangeResult deleteFrom(Bytes start);
 
@@ -357,8 +232,6 @@ public interface Kv {
    * @return the number of deleted keys, and the acknowledgment of the final delete request
    * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is
    *     safe to retry
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   DeleteRangeResult deleteAll();
 
@@ -366,14 +239,7 @@ public interface Kv {
    * Deletes all keys in a range with string bounds. The keys are deleted in chunks, as by {@link
    * #deleteRange(Bytes, Bytes)}.
    *
-   * @param start the first key of the range, inclusive; must not be empty
-   * @param end the end of the range, exclusive; must not be empty
-   * @return the number of deleted keys, and the acknowledgment of the final delete request
    * @throws IllegalArgumentException if either bound is empty
-   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is
-   *     safe to retry
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   default DeleteRangeResult deleteRange(String start, String end) {
     return deleteRange(Bytes.utf8(start), Bytes.utf8(end));
@@ -388,8 +254,6 @@ public interface Kv {
    * @throws IllegalArgumentException if the prefix is empty
    * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is
    *     safe to retry
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   default DeleteRangeResult deletePrefix(Bytes prefix) {
     var end = prefix.prefixEnd();
@@ -398,15 +262,7 @@ public interface Kv {
 
   /**
    * Deletes all keys that start with a string prefix. The keys are deleted in chunks, as by {@link
-   * #deleteRange(Bytes, Bytes)}.
-   *
-   * @param prefix the key prefix; must not be empty
-   * @return the number of deleted keys, and the acknowledgment of the final delete request
-   * @throws IllegalArgumentException if the prefix is empty
-   * @throws OutcomeUnknownException if the call fails after deleting part of the data; the call is
-   *     safe to retry
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
+   * #deletePrefix(Bytes)}.
    */
   default DeleteRangeResult deletePrefix(String prefix) {
     return deletePrefix(Bytes.utf8(prefix));
@@ -416,7 +272,6 @@ public interface Kv {
    * Starts a scan of a key range. The whole scan reads one snapshot, and fetches pages as the
    * caller consumes them. The timeout applies to the wait for each page.
    *
-   * @param options the key range, the limit and the page size
    * @return a cursor, which the caller must close or read to the end
    */
   ScanCursor scan(ScanOptions options);
@@ -424,10 +279,6 @@ public interface Kv {
   /**
    * Reads the first page of a scan. Pass {@link ScanPage#next} to {@link #scanPage(ScanOptions,
    * String)} to continue.
-   *
-   * @param options the key range, the limit and the page size
-   * @return the first page
-   * @throws QuorateException if the call fails or times out
    */
   ScanPage scanPage(ScanOptions options);
 
@@ -436,16 +287,13 @@ public interface Kv {
    *
    * @param options the scan options, with the same key range as for the first page
    * @param page the {@link ScanPage#next} token of the previous page
-   * @return the next page
    * @throws PageExpiredException if the snapshot is no longer available; restart the scan
-   * @throws QuorateException if the call fails or times out
    */
   ScanPage scanPage(ScanOptions options, String page);
 
   /**
    * Prepares a watch on one key, which need not exist. Does not contact the cluster.
    *
-   * @param key the key, 1 to 4,096 bytes
    * @return a builder that starts the watch with this view's settings
    */
   WatchBuilder watch(Bytes key);
@@ -453,7 +301,6 @@ public interface Kv {
   /**
    * Prepares a watch on one string key, which need not exist. Does not contact the cluster.
    *
-   * @param key the key, 1 to 4,096 bytes
    * @return a builder that starts the watch with this view's settings
    */
   default WatchBuilder watch(String key) {
@@ -469,10 +316,8 @@ public interface Kv {
   WatchBuilder watchPrefix(Bytes prefix);
 
   /**
-   * Prepares a watch on all keys that start with a string prefix. Does not contact the cluster.
-   *
-   * @param prefix the key prefix; an empty prefix matches all keys
-   * @return a builder that starts the watch with this view's settings
+   * Prepares a watch on all keys that start with a string prefix. Does not contact the cluster. See
+   * {@link #watchPrefix(Bytes)}.
    */
   default WatchBuilder watchPrefix(String prefix) {
     return watchPrefix(Bytes.utf8(prefix));
@@ -489,8 +334,6 @@ public interface Kv {
    *     MiB of keys and values
    * @return the branch that ran and the results of its operations
    * @throws TooLargeException if the transaction exceeds a limit
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   TransactionResult transaction(Transaction transaction);
 
@@ -502,8 +345,6 @@ public interface Kv {
    * @return the acknowledgment of the last transaction, or an empty optional if the map is empty
    * @throws OutcomeUnknownException if a transaction fails after others succeeded; the call is safe
    *     to retry
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   Optional<WriteInfo> putAll(Map<Bytes, Bytes> entries);
 
@@ -512,9 +353,7 @@ public interface Kv {
    * {@link #multiGet}, this method may read from several snapshots. The timeout applies to each
    * request.
    *
-   * @param keys the keys to read
    * @return the records in the order of the keys, with an empty optional for each missing key
-   * @throws QuorateException if the call fails or times out
    */
   List<Optional<KeyValue>> getAll(List<Bytes> keys);
 }

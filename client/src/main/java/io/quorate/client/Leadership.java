@@ -2,7 +2,8 @@ package io.quorate.client;
 
 /**
  * The leadership of an election, which is a lock with a value. Obtain an instance from {@link
- * Elections#campaign}. Thread-safe.
+ * Elections#campaign}. Thread-safe. Methods that contact the cluster throw {@link QuorateException}
+ * if they fail or time out.
  */
 public interface Leadership extends DistributedLock {
   /**
@@ -11,8 +12,6 @@ public interface Leadership extends DistributedLock {
    * @param value the new value, at most 4,096 bytes in UTF-8
    * @return false if the leadership has ended, in which case nothing was written
    * @throws IllegalArgumentException if the value is too long
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   boolean proclaim(String value);
 

@@ -24,8 +24,6 @@ public interface LeaseKeepAlive extends AutoCloseable {
    * <p>The future completes exceptionally if the lease no longer exists, or if no renewal succeeded
    * in time. In the latter case, it completes before the cluster expires the lease. It completes
    * normally when this handle or its client is closed.
-   *
-   * @return the future
    */
   CompletableFuture<Void> completion();
 

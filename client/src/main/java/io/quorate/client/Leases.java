@@ -9,7 +9,8 @@ import java.util.Optional;
  * expires or is revoked. Obtain an instance from {@link QuorateClient#leases()}.
  *
  * <p>Instances are immutable and thread-safe. Methods that contact the cluster block until they
- * complete or time out, and report failures as {@link QuorateException}.
+ * complete, and throw {@link QuorateException} if they fail or time out. For a write, {@link
+ * QuorateException#outcome()} then says whether it may have been applied.
  *
  * <pre>{@code
  * Lease lease = client.leases().grant(Duration.ofSeconds(10));
@@ -24,7 +25,6 @@ public interface Leases {
    * Returns a view whose calls use the given timeout.
    *
    * @param timeout the time limit for each call, including retries; must be positive
-   * @return the new view
    * @throws IllegalArgumentException if the timeout is zero or negative
    */
   Leases withTimeout(Duration timeout);
@@ -36,9 +36,6 @@ public interface Leases {
    * Grants a lease with an ID that the server chooses.
    *
    * @param ttl the time to live, from 1 second to 31 days
-   * @return the new lease
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   Lease grant(Duration ttl);
 
@@ -47,21 +44,14 @@ public interface Leases {
    *
    * @param id the lease ID; 0 lets the server choose
    * @param ttl the time to live, from 1 second to 31 days
-   * @return the new lease
    * @throws PreconditionFailedException if a lease with this ID already exists
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   Lease grant(long id, Duration ttl);
 
   /**
    * Renews a lease once, to its full time to live.
    *
-   * @param id the lease ID
-   * @return the renewed lease
    * @throws NotFoundException if the lease does not exist, for example because it has expired
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   Lease keepAlive(long id);
 
@@ -70,11 +60,8 @@ public interface Leases {
    * 1,000 keys; the server deletes any remaining keys in the background. An interrupt does not
    * cancel the call, and the interrupt status stays set.
    *
-   * @param id the lease ID
    * @return the number of keys deleted so far
    * @throws NotFoundException if the lease does not exist, for example because it has expired
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   long revoke(long id);
 
@@ -82,16 +69,13 @@ public interface Leases {
    * Lists all leases. A lease that is granted or expires during the call may be missing.
    *
    * @return the leases, ordered by ID
-   * @throws QuorateException if the call fails or times out
    */
   List<LeaseInfo> list();
 
   /**
    * Reads a lease without renewing it.
    *
-   * @param id the lease ID
    * @return the lease, or an empty optional if it does not exist
-   * @throws QuorateException if the call fails or times out
    */
   Optional<LeaseInfo> get(long id);
 

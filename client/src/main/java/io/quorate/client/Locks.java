@@ -25,7 +25,8 @@ import java.util.Optional;
  * <p>If a method throws or returns no lock, it has left the queue. If the cluster was unreachable
  * at that time, its place expires with its lease.
  *
- * <p>Instances are immutable and thread-safe.
+ * <p>Instances are immutable and thread-safe. Methods that contact the cluster throw {@link
+ * QuorateException} if they fail or time out.
  */
 public interface Locks {
   /**
@@ -34,14 +35,12 @@ public interface Locks {
    * live and all of it. The default is 10 seconds.
    *
    * @param ttl the time to live of each lock's lease, from 1 second to 31 days
-   * @return the new view
    */
   Locks withTtl(Duration ttl);
 
   /**
    * Waits until the lock is acquired. Once the cluster has responded, the wait outlasts any outage.
    *
-   * @param name the name of the lock
    * @return the lock, which the caller must close
    * @throws CancelledException if the thread is interrupted; its interrupt status stays set
    * @throws QuorateException if the cluster does not respond within the client's timeout at first,
@@ -52,9 +51,7 @@ public interface Locks {
   /**
    * Acquires the lock only if it has no holder and no waiters.
    *
-   * @param name the name of the lock
    * @return the lock, which the caller must close, or empty if it is in use
-   * @throws QuorateException if the call fails or times out
    */
   default Optional<DistributedLock> tryAcquire(String name) {
     return tryAcquire(name, Duration.ZERO);
@@ -64,7 +61,6 @@ public interface Locks {
    * Waits a limited time for the lock. During an outage, the call can exceed that time by a few
    * client timeouts.
    *
-   * @param name the name of the lock
    * @param wait how long to wait in the queue
    * @return the lock, which the caller must close, or empty if it was still in use
    * @throws CancelledException if the thread is interrupted; its interrupt status stays set
@@ -76,9 +72,7 @@ public interface Locks {
   /**
    * Reads the current holder of a lock, with a linearizable read.
    *
-   * @param name the name of the lock
    * @return the holder, or empty if the lock is free
-   * @throws QuorateException if the call fails or times out
    */
   Optional<LockHolder> holder(String name);
 }

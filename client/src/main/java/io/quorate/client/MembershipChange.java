@@ -14,15 +14,7 @@ import java.util.List;
  */
 public record MembershipChange(
     String node, List<String> voters, List<String> learners, Duration took, String message) {
-  /**
-   * Creates a result, copying the lists.
-   *
-   * @param node the name of the affected node
-   * @param voters the names of the voters after the change
-   * @param learners the names of the learners after the change
-   * @param took the duration of the change
-   * @param message a human-readable summary
-   */
+  /** Creates a result, copying the lists. */
   public MembershipChange {
     voters = List.copyOf(voters);
     learners = List.copyOf(learners);

@@ -7,7 +7,6 @@ import java.util.Optional;
 /**
  * Describes the recovery point of a mirror, and the cluster that its promotion created. Immutable.
  *
- * @param name the name of the mirror
  * @param index the index of the last log entry that the mirror has applied
  * @param lastEntry when the leader wrote that entry; empty if unknown
  * @param completeUntil the mirror has every write that was acknowledged before this time; empty if
@@ -24,17 +23,7 @@ public record MirrorPromotion(
     Optional<String> clusterId,
     boolean sourceAvailable,
     List<String> warnings) {
-  /**
-   * Creates a description, copying the list of warnings.
-   *
-   * @param name the name of the mirror
-   * @param index the index of the last applied log entry
-   * @param lastEntry when the leader wrote that entry
-   * @param completeUntil when the mirror was last confirmed to be complete
-   * @param clusterId the ID of the new cluster
-   * @param sourceAvailable whether the original cluster had a reachable leader
-   * @param warnings what the operator must consider or do next
-   */
+  /** Creates a description, copying the list of warnings. */
   public MirrorPromotion {
     warnings = List.copyOf(warnings);
   }

@@ -12,7 +12,6 @@ import java.util.Optional;
  * <p>If the mirror is {@link State#UNREACHABLE}, the values are those of its last report.
  * Immutable.
  *
- * @param name the name of the mirror
  * @param id the UUID of the mirror's data directory
  * @param address the gRPC address, {@code host:port}
  * @param httpAddress the HTTP address, {@code host:port}; empty if unknown

@@ -12,13 +12,7 @@ import java.util.Optional;
  *     its data was
  */
 public record MultiGetResult(List<Optional<KeyValue>> kvs, ResponseHeader header) {
-  /**
-   * Creates a result, copying the list of records.
-   *
-   * @param kvs the records in the order of the requested keys
-   * @param header the response header, which identifies the node that served the read and how fresh
-   *     its data was
-   */
+  /** Creates a result, copying the list of records. */
   public MultiGetResult {
     kvs = List.copyOf(kvs);
   }

@@ -300,14 +300,7 @@ public record NodeStatus(
       boolean authEnforced,
       List<Certificate> certificates,
       Optional<String> reloadError) {
-    /**
-     * Creates the description, and copies the list.
-     *
-     * @param tlsMode the node's {@code tls.mode} setting
-     * @param authEnforced whether the node enforces access control
-     * @param certificates the certificates that the node uses
-     * @param reloadError why the node rejected its changed TLS files
-     */
+    /** Creates the description, and copies the list. */
     public Security {
       certificates = List.copyOf(certificates);
     }

@@ -50,10 +50,6 @@ public sealed interface Op {
     /**
      * Validates the time to live.
      *
-     * @param key the key
-     * @param value the value
-     * @param leaseId the ID of the lease to attach the key to, or 0 for none
-     * @param returnPrevious whether the result includes the replaced record
      * @param ttl the time after which the key is deleted, 1 millisecond to 10 years
      * @throws IllegalArgumentException if the time to live is out of range, or is combined with a
      *     lease
@@ -62,14 +58,7 @@ public sealed interface Op {
       PutOptions.checkTtl(ttl, leaseId);
     }
 
-    /**
-     * Creates a put without a time to live.
-     *
-     * @param key the key
-     * @param value the value
-     * @param leaseId the ID of the lease to attach the key to, or 0 for none
-     * @param returnPrevious whether the result includes the replaced record
-     */
+    /** Creates a put without a time to live. */
     public Put(Bytes key, Bytes value, long leaseId, boolean returnPrevious) {
       this(key, value, leaseId, returnPrevious, Optional.empty());
     }
@@ -104,9 +93,6 @@ public sealed interface Op {
     /**
      * Validates the range.
      *
-     * @param start the first key of the range, inclusive
-     * @param end the end of the range, exclusive
-     * @param limit the maximum number of keys to delete, at most 1,000
      * @throws IllegalArgumentException if the start key is empty
      */
     public DeleteRange {
@@ -141,12 +127,7 @@ public sealed interface Op {
    * @param documents the documents to write; a transaction may contain at most 1,000
    */
   record PutDocuments(String collection, List<Document> documents) implements Op {
-    /**
-     * Creates the operation, copying the list of documents.
-     *
-     * @param collection the name of the collection
-     * @param documents the documents to write
-     */
+    /** Creates the operation, copying the list of documents. */
     public PutDocuments {
       documents = List.copyOf(documents);
     }
@@ -172,10 +153,6 @@ public sealed interface Op {
     /**
      * Creates the operation, copying its arguments.
      *
-     * @param collection the name of the collection
-     * @param ids the distinct IDs of the documents
-     * @param set the values to set, by field name or dotted path
-     * @param remove the field names or dotted paths to remove
      * @throws IllegalArgumentException if a value cannot be converted, or a field is both set and
      *     removed
      */
@@ -203,12 +180,7 @@ public sealed interface Op {
    * @param ids the IDs of the documents to delete; a transaction may contain at most 1,000
    */
   record DeleteDocuments(String collection, List<String> ids) implements Op {
-    /**
-     * Creates the operation, copying the list of IDs.
-     *
-     * @param collection the name of the collection
-     * @param ids the IDs of the documents to delete
-     */
+    /** Creates the operation, copying the list of IDs. */
     public DeleteDocuments {
       ids = List.copyOf(ids);
     }
@@ -224,7 +196,6 @@ public sealed interface Op {
    *
    * @param key the key, 1 to 4,096 bytes
    * @param value the value, at most 1 MiB
-   * @return the operation
    */
   static Op put(Bytes key, Bytes value) {
     return new Put(key, value, 0, false);
@@ -235,7 +206,6 @@ public sealed interface Op {
    *
    * @param key the key, 1 to 4,096 bytes in UTF-8
    * @param value the value, at most 1 MiB in UTF-8
-   * @return the operation
    */
   static Op put(String key, String value) {
     return put(Bytes.utf8(key), Bytes.utf8(value));
@@ -247,7 +217,6 @@ public sealed interface Op {
    * @param key the key, 1 to 4,096 bytes in UTF-8
    * @param value the value, at most 1 MiB in UTF-8
    * @param leaseId the ID of the lease to attach the key to, or 0 for none
-   * @return the operation
    */
   static Op put(String key, String value, long leaseId) {
     return new Put(Bytes.utf8(key), Bytes.utf8(value), leaseId, false);
@@ -259,7 +228,6 @@ public sealed interface Op {
    * @param key the key, 1 to 4,096 bytes in UTF-8
    * @param value the value, at most 1 MiB in UTF-8
    * @param ttl the time after which the key is deleted, 1 millisecond to 10 years
-   * @return the operation
    * @throws IllegalArgumentException if the time to live is out of range
    */
   static Op put(String key, String value, Duration ttl) {
@@ -270,7 +238,6 @@ public sealed interface Op {
    * Returns an operation that deletes a key.
    *
    * @param key the key, 1 to 4,096 bytes
-   * @return the operation
    */
   static Op delete(Bytes key) {
     return new Delete(key, false);
@@ -280,7 +247,6 @@ public sealed interface Op {
    * Returns an operation that deletes a string key.
    *
    * @param key the key, 1 to 4,096 bytes in UTF-8
-   * @return the operation
    */
   static Op delete(String key) {
     return delete(Bytes.utf8(key));
@@ -292,7 +258,6 @@ public sealed interface Op {
    *
    * @param start the first key of the range, inclusive; must not be empty
    * @param end the end of the range, exclusive; must not be empty
-   * @return the operation
    * @throws IllegalArgumentException if either bound is empty
    */
   static Op deleteRange(Bytes start, Bytes end) {
@@ -307,7 +272,6 @@ public sealed interface Op {
    * OpResult.DeleteRange#more} says whether keys remain.
    *
    * @param prefix the key prefix; must not be empty
-   * @return the operation
    * @throws IllegalArgumentException if the prefix is empty
    */
   static Op deletePrefix(String prefix) {
@@ -318,9 +282,7 @@ public sealed interface Op {
   /**
    * Returns an operation that creates or replaces documents.
    *
-   * @param collection the name of the collection
    * @param documents the documents to write; a transaction may contain at most 1,000
-   * @return the operation
    */
   static Op upsert(String collection, Document... documents) {
     return new PutDocuments(collection, List.of(documents));
@@ -329,10 +291,7 @@ public sealed interface Op {
   /**
    * Returns an operation that adds or overwrites metadata fields of an existing document.
    *
-   * @param collection the name of the collection
-   * @param id the document ID
    * @param set the values to set, by field name or dotted path
-   * @return the operation
    * @throws IllegalArgumentException if a value cannot be converted
    */
   static Op updateMetadata(String collection, String id, Map<String, ?> set) {
@@ -342,9 +301,7 @@ public sealed interface Op {
   /**
    * Returns an operation that deletes documents by ID.
    *
-   * @param collection the name of the collection
    * @param ids the IDs of the documents to delete; a transaction may contain at most 1,000
-   * @return the operation
    */
   static Op deleteDocuments(String collection, String... ids) {
     return new DeleteDocuments(collection, List.of(ids));
@@ -354,7 +311,6 @@ public sealed interface Op {
    * Returns an operation that reads a key.
    *
    * @param key the key, 1 to 4,096 bytes
-   * @return the operation
    */
   static Op get(Bytes key) {
     return new Get(key);
@@ -364,7 +320,6 @@ public sealed interface Op {
    * Returns an operation that reads a string key.
    *
    * @param key the key, 1 to 4,096 bytes in UTF-8
-   * @return the operation
    */
   static Op get(String key) {
     return get(Bytes.utf8(key));

@@ -48,12 +48,7 @@ public sealed interface OpResult {
    * @param results the result of each operation in the branch that ran
    */
   record Transaction(boolean succeeded, List<OpResult> results) implements OpResult {
-    /**
-     * Creates a result, copying the list.
-     *
-     * @param succeeded whether all comparisons held
-     * @param results the result of each operation in the branch that ran
-     */
+    /** Creates a result, copying the list. */
     public Transaction {
       results = List.copyOf(results);
     }
@@ -74,11 +69,7 @@ public sealed interface OpResult {
    * @param versions the new versions, in the order of the documents
    */
   record PutDocuments(List<Long> versions) implements OpResult {
-    /**
-     * Creates a result, copying the list.
-     *
-     * @param versions the new versions, in the order of the documents
-     */
+    /** Creates a result, copying the list. */
     public PutDocuments {
       versions = List.copyOf(versions);
     }
@@ -90,11 +81,7 @@ public sealed interface OpResult {
    * @param versions the new versions, in the order of the IDs
    */
   record UpdateDocuments(List<Long> versions) implements OpResult {
-    /**
-     * Creates a result, copying the list.
-     *
-     * @param versions the new versions, in the order of the IDs
-     */
+    /** Creates a result, copying the list. */
     public UpdateDocuments {
       versions = List.copyOf(versions);
     }
@@ -107,11 +94,7 @@ public sealed interface OpResult {
    * @param remaining the number of IDs left for a later request; always 0 in a transaction
    */
   record DeleteDocuments(long deleted, int remaining) implements OpResult {
-    /**
-     * Creates the result of a complete delete.
-     *
-     * @param deleted the number of deleted documents
-     */
+    /** Creates the result of a complete delete. */
     public DeleteDocuments(long deleted) {
       this(deleted, 0);
     }

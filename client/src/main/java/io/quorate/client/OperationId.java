@@ -13,7 +13,6 @@ public record OperationId(long sessionId, long sequence) {
    * Parses an ID in the format of {@link #toString}.
    *
    * @param text the string form, such as {@code 4711-12}
-   * @return the operation ID
    * @throws IllegalArgumentException if the input is not a valid operation ID
    */
   public static OperationId parse(String text) {

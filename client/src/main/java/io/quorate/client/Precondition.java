@@ -16,10 +16,6 @@ public record Precondition(boolean absent, long version, long createRevision, lo
   /**
    * Validates the precondition.
    *
-   * @param absent whether the key must not exist
-   * @param version the version that the key must have
-   * @param createRevision the create revision that the key must have
-   * @param revision the revision that the key must have
    * @throws IllegalArgumentException if a number is negative, or if absence is combined with
    *     another condition
    */
@@ -35,13 +31,7 @@ public record Precondition(boolean absent, long version, long createRevision, lo
     }
   }
 
-  /**
-   * Creates a precondition that accepts any revision.
-   *
-   * @param absent whether the key must not exist
-   * @param version the version that the key must have
-   * @param createRevision the create revision that the key must have
-   */
+  /** Creates a precondition that accepts any revision. */
   public Precondition(boolean absent, long version, long createRevision) {
     this(absent, version, createRevision, 0);
   }
@@ -50,7 +40,6 @@ public record Precondition(boolean absent, long version, long createRevision, lo
    * Returns a copy that requires a revision.
    *
    * @param required the revision, at least 1
-   * @return the new precondition
    * @throws IllegalArgumentException if the revision is less than 1, or this precondition requires
    *     an absent key
    */

@@ -16,7 +16,6 @@ public final class PreconditionFailedException extends QuorateException {
   /**
    * Creates an exception with the given details, version and revision.
    *
-   * @param details the error code, the outcome and the other details of the failure
    * @param currentVersion the key's version when the precondition was evaluated, or 0 if the key
    *     was absent
    * @param currentRevision the key's revision at that time, or 0 if the key was absent

@@ -23,10 +23,6 @@ public record PutOptions(
   /**
    * Validates the options.
    *
-   * @param precondition the condition that the key must meet
-   * @param leaseId the ID of the lease to attach the key to
-   * @param returnPrevious whether the result includes the replaced record
-   * @param ttl the time after which the key is deleted
    * @throws IllegalArgumentException if the time to live is out of range, or is combined with a
    *     lease
    */
@@ -62,7 +58,6 @@ public record PutOptions(
   /**
    * Returns a copy that writes only if the key does not exist.
    *
-   * @return the new options
    * @throws IllegalArgumentException if these options have another condition
    */
   public PutOptions ifAbsent() {
@@ -77,7 +72,6 @@ public record PutOptions(
    * backup.
    *
    * @param current the key's record, as returned by an earlier read
-   * @return the new options
    * @throws IllegalArgumentException if these options require an absent key
    */
   public PutOptions ifUnchanged(KeyValue current) {
@@ -90,7 +84,6 @@ public record PutOptions(
    * or when the cluster is restored from a backup.
    *
    * @param revision the expected {@link KeyValue#revision}, at least 1
-   * @return the new options
    * @throws IllegalArgumentException if the revision is less than 1, or these options require an
    *     absent key
    */
@@ -103,7 +96,6 @@ public record PutOptions(
    * key is deleted and created again, so prefer {@link #ifRevision} for a read-modify-write.
    *
    * @param version the expected version; 0 means that the key must not exist
-   * @return the new options
    * @throws IllegalArgumentException if the version is negative or contradicts another condition
    */
   public PutOptions ifVersion(long version) {
@@ -122,7 +114,6 @@ public record PutOptions(
    * key that was deleted and created again.
    *
    * @param revision the expected {@link KeyValue#createRevision}; 0 means any
-   * @return the new options
    * @throws IllegalArgumentException if the revision is negative, or these options require an
    *     absent key
    */
@@ -137,7 +128,6 @@ public record PutOptions(
    * is revoked.
    *
    * @param id the lease ID, or 0 for none
-   * @return the new options
    * @throws IllegalArgumentException if these options have a time to live
    */
   public PutOptions withLease(long id) {
@@ -149,7 +139,6 @@ public record PutOptions(
    * later put replaces it. It is never deleted early.
    *
    * @param timeToLive 1 millisecond to 10 years, rounded up to whole milliseconds
-   * @return the new options
    * @throws IllegalArgumentException if the time is out of range, or these options have a lease
    */
   public PutOptions withTtl(Duration timeToLive) {

@@ -9,7 +9,8 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>The client connects on first use and keeps one connection to each node that it uses. It
  * follows leader changes, and discovers the other members from the configured endpoints. The client
- * is thread-safe; create one per application and close it on shutdown.
+ * is thread-safe; create one per application and close it on shutdown. Methods that contact the
+ * cluster throw {@link QuorateException} if they fail or time out.
  *
  * <pre>{@code
  * try (QuorateClient client = QuorateClient.connect("quorate://n1:7400,n2:7400,n3:7400")) {
@@ -54,7 +55,6 @@ public interface QuorateClient extends AutoCloseable {
    * Lists all collections.
    *
    * @return the collections, ordered by name
-   * @throws QuorateException if the call fails or times out
    */
   List<CollectionInfo> collections();
 
@@ -89,16 +89,12 @@ public interface QuorateClient extends AutoCloseable {
    * @return the final outcome, with the write's result if it was applied
    * @throws SessionExpiredException if the write's session has expired, so the outcome can no
    *     longer be determined
-   * @throws QuorateException if the call fails or times out
    */
   OperationOutcome resolve(OperationId operation);
 
   /**
    * Determines the outcome of a write without blocking. This is the asynchronous form of {@link
    * #resolve}.
-   *
-   * @param operation the ID of the write, from {@link QuorateException#operationId()}
-   * @return a future that completes with the final outcome
    */
   CompletableFuture<OperationOutcome> resolveAsync(OperationId operation);
 

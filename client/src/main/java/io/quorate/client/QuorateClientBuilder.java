@@ -56,7 +56,6 @@ public final class QuorateClientBuilder {
    * sends writes to the leader.
    *
    * @param hostPorts the gRPC addresses of one or more nodes, each as {@code host:port}
-   * @return this builder
    * @throws IllegalArgumentException if an address is malformed
    */
   public QuorateClientBuilder endpoints(String... hostPorts) {
@@ -67,7 +66,6 @@ public final class QuorateClientBuilder {
    * Sets the seed endpoints from a list. One reachable endpoint is enough.
    *
    * @param hostPorts the gRPC addresses of one or more nodes, each as {@code host:port}
-   * @return this builder
    * @throws IllegalArgumentException if an address is malformed
    */
   public QuorateClientBuilder endpoints(List<String> hostPorts) {
@@ -82,7 +80,6 @@ public final class QuorateClientBuilder {
    * if the addresses that the nodes advertise are unreachable.
    *
    * @param enabled true to use all members, false to use only the configured endpoints
-   * @return this builder
    */
   public QuorateClientBuilder discover(boolean enabled) {
     discover = enabled;
@@ -101,8 +98,6 @@ public final class QuorateClientBuilder {
    * TlsOptions} and turn TLS on; {@code tls=true} turns it on with the JDK's default CAs. {@code
    * token-file} sets {@link #tokenFile}. A connection string never contains a secret.
    *
-   * @param text the connection string
-   * @return this builder
    * @throws IllegalArgumentException if the string is malformed or has an unknown option; the
    *     message suggests the closest valid option
    */
@@ -168,7 +163,6 @@ public final class QuorateClientBuilder {
    * never falls back to plaintext.
    *
    * @param options the trusted CAs, and the client certificate if any
-   * @return this builder
    */
   public QuorateClientBuilder tls(TlsOptions options) {
     tls = Objects.requireNonNull(options);
@@ -180,7 +174,6 @@ public final class QuorateClientBuilder {
    * {@link #tls}, and replaces any {@link #tokenFile}. The token never appears in logs or errors.
    *
    * @param text a token from {@link Auth#createToken} or {@code quorate token create}
-   * @return this builder
    * @throws IllegalArgumentException if the text is not a token
    */
   public QuorateClientBuilder token(String text) {
@@ -204,7 +197,6 @@ public final class QuorateClientBuilder {
    * revoked. While the file is invalid, the previous token stays in use.
    *
    * @param file a file that contains only the token and optional white space
-   * @return this builder
    */
   public QuorateClientBuilder tokenFile(Path file) {
     tokenFile = Objects.requireNonNull(file);
@@ -216,7 +208,6 @@ public final class QuorateClientBuilder {
    * Sets the time limit for each call, including retries. The default is 5 seconds.
    *
    * @param duration the timeout, from 1 millisecond to 1 day
-   * @return this builder
    * @throws IllegalArgumentException if the timeout is out of range
    */
   public QuorateClientBuilder timeout(Duration duration) {
@@ -233,7 +224,6 @@ public final class QuorateClientBuilder {
    * {@code "java"}.
    *
    * @param name at most 256 bytes in UTF-8
-   * @return this builder
    * @throws IllegalArgumentException if the name is too long
    */
   public QuorateClientBuilder clientName(String name) {
@@ -249,32 +239,19 @@ public final class QuorateClientBuilder {
   /**
    * Sets the default consistency level of reads, which is initially {@link
    * Consistency#LINEARIZABLE}.
-   *
-   * @param level the consistency level
-   * @return this builder
    */
   public QuorateClientBuilder consistency(Consistency level) {
     consistency = level;
     return this;
   }
 
-  /**
-   * Sets the default read preference, which is initially {@link ReadPreference#LOCAL}.
-   *
-   * @param newPreference the policy that selects the node for each read
-   * @return this builder
-   */
+  /** Sets the default read preference, which is initially {@link ReadPreference#LOCAL}. */
   public QuorateClientBuilder readPreference(ReadPreference newPreference) {
     readPreference = newPreference;
     return this;
   }
 
-  /**
-   * Sets the default write concern, which is initially {@link WriteConcern#DEFAULT}.
-   *
-   * @param newConcern the condition that a write must meet before it is acknowledged
-   * @return this builder
-   */
+  /** Sets the default write concern, which is initially {@link WriteConcern#DEFAULT}. */
   public QuorateClientBuilder writeConcern(WriteConcern newConcern) {
     writeConcern = newConcern;
     return this;
@@ -287,7 +264,6 @@ public final class QuorateClientBuilder {
    * ReadPreference#NEAREST} uses measured round-trip times.
    *
    * @param name the region, such as {@code us-east-1}; empty for none, which is the default
-   * @return this builder
    */
   public QuorateClientBuilder region(String name) {
     region = name;
@@ -299,7 +275,6 @@ public final class QuorateClientBuilder {
    * calls fail with {@link OverloadedException}. The default is 10,000.
    *
    * @param calls the limit, 1 to 1,000,000
-   * @return this builder
    * @throws IllegalArgumentException if the limit is out of range
    */
   public QuorateClientBuilder maxInFlight(int calls) {
@@ -316,7 +291,6 @@ public final class QuorateClientBuilder {
    * and asynchronous calls fail with {@link OverloadedException}. The default is 64 MiB.
    *
    * @param bytes the limit in bytes, at least 4 MiB
-   * @return this builder
    * @throws IllegalArgumentException if the limit is less than 4 MiB
    */
   public QuorateClientBuilder maxInFlightBytes(long bytes) {
@@ -333,7 +307,6 @@ public final class QuorateClientBuilder {
    * complete on a single client thread.
    *
    * @param executor the executor, which the client does not shut down
-   * @return this builder
    */
   public QuorateClientBuilder callbackExecutor(Executor executor) {
     callbackExecutor = executor;
@@ -352,7 +325,6 @@ public final class QuorateClientBuilder {
    * BatchSpanProcessor}.
    *
    * @param instance the application's instance, which the client does not shut down
-   * @return this builder
    */
   public QuorateClientBuilder openTelemetry(OpenTelemetry instance) {
     openTelemetry = Objects.requireNonNull(instance);
@@ -364,7 +336,6 @@ public final class QuorateClientBuilder {
    * listener.
    *
    * @param listener the listener, which must not block
-   * @return this builder
    */
   public QuorateClientBuilder requestListener(RequestListener listener) {
     requestListener = Objects.requireNonNull(listener);
@@ -376,7 +347,6 @@ public final class QuorateClientBuilder {
    * details.
    *
    * @param file the history file, which must not exist
-   * @return this builder
    */
   public QuorateClientBuilder recordHistory(Path file) {
     return recordHistory(HistoryRecording.to(file));
@@ -394,9 +364,6 @@ public final class QuorateClientBuilder {
    * <p>Calls never block on file I/O. If writing the file cannot keep up with the calls, the client
    * stops recording the affected keys and marks them in the file. {@link QuorateClient#close}
    * writes the remaining lines.
-   *
-   * @param options the history file and the recording options
-   * @return this builder
    */
   public QuorateClientBuilder recordHistory(HistoryRecording options) {
     recording = options;

@@ -7,11 +7,7 @@ package io.quorate.client;
 public final class QuorateTimeoutException extends QuorateException {
   private static final long serialVersionUID = 1;
 
-  /**
-   * Creates an exception with the given details.
-   *
-   * @param details the error code, the outcome and the other details of the failure
-   */
+  /** Creates an exception with the given details. */
   public QuorateTimeoutException(ErrorDetails details) {
     super(details);
   }

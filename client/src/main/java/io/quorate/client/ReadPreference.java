@@ -36,7 +36,6 @@ public enum ReadPreference {
    *
    * @param text the name of a constant with hyphens for underscores, such as {@code
    *     "primary-preferred"}
-   * @return the read preference
    * @throws IllegalArgumentException if the name is unknown; the message suggests the closest one
    */
   public static ReadPreference parse(String text) {

@@ -9,7 +9,7 @@ import java.util.function.Consumer;
  * Any node can serve these calls. Obtain an instance from {@link QuorateClient#replication()}.
  *
  * <p>Instances are immutable and thread-safe. Methods that contact the cluster block until they
- * complete or time out, and report failures as {@link QuorateException}.
+ * complete, and throw {@link QuorateException} if they fail or time out.
  *
  * <pre>{@code
  * Replication replication = client.replication();
@@ -22,7 +22,6 @@ public interface Replication {
    * Returns a view whose calls use the given timeout.
    *
    * @param timeout the time limit for each call, including retries; must be positive
-   * @return the new view
    * @throws IllegalArgumentException if the timeout is zero or negative
    */
   Replication withTimeout(Duration timeout);
@@ -31,7 +30,6 @@ public interface Replication {
    * Returns a summary of the replication state.
    *
    * @return the mode, the primary, the number of connected replicas and their lag
-   * @throws QuorateException if the call fails or times out
    */
   ReplicationStatus status();
 
@@ -39,7 +37,6 @@ public interface Replication {
    * Returns replication statistics.
    *
    * @return the amount of data that has been sent and that is still pending
-   * @throws QuorateException if the call fails or times out
    */
   ReplicationStats stats();
 
@@ -47,7 +44,6 @@ public interface Replication {
    * Lists all replicas, including unreachable ones.
    *
    * @return the replicas, ordered by name
-   * @throws QuorateException if the call fails or times out
    */
   List<NodeStatus> replicas();
 
@@ -56,7 +52,6 @@ public interface Replication {
    * restarts.
    *
    * @param endpoint the node's gRPC address, {@code host:port}
-   * @param settings the settings to save
    * @return a message that describes the remaining steps for the operator
    * @throws InvalidArgumentException if the node could not start with these settings; nothing has
    *     changed
@@ -69,9 +64,6 @@ public interface Replication {
   /**
    * Reports what {@link #promote()} would do and which writes it would lose, without changing
    * anything.
-   *
-   * @return the plan
-   * @throws QuorateException if the call fails or times out
    */
   default PromotionResult planPromotion() {
     return planPromotion("");
@@ -82,15 +74,12 @@ public interface Replication {
    * anything.
    *
    * @param node the name, ID or address of the replica; empty selects the most up-to-date replica
-   * @return the plan
-   * @throws QuorateException if the call fails or times out
    */
   PromotionResult planPromotion(String node);
 
   /**
    * Promotes the most up-to-date replica to primary, provided that no acknowledged write is lost.
    *
-   * @return the result, including the primary and the new epoch number
    * @throws UnsafeOperationException if writes could be lost; nothing has changed
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the change may have been made
@@ -104,7 +93,6 @@ public interface Replication {
    * details.
    *
    * @param dataLoss whether to proceed even if acknowledged writes will or may be lost
-   * @return the result, including the primary and the new epoch number
    * @throws UnsafeOperationException if writes could be lost and the loss is not accepted; nothing
    *     has changed
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
@@ -119,7 +107,6 @@ public interface Replication {
    * #promote(String, DataLoss)} for details.
    *
    * @param node the name, ID or address of the replica
-   * @return the result, including the primary and the new epoch number
    * @throws UnsafeOperationException if writes could be lost, or the replica is unreachable;
    *     nothing has changed
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
@@ -135,7 +122,6 @@ public interface Replication {
    *
    * @param node the name, ID or address of the replica; empty selects the most up-to-date replica
    * @param dataLoss whether to proceed even if acknowledged writes will or may be lost
-   * @return the result, including the primary and the new epoch number
    * @throws UnsafeOperationException if writes could be lost and the loss is not accepted, or the
    *     replica is unreachable; nothing has changed
    * @throws AbortedException if the replica failed during the promotion; the message names the
@@ -153,7 +139,6 @@ public interface Replication {
    * @param enabled if true, the members elect the primary and replace it automatically when it
    *     fails. If false, the current leader remains the primary until {@link #promote} selects
    *     another.
-   * @return the result, including the primary and the new epoch number
    * @throws UnsafeOperationException if the setting already has this value, or too few members are
    *     reachable; nothing has changed
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
@@ -166,7 +151,6 @@ public interface Replication {
    * #setMode(ReplicationMode, int, DataLoss)} for details.
    *
    * @param mode {@code ASYNC}, {@code SEMI_SYNC} or {@code SYNC}
-   * @return the result, including the primary and the new epoch number
    * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
    *     says whether the change may have been made
    */
@@ -185,7 +169,6 @@ public interface Replication {
    *     keeps the current quorum if the mode is already sync, and otherwise means 1
    * @param dataLoss whether to proceed even though an unreachable replica may have been promoted in
    *     the meantime
-   * @return the result, including the primary and the new epoch number
    * @throws IllegalArgumentException if the mode is {@code CONSENSUS} or {@code UNKNOWN}
    * @throws InvalidArgumentException if the quorum is invalid
    * @throws UnsafeOperationException if the primary or too many replicas are unreachable, or the
@@ -208,8 +191,6 @@ public interface Replication {
    * tenure of a primary).
    *
    * @param rollback a rollback returned by {@link #rollbacks}
-   * @param consumer the consumer of the records
-   * @throws QuorateException if the call fails or times out
    */
   void forEachRolledBack(Rollback rollback, Consumer<RolledBackRecord> consumer);
 
@@ -256,11 +237,8 @@ public interface Replication {
   /**
    * Writes the rolled-back value of one record unconditionally, even over a newer write.
    *
-   * @param rolledBack the record to write
    * @throws IllegalArgumentException if the record is {@link ReplayStatus#SETTLED} by now, is a
    *     value that had a lease, or no reachable node has it in a rollback
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   void replay(RolledBackRecord rolledBack);
 }

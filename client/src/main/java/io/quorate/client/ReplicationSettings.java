@@ -30,7 +30,6 @@ public record ReplicationSettings(
    * Returns settings that make a node a replica.
    *
    * @param primaryAddress the {@code host:port} of the primary
-   * @return the new settings
    */
   public static ReplicationSettings replicaOf(String primaryAddress) {
     return new ReplicationSettings("replica", "", primaryAddress, Duration.ZERO, 0, Duration.ZERO);
@@ -41,7 +40,6 @@ public record ReplicationSettings(
    *
    * @param address the {@code host:port} for clients and other nodes; Raft and HTTP use the next
    *     two ports
-   * @return the new settings
    */
   public ReplicationSettings withBindAddress(String address) {
     return new ReplicationSettings(
@@ -52,7 +50,6 @@ public record ReplicationSettings(
    * Returns a copy with the given interval between a replica's heartbeats.
    *
    * @param interval a multiple of one second, at most one hour
-   * @return the new settings
    */
   public ReplicationSettings withHeartbeatInterval(Duration interval) {
     return new ReplicationSettings(
@@ -64,7 +61,6 @@ public record ReplicationSettings(
    *
    * @param operations the number of operations to retain for disconnected or lagging replicas,
    *     1,000 to 1,000,000,000
-   * @return the new settings
    */
   public ReplicationSettings withLogSize(long operations) {
     return new ReplicationSettings(
@@ -75,7 +71,6 @@ public record ReplicationSettings(
    * Returns a copy with the given delay between attempts to reach a node.
    *
    * @param interval a multiple of one second, at most one hour
-   * @return the new settings
    */
   public ReplicationSettings withReconnectInterval(Duration interval) {
     return new ReplicationSettings(

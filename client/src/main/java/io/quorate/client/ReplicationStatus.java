@@ -8,7 +8,6 @@ import java.util.Optional;
  * Summarizes replication from the leader (the primary) to the other data nodes (its replicas).
  * Immutable.
  *
- * @param mode the replication mode
  * @param primary the primary; empty if none is known
  * @param replicas the replicas, ordered by name; includes unreachable replicas, but no witnesses
  * @param connectedReplicas the number of replicas that have a working connection to the primary,
@@ -26,19 +25,7 @@ public record ReplicationStatus(
     boolean upToDate,
     Optional<Duration> maxLag,
     ReplicationStats stats) {
-  /**
-   * Creates an instance, copying the lists.
-   *
-   * @param mode the replication mode
-   * @param primary the primary
-   * @param replicas the replicas, ordered by name
-   * @param connectedReplicas the number of replicas that have a working connection to the primary,
-   *     however far behind they are
-   * @param upToDate whether there is a primary and every replica is reachable and {@link
-   *     ReplicaState#CONNECTED}
-   * @param maxLag the lag of the slowest replica
-   * @param stats the replication traffic and backlog
-   */
+  /** Creates an instance, copying the lists. */
   public ReplicationStatus {
     replicas = List.copyOf(replicas);
   }

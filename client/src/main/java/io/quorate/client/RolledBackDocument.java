@@ -7,7 +7,6 @@ import java.util.Optional;
  * Immutable.
  *
  * @param collection the name of the collection
- * @param id the document ID
  * @param rolledBack the last rolled-back state of the document; empty if the rolled-back write was
  *     a delete
  * @param current the document as the cluster has it now; empty if it does not exist

@@ -8,7 +8,6 @@ import java.util.OptionalLong;
  * Holds the rolled-back value of a key in a {@link Rollback}, together with its current value.
  * Immutable.
  *
- * @param key the key
  * @param rolledBack the last rolled-back value; empty if the rolled-back write was a delete
  * @param current the key's current value in the cluster; empty if the key does not exist
  * @param leaseId the ID of the lease that the key was attached to, if any

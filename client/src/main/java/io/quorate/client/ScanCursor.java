@@ -35,7 +35,6 @@ public interface ScanCursor extends Iterable<KeyValue>, AutoCloseable {
   /**
    * Returns the response header of the scanned snapshot. Blocks until the first page arrives.
    *
-   * @return the response header
    * @throws IllegalStateException if the cursor was closed before the first page arrived
    * @throws QuorateException if the first page cannot be read
    */

@@ -18,12 +18,6 @@ public record ScanOptions(Bytes start, Bytes end, int limit, int pageBytes, bool
   /**
    * Validates the options.
    *
-   * @param start the first key, inclusive
-   * @param end the end of the range, exclusive
-   * @param limit the maximum number of records in the whole scan, or in the page when a single page
-   *     is requested
-   * @param pageBytes the maximum size of a page in bytes, at most 4 MiB
-   * @param keysOnly whether to omit the values
    * @throws IllegalArgumentException if the limit is negative or the page size is out of range
    */
   public ScanOptions {
@@ -45,7 +39,6 @@ public record ScanOptions(Bytes start, Bytes end, int limit, int pageBytes, bool
    * Returns options that scan the keys that start with a string prefix.
    *
    * @param prefix the key prefix; an empty prefix matches all keys
-   * @return the new options
    */
   public static ScanOptions prefix(String prefix) {
     return prefix(Bytes.utf8(prefix));
@@ -55,7 +48,6 @@ public record ScanOptions(Bytes start, Bytes end, int limit, int pageBytes, bool
    * Returns options that scan the keys that start with a prefix.
    *
    * @param prefix the key prefix; an empty prefix matches all keys
-   * @return the new options
    */
   public static ScanOptions prefix(Bytes prefix) {
     return range(prefix, prefix.prefixEnd());
@@ -66,7 +58,6 @@ public record ScanOptions(Bytes start, Bytes end, int limit, int pageBytes, bool
    *
    * @param start the first key, inclusive
    * @param end the end of the range, exclusive; empty for no upper bound
-   * @return the new options
    */
   public static ScanOptions range(Bytes start, Bytes end) {
     return new ScanOptions(start, end, 0, 0, false);
@@ -77,7 +68,6 @@ public record ScanOptions(Bytes start, Bytes end, int limit, int pageBytes, bool
    *
    * @param start the first key, inclusive
    * @param end the end of the range, exclusive; empty for no upper bound
-   * @return the new options
    */
   public static ScanOptions range(String start, String end) {
     return range(Bytes.utf8(start), Bytes.utf8(end));
@@ -87,7 +77,6 @@ public record ScanOptions(Bytes start, Bytes end, int limit, int pageBytes, bool
    * Returns a copy that limits the number of records.
    *
    * @param maxRecords the maximum number of records; 0 means no limit
-   * @return the new options
    * @throws IllegalArgumentException if the number is negative
    */
   public ScanOptions withLimit(int maxRecords) {
@@ -98,7 +87,6 @@ public record ScanOptions(Bytes start, Bytes end, int limit, int pageBytes, bool
    * Returns a copy with the given page size.
    *
    * @param bytes the maximum size of a page, at most 4 MiB; 0 selects the server's default of 1 MiB
-   * @return the new options
    * @throws IllegalArgumentException if the size is out of range
    */
   public ScanOptions withPageBytes(int bytes) {

@@ -14,14 +14,7 @@ import java.util.Optional;
  *     its data was
  */
 public record ScanPage(List<KeyValue> kvs, Optional<String> next, ResponseHeader header) {
-  /**
-   * Creates a page, copying the list of records.
-   *
-   * @param kvs the records, in key order
-   * @param next the token for the next page of the same snapshot
-   * @param header the response header, which identifies the node that served the read and how fresh
-   *     its data was
-   */
+  /** Creates a page, copying the list of records. */
   public ScanPage {
     kvs = List.copyOf(kvs);
   }

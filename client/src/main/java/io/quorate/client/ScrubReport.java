@@ -48,8 +48,6 @@ public record ScrubReport(
   /**
    * Reports the result of a scrub for one node. Immutable.
    *
-   * @param name the name of the node
-   * @param result the result for this node
    * @param reason a description of what differs, or of why the node was not checked; empty if its
    *     data matches
    */
@@ -76,17 +74,7 @@ public record ScrubReport(
       List<String> absent,
       List<String> corrupt,
       String groups) {
-    /**
-     * Creates a difference, copying the lists.
-     *
-     * @param kind the kind of record
-     * @param collection the collection, if the record belongs to a document
-     * @param key the key or ID of the record
-     * @param divergent the nodes that differ from the majority
-     * @param absent the nodes that lack the record
-     * @param corrupt the nodes on which the record does not match its own checksum
-     * @param groups the groups of nodes that agree with each other
-     */
+    /** Creates a difference, copying the lists. */
     public Difference {
       divergent = List.copyOf(divergent);
       absent = List.copyOf(absent);
@@ -94,19 +82,7 @@ public record ScrubReport(
     }
   }
 
-  /**
-   * Creates a report, copying the lists.
-   *
-   * @param result the overall result
-   * @param index the log index at which the nodes' states were compared
-   * @param records the number of records of all kinds compared so far
-   * @param keys the number of keys among those records
-   * @param bytes the size of those records, in bytes
-   * @param took the duration of the scrub so far
-   * @param differences the first 1,000 records that differ
-   * @param truncated whether there are more differences than those listed
-   * @param nodes the result for each node
-   */
+  /** Creates a report, copying the lists. */
   public ScrubReport {
     differences = List.copyOf(differences);
     nodes = List.copyOf(nodes);

@@ -30,14 +30,6 @@ public record SearchOptions(
   /**
    * Validates the options and copies the list of fields.
    *
-   * @param k the maximum number of hits, 1 to 1,000
-   * @param filter the filter that hits must match
-   * @param vectors whether hits include their vectors
-   * @param exact whether to compare the query with every vector
-   * @param textFields the fields for full-text search
-   * @param allTerms whether a document must contain every search term
-   * @param textWeight the weight of the full-text rank relative to the vector rank
-   * @param idsOnly whether hits omit metadata, vectors and highlights
    * @throws IllegalArgumentException if k is less than 1, the weight is not positive, or both
    *     vectors and IDs only are requested
    */
@@ -58,7 +50,6 @@ public record SearchOptions(
    * Returns options that find the k best documents, without their vectors.
    *
    * @param k the maximum number of hits, 1 to 1,000
-   * @return the new options
    * @throws IllegalArgumentException if k is less than 1
    */
   public static SearchOptions nearest(int k) {
@@ -69,7 +60,6 @@ public record SearchOptions(
    * Returns a copy that searches only the documents that match a filter.
    *
    * @param newFilter the filter, which replaces any set earlier
-   * @return the new options
    */
   public SearchOptions where(Filter newFilter) {
     return new SearchOptions(
@@ -97,7 +87,6 @@ public record SearchOptions(
    * Returns a copy that restricts full-text search to the given fields.
    *
    * @param names the names of text fields of the collection, or none for all of them
-   * @return the new options
    */
   public SearchOptions inFields(String... names) {
     return new SearchOptions(
@@ -114,7 +103,6 @@ public record SearchOptions(
    *
    * @param weight the weight relative to the vector rank, greater than 0 and at most 1,000; the
    *     default is 1
-   * @return the new options
    * @throws IllegalArgumentException if the weight is not positive
    */
   public SearchOptions withTextWeight(double weight) {
@@ -126,7 +114,6 @@ public record SearchOptions(
    * documents would exceed the 3 MiB limit of a response, and read them in batches with {@link
    * DocumentCollection#getAll}.
    *
-   * @return the new options
    * @throws IllegalArgumentException if these options request vectors
    */
   public SearchOptions withIdsOnly() {

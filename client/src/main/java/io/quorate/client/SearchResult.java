@@ -12,14 +12,7 @@ import java.util.stream.Collectors;
  *     its data was
  */
 public record SearchResult(List<Hit> hits, boolean exact, ResponseHeader header) {
-  /**
-   * Creates a result, copying the list of hits.
-   *
-   * @param hits the hits, best first
-   * @param exact whether the hits are guaranteed to be the best in the state that was read
-   * @param header the response header, which identifies the node that served the read and how fresh
-   *     its data was
-   */
+  /** Creates a result, copying the list of hits. */
   public SearchResult {
     hits = List.copyOf(hits);
   }
@@ -27,7 +20,6 @@ public record SearchResult(List<Hit> hits, boolean exact, ResponseHeader header)
   /**
    * Holds one document that a search found. Immutable.
    *
-   * @param document the document
    * @param score the relevance, where higher is better; it is defined by the {@link DistanceMetric}
    *     for a vector search, by BM25 for a full-text search, and by the fused ranks for a hybrid
    *     search
@@ -35,14 +27,7 @@ public record SearchResult(List<Hit> hits, boolean exact, ResponseHeader header)
    * @param highlights the passages that contain the search terms, at most one per field
    */
   public record Hit(Document document, double score, double distance, List<Highlight> highlights) {
-    /**
-     * Creates a hit, copying the list of highlights.
-     *
-     * @param document the document
-     * @param score the relevance, where higher is better
-     * @param distance the distance from the query, where lower is better
-     * @param highlights the passages that contain the search terms, at most one per field
-     */
+    /** Creates a hit, copying the list of highlights. */
     public Hit {
       highlights = List.copyOf(highlights);
     }
@@ -55,12 +40,7 @@ public record SearchResult(List<Hit> hits, boolean exact, ResponseHeader header)
    * @param fragments the consecutive fragments of the passage
    */
   public record Highlight(String field, List<Fragment> fragments) {
-    /**
-     * Creates a highlight, copying the list of fragments.
-     *
-     * @param field the name of the text field
-     * @param fragments the consecutive fragments of the passage
-     */
+    /** Creates a highlight, copying the list of fragments. */
     public Highlight {
       fragments = List.copyOf(fragments);
     }
@@ -82,7 +62,6 @@ public record SearchResult(List<Hit> hits, boolean exact, ResponseHeader header)
   /**
    * Holds one fragment of a highlighted passage. Immutable.
    *
-   * @param text the text of the fragment
    * @param match whether the fragment matches a search term
    */
   public record Fragment(String text, boolean match) {}

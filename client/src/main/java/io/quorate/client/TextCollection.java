@@ -9,8 +9,8 @@ import java.util.stream.IntStream;
  * Stores texts as documents and searches them by similarity, using an {@link Embedder} to compute
  * the vectors. Obtain an instance from {@link DocumentCollection#withEmbeddings}.
  *
- * <p>Instances are immutable and thread-safe. Every method blocks, and propagates any exception
- * that the embedder throws.
+ * <p>Instances are immutable and thread-safe. Every method blocks, fails as those of {@link
+ * DocumentCollection} do, and propagates any exception that the embedder throws.
  *
  * <pre>{@code
  * var collection = client.collection("notes");
@@ -31,14 +31,7 @@ public final class TextCollection {
     this.field = field;
   }
 
-  /**
-   * Inserts a text as a new document with a random UUID as its ID.
-   *
-   * @param text the text to embed and store
-   * @return the ID of the new document
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
-   */
+  /** Inserts a text as a new document with a random UUID as its ID. */
   public String insert(String text) {
     var id = UUID.randomUUID().toString();
     insert(id, text, Map.of());
@@ -49,12 +42,9 @@ public final class TextCollection {
    * Inserts a text as a new document.
    *
    * @param id the document ID, 1 to 512 bytes in UTF-8
-   * @param text the text to embed and store
    * @param metadata additional metadata fields; see {@link Document} for the supported types
    * @return the document's new version, and the acknowledgment of the write
    * @throws PreconditionFailedException if a document with this ID already exists
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   public WriteDocumentsResult insert(String id, String text, Map<String, ?> metadata) {
     return collection.insert(document(id, text, metadata));
@@ -64,11 +54,8 @@ public final class TextCollection {
    * Creates or replaces a document with the given text.
    *
    * @param id the document ID, 1 to 512 bytes in UTF-8
-   * @param text the text to embed and store
    * @param metadata additional metadata fields; see {@link Document} for the supported types
    * @return the document's new version, and the acknowledgment of the write
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   public WriteDocumentsResult upsert(String id, String text, Map<String, ?> metadata) {
     return collection.upsert(document(id, text, metadata));
@@ -102,10 +89,7 @@ public final class TextCollection {
   /**
    * Finds the documents whose vectors are nearest to the vector of a query text.
    *
-   * @param text the query text
-   * @param options the number of hits, the filter and the other search options
    * @return the hits, best first
-   * @throws QuorateException if the call fails or times out
    */
   public SearchResult search(String text, SearchOptions options) {
     return collection.search(embedder.embed(text), options);
@@ -114,10 +98,8 @@ public final class TextCollection {
   /**
    * Finds the k documents whose vectors are nearest to the vector of a query text.
    *
-   * @param text the query text
    * @param k the maximum number of hits, 1 to 1,000
    * @return the hits, best first
-   * @throws QuorateException if the call fails or times out
    */
   public SearchResult search(String text, int k) {
     return search(text, SearchOptions.nearest(k));
@@ -128,10 +110,7 @@ public final class TextCollection {
    * containing the query's terms rank higher. The field that stores the texts must be one of the
    * collection's text fields.
    *
-   * @param text the query text
-   * @param options the number of hits, the filter and the other search options
    * @return the hits, best first
-   * @throws QuorateException if the call fails or times out
    */
   public SearchResult hybridSearch(String text, SearchOptions options) {
     return collection.search(embedder.embed(text), text, options.inFields(field));
@@ -143,8 +122,6 @@ public final class TextCollection {
    * @param textsById at most 1,000 texts, by document ID
    * @return the versions of the documents, and the acknowledgment of the write
    * @throws PreconditionFailedException if any of the documents already exists; nothing was written
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   public WriteDocumentsResult insertAll(Map<String, String> textsById) {
     return insertAll(
@@ -161,8 +138,6 @@ public final class TextCollection {
    * @return the versions of the documents, and the acknowledgment of the write
    * @throws IllegalArgumentException if a document has no string in the text field
    * @throws PreconditionFailedException if any of the documents already exists; nothing was written
-   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
-   *     says whether the write may have been applied
    */
   public WriteDocumentsResult insertAll(List<Document> documents) {
     return collection.insert(embed(documents));

@@ -56,7 +56,6 @@ public final class TlsOptions {
    * Returns options that trust only the CAs in a file, without a client certificate.
    *
    * @param caFile a PEM file with one or more CA certificates
-   * @return the options
    */
   public static TlsOptions trusting(Path caFile) {
     return SYSTEM_ROOTS.withCaFile(caFile);
@@ -66,7 +65,6 @@ public final class TlsOptions {
    * Returns a copy that trusts only the CAs in a file.
    *
    * @param file a PEM file with one or more CA certificates
-   * @return the new options
    */
   public TlsOptions withCaFile(Path file) {
     return new TlsOptions(Objects.requireNonNull(file), null, certificateFile, keyFile, keyManager);
@@ -78,7 +76,6 @@ public final class TlsOptions {
    * @param certificate a PEM file with the certificate, followed by any intermediate CAs
    * @param key a PEM file with the unencrypted key in PKCS#8, PKCS#1 or SEC1 format; may be the
    *     same file
-   * @return the new options
    */
   public TlsOptions withClientCertificate(Path certificate, Path key) {
     return new TlsOptions(
@@ -94,7 +91,6 @@ public final class TlsOptions {
    * Spring SSL bundle, instead of a CA file. The client still verifies the host name.
    *
    * @param managers the trust managers, of which the first {@link X509TrustManager} is used
-   * @return the new options
    * @throws IllegalArgumentException if there is no {@link X509TrustManager}
    */
   public TlsOptions withTrustManagers(TrustManager... managers) {
@@ -108,7 +104,6 @@ public final class TlsOptions {
    *
    * @param managers the key managers, of which the first {@link X509KeyManager} is used; it must be
    *     an {@link X509ExtendedKeyManager}, as the JDK's are
-   * @return the new options
    * @throws IllegalArgumentException if there is no such key manager
    */
   public TlsOptions withKeyManagers(KeyManager... managers) {

@@ -4,11 +4,7 @@ package io.quorate.client;
 public sealed class TooLargeException extends QuorateException permits ResultTooLargeException {
   private static final long serialVersionUID = 1;
 
-  /**
-   * Creates an exception with the given details.
-   *
-   * @param details the error code, the outcome and the other details of the failure
-   */
+  /** Creates an exception with the given details. */
   public TooLargeException(ErrorDetails details) {
     super(details);
   }

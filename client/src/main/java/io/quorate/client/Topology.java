@@ -12,14 +12,7 @@ import java.util.Optional;
  * @param mirrors the known mirrors, which serve reads but are not members
  */
 public record Topology(long term, Optional<String> leader, List<Node> nodes, List<Node> mirrors) {
-  /**
-   * Creates a topology, copying the lists.
-   *
-   * @param term the latest known Raft term
-   * @param leader the leader's gRPC address
-   * @param nodes the members of the cluster
-   * @param mirrors the known mirrors
-   */
+  /** Creates a topology, copying the lists. */
   public Topology {
     nodes = List.copyOf(nodes);
     mirrors = List.copyOf(mirrors);
@@ -28,7 +21,6 @@ public record Topology(long term, Optional<String> leader, List<Node> nodes, Lis
   /**
    * Describes one member of the cluster, or a mirror. Immutable.
    *
-   * @param name the name of the node
    * @param address the gRPC address, {@code host:port}
    * @param voter whether the node votes in elections
    * @param serving whether clients should read from the node; false if it lags too far behind or is

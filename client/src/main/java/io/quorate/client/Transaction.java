@@ -21,13 +21,7 @@ import java.util.stream.Stream;
  * @param otherwise the operations to apply if any comparison fails
  */
 public record Transaction(List<Compare> compares, List<Op> then, List<Op> otherwise) {
-  /**
-   * Creates a transaction, copying the lists.
-   *
-   * @param compares the comparisons
-   * @param then the operations to apply if all comparisons hold
-   * @param otherwise the operations to apply if any comparison fails
-   */
+  /** Creates a transaction, copying the lists. */
   public Transaction {
     compares = List.copyOf(compares);
     then = List.copyOf(then);
@@ -38,7 +32,6 @@ public record Transaction(List<Compare> compares, List<Op> then, List<Op> otherw
    * Starts a transaction with the given comparisons and no operations.
    *
    * @param compares the comparisons; without any, the transaction always succeeds
-   * @return the new transaction
    */
   public static Transaction when(Compare... compares) {
     return new Transaction(List.of(compares), List.of(), List.of());
@@ -48,7 +41,6 @@ public record Transaction(List<Compare> compares, List<Op> then, List<Op> otherw
    * Returns a copy with more operations to apply if all comparisons hold.
    *
    * @param operations the operations to append, in order
-   * @return the new transaction
    */
   public Transaction then(Op... operations) {
     return new Transaction(compares, concat(then, operations), otherwise);
@@ -58,7 +50,6 @@ public record Transaction(List<Compare> compares, List<Op> then, List<Op> otherw
    * Returns a copy with more operations to apply if any comparison fails.
    *
    * @param operations the operations to append, in order
-   * @return the new transaction
    */
   public Transaction otherwise(Op... operations) {
     return new Transaction(compares, then, concat(otherwise, operations));

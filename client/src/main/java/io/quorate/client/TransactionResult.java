@@ -11,13 +11,7 @@ import java.util.List;
  * @param write the acknowledgment of the write
  */
 public record TransactionResult(boolean succeeded, List<OpResult> results, WriteInfo write) {
-  /**
-   * Creates a result, copying the list.
-   *
-   * @param succeeded whether all comparisons held
-   * @param results the result of each operation in the branch that ran, in order
-   * @param write the acknowledgment of the write
-   */
+  /** Creates a result, copying the list. */
   public TransactionResult {
     results = List.copyOf(results);
   }

@@ -25,14 +25,7 @@ public record UncommittedWrites(long operations, List<Target> targets, boolean t
    */
   public record Target(Optional<String> collection, Bytes key, Optional<Bytes> end) {}
 
-  /**
-   * Creates a description, copying the list of targets.
-   *
-   * @param operations the number of client operations on keys and documents
-   * @param targets the first 100 distinct keys, ranges, documents or collections that the writes
-   *     may change
-   * @param truncated whether there are more targets than those listed
-   */
+  /** Creates a description, copying the list of targets. */
   public UncommittedWrites {
     targets = List.copyOf(targets);
   }

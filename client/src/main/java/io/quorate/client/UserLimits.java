@@ -15,8 +15,6 @@ public record UserLimits(int requestsPerSecond, int maxStreams) {
   /**
    * Creates the limits.
    *
-   * @param requestsPerSecond the maximum sustained request rate, or 0
-   * @param maxStreams the maximum number of concurrent streams, or 0
    * @throws IllegalArgumentException if a limit is negative
    */
   public UserLimits {

@@ -16,8 +16,6 @@ public interface Watch extends WatchHandle, Iterable<WatchEvent> {
    *
    * <p>Its {@code hasNext} method blocks until an event arrives, and returns false once the watch
    * is closed. It throws the same exceptions as {@link #poll}.
-   *
-   * @return the iterator
    */
   @Override
   Iterator<WatchEvent> iterator();

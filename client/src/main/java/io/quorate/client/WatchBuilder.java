@@ -50,8 +50,6 @@ public interface WatchBuilder {
    * <p>If the snapshot is interrupted or consumed slowly, changes to the keys that were already
    * delivered can precede the marker. In either case, applying all events up to the marker yields
    * the state at the marker's revision.
-   *
-   * @return the new builder
    */
   WatchBuilder withSnapshot();
 
@@ -60,16 +58,12 @@ public interface WatchBuilder {
    *
    * @param cursor a {@link WatchEvent#cursor} or {@link WatchHandle#cursor} of a watch on the same
    *     key, prefix or collection
-   * @return the new builder
    */
   WatchBuilder resumeAfter(String cursor);
 
   /**
    * Returns a builder that delivers every change after an earlier read or write, and none that the
    * read or write has made or seen.
-   *
-   * @param token the token of that read or write
-   * @return the new builder
    */
   WatchBuilder startAfter(ConsistencyToken token);
 
@@ -81,7 +75,6 @@ public interface WatchBuilder {
    * Unlike a cursor or a token, a revision does not identify its cluster.
    *
    * @param revision at least 1, and at most the cluster's current revision plus 1
-   * @return the new builder
    * @throws IllegalArgumentException if the revision is less than 1
    */
   WatchBuilder startAtRevision(long revision);
@@ -93,8 +86,6 @@ public interface WatchBuilder {
    * Returns a builder that also delivers a {@link WatchEvent.Type#PROGRESS} marker when the watch
    * is established, and about once per second while it is connected and idle. Saving the cursors of
    * these markers keeps the saved position of a quiet watch from expiring.
-   *
-   * @return the new builder
    */
   WatchBuilder withProgress();
 
@@ -105,7 +96,6 @@ public interface WatchBuilder {
    *
    * @param executor the executor; if it runs tasks on the calling thread, which is the client's I/O
    *     thread, callbacks must not block
-   * @return the new builder
    */
   WatchBuilder withExecutor(Executor executor);
 

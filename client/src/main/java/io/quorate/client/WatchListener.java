@@ -11,8 +11,6 @@ public interface WatchListener {
   /**
    * Handles an event. The next event is not delivered until this method returns. If it throws, the
    * watch ends, and its cursor stays before this event.
-   *
-   * @param event the event
    */
   void onEvent(WatchEvent event);
 

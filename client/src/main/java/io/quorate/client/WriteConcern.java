@@ -71,9 +71,6 @@ public record WriteConcern(Kind kind, int members, boolean applied) {
   /**
    * Validates the write concern.
    *
-   * @param kind the members that must store the write
-   * @param members the number of members for {@link Kind#MEMBERS}, and 0 for any other kind
-   * @param applied whether those members must also have applied the write
    * @throws IllegalArgumentException if the number of members is less than 1 for {@link
    *     Kind#MEMBERS}, or is not 0 for any other kind
    */
@@ -92,7 +89,6 @@ public record WriteConcern(Kind kind, int members, boolean applied) {
    *
    * @param count the number of members including the leader, from 1 to the number of members that
    *     store data
-   * @return the write concern
    * @throws IllegalArgumentException if the count is less than 1
    */
   public static WriteConcern members(int count) {
@@ -113,7 +109,6 @@ public record WriteConcern(Kind kind, int members, boolean applied) {
    * @param text {@code "default"}, {@code "committed"}, {@code "local"} (or {@code "primary"}),
    *     {@code "majority"}, {@code "all"} or a number of members, optionally followed by {@code
    *     ":applied"}
-   * @return the write concern
    * @throws IllegalArgumentException if the input is not a valid write concern; the message
    *     suggests the closest one
    */

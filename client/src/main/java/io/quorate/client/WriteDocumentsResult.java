@@ -11,12 +11,7 @@ import java.util.OptionalLong;
  * @param write the acknowledgment of the write
  */
 public record WriteDocumentsResult(List<Long> versions, WriteInfo write) {
-  /**
-   * Creates a result, copying the list of versions.
-   *
-   * @param versions the new versions, in the order of the documents
-   * @param write the acknowledgment of the write
-   */
+  /** Creates a result, copying the list of versions. */
   public WriteDocumentsResult {
     versions = List.copyOf(versions);
   }

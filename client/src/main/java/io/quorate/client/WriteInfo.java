@@ -25,18 +25,7 @@ public record WriteInfo(
     OperationId operationId,
     String node,
     long revision) {
-  /**
-   * Creates an acknowledgment, copying the list of nodes.
-   *
-   * @param token the consistency token of the write
-   * @param concern the write concern that the write waited for
-   * @param acknowledgedBy the names of the nodes known to have stored the write when it was
-   *     acknowledged
-   * @param duplicate whether an earlier attempt of the same call had already been applied
-   * @param operationId the permanent ID of the write
-   * @param node the name of the leader that ordered the write
-   * @param revision the revision of the write
-   */
+  /** Creates an acknowledgment, copying the list of nodes. */
   public WriteInfo {
     acknowledgedBy = List.copyOf(acknowledgedBy);
   }

@@ -15,7 +15,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Runs a Quorate node in this JVM, together with a client of its cluster. Start a node with {@link
- * Quorate#embedded}. Thread-safe.
+ * Quorate#embedded}. Thread-safe. Methods that contact the cluster throw {@link
+ * io.quorate.client.QuorateException} if they fail or time out.
  *
  * <p>A JVM can run several independent nodes, of the same cluster or of different clusters.
  */
@@ -25,14 +26,7 @@ public final class EmbeddedNode implements AutoCloseable {
   private final QuorateClient client;
   private final CloseableStack resources;
 
-  /**
-   * Wraps a running node.
-   *
-   * @param config the node's configuration
-   * @param node the node, already started
-   * @param client a client of the node's cluster
-   * @param resources the resources to release on close, including the node itself
-   */
+  /** Wraps a running node. Closing it releases {@code resources}, which include the node. */
   EmbeddedNode(NodeConfig config, ServerNode node, QuorateClient client, CloseableStack resources) {
     this.config = config;
     this.node = node;
@@ -75,7 +69,6 @@ public final class EmbeddedNode implements AutoCloseable {
    * Makes the cluster's leader, which need not be this node, transfer leadership to another voter.
    *
    * @return the previous and the new leader
-   * @throws io.quorate.client.QuorateException if the call fails or times out
    */
   public LeaderChange stepDown() {
     return client.admin().stepDown();
@@ -88,7 +81,6 @@ public final class EmbeddedNode implements AutoCloseable {
    * @return the new epoch and its primary
    * @throws io.quorate.client.UnsafeOperationException if acknowledged writes could be lost;
    *     nothing has changed
-   * @throws io.quorate.client.QuorateException if the call fails or times out
    */
   public PromotionResult promoteToPrimary() {
     return client.replication().promote(name());
@@ -101,7 +93,6 @@ public final class EmbeddedNode implements AutoCloseable {
    * @return the new epoch and its primary
    * @throws io.quorate.client.UnsafeOperationException if acknowledged writes could be lost;
    *     nothing has changed
-   * @throws io.quorate.client.QuorateException if the call fails or times out
    */
   public PromotionResult demoteToReplica(String successor) {
     return client.replication().promote(successor);
@@ -116,12 +107,7 @@ public final class EmbeddedNode implements AutoCloseable {
     return status.getLeaderReady() ? ReplicationLag.ZERO : StatusDecoder.lag(status);
   }
 
-  /**
-   * Returns the cluster's status, as reported by any reachable node.
-   *
-   * @return the status of the cluster and of each member
-   * @throws io.quorate.client.QuorateException if the call fails or times out
-   */
+  /** Returns the cluster's status, as reported by any reachable node. */
   public ClusterStatus clusterStatus() {
     return client.admin().status();
   }

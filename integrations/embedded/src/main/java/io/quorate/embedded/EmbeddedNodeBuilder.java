@@ -60,7 +60,6 @@ public final class EmbeddedNodeBuilder {
    * Sets the node's name. The default is the name of the data directory.
    *
    * @param name a name that is unique in the cluster
-   * @return this builder
    */
   public EmbeddedNodeBuilder name(String name) {
     return set(NAME, name);
@@ -69,9 +68,6 @@ public final class EmbeddedNodeBuilder {
   /**
    * Sets the directory in which the node keeps its data across restarts. The default is a temporary
    * directory, which {@link EmbeddedNode#close} deletes.
-   *
-   * @param directory the data directory
-   * @return this builder
    */
   public EmbeddedNodeBuilder dataDir(Path directory) {
     dataDir = directory;
@@ -85,7 +81,6 @@ public final class EmbeddedNodeBuilder {
    *     #tls} or the {@code insecure} setting
    * @param port the port for clients and other nodes, 1 to 65,533; Raft and HTTP use the next two
    *     ports
-   * @return this builder
    */
   public EmbeddedNodeBuilder listen(String host, int port) {
     return set(HOST, host).set("listen.base_port", Integer.toString(port));
@@ -98,7 +93,6 @@ public final class EmbeddedNodeBuilder {
    *
    * @param certificate a PEM file with the node's certificate chain
    * @param key a PEM file with the certificate's unencrypted key
-   * @return this builder
    */
   public EmbeddedNodeBuilder tls(Path certificate, Path key) {
     return set("tls.cert_path", certificate.toString()).set("tls.key_path", key.toString());
@@ -112,7 +106,6 @@ public final class EmbeddedNodeBuilder {
    *     node's host, which is 127.0.0.1 by default, and allow serverAuth and clientAuth
    * @param key a PEM file with the certificate's unencrypted key
    * @param ca a PEM file with the CAs that issue the certificates of nodes and clients
-   * @return this builder
    */
   public EmbeddedNodeBuilder tls(Path certificate, Path key, Path ca) {
     return tls(certificate, key).set("tls.ca_path", ca.toString());
@@ -122,8 +115,6 @@ public final class EmbeddedNodeBuilder {
    * Makes the node authenticate and authorize every request, which requires {@link #tls}. {@link
    * EmbeddedNode#client} is an administrator, and can create users with {@link
    * io.quorate.client.Admin#auth}.
-   *
-   * @return this builder
    */
   public EmbeddedNodeBuilder requireAuth() {
     return set("auth.required", "true");
@@ -132,8 +123,6 @@ public final class EmbeddedNodeBuilder {
   /**
    * Makes the node a primary, which bootstraps a cluster that replicas can join. Writes wait for
    * one replica, unless {@code replication.mode} selects another mode.
-   *
-   * @return this builder
    */
   public EmbeddedNodeBuilder primary() {
     return set(ROLE, "primary");
@@ -143,7 +132,6 @@ public final class EmbeddedNodeBuilder {
    * Makes the node a replica, which copies the primary's writes.
    *
    * @param member the {@code host:port} of the primary or of any other member
-   * @return this builder
    */
   public EmbeddedNodeBuilder replicaOf(String member) {
     return set(ROLE, "replica").set("replication.primary_address", member);
@@ -154,7 +142,6 @@ public final class EmbeddedNodeBuilder {
    * between two data nodes. Its client reads and writes through the other members.
    *
    * @param member the {@code host:port} of any other member
-   * @return this builder
    */
   public EmbeddedNodeBuilder witnessOf(String member) {
     return set(ROLE, "witness").set("replication.primary_address", member);
@@ -167,7 +154,6 @@ public final class EmbeddedNodeBuilder {
    *
    * @param upstreams the {@code host:port} of members or other mirrors, in order of preference; at
    *     least one
-   * @return this builder
    * @throws IllegalArgumentException if no upstream is given
    */
   public EmbeddedNodeBuilder mirrorOf(String... upstreams) {
@@ -182,7 +168,6 @@ public final class EmbeddedNodeBuilder {
    * the same list; {@link #start} returns once all of them are running.
    *
    * @param members the initial members, including this node, each as {@code name=host:port}
-   * @return this builder
    */
   public EmbeddedNodeBuilder members(String... members) {
     return set(MEMBERS, String.join(",", members));
@@ -192,7 +177,6 @@ public final class EmbeddedNodeBuilder {
    * Makes the node join a running cluster as an additional voter.
    *
    * @param member the {@code host:port} of any member of that cluster
-   * @return this builder
    */
   public EmbeddedNodeBuilder join(String member) {
     joinAddress = member;
@@ -204,8 +188,6 @@ public final class EmbeddedNodeBuilder {
    * They are validated when the node starts.
    *
    * @param key the name of the setting, such as {@code replication.mode}
-   * @param value the value of the setting
-   * @return this builder
    */
   public EmbeddedNodeBuilder set(String key, String value) {
     settings.put(key, value);

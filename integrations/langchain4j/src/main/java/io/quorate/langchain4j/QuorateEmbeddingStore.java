@@ -55,7 +55,6 @@ public final class QuorateEmbeddingStore implements EmbeddingStore<TextSegment> 
    * Starts building a store.
    *
    * @param collection the collection, whose timeout, consistency level and write concern apply
-   * @return a new builder
    */
   public static Builder builder(DocumentCollection collection) {
     return new Builder(ensureNotNull(collection, "collection"));
@@ -213,7 +212,6 @@ public final class QuorateEmbeddingStore implements EmbeddingStore<TextSegment> 
      * @param dimension the dimension of the embedding model, 1 to 4,096
      * @param indexedKeys the metadata keys to index, which speeds up the filters that use them; an
      *     existing collection gets the indexes that it lacks
-     * @return this builder
      */
     public Builder createIfAbsent(int dimension, String... indexedKeys) {
       options =
@@ -225,7 +223,6 @@ public final class QuorateEmbeddingStore implements EmbeddingStore<TextSegment> 
      * Sets the document field that holds a segment's text. The default is {@code text}.
      *
      * @param name a field name that no segment uses as a metadata key
-     * @return this builder
      */
     public Builder textField(String name) {
       textField = ensureNotBlank(name, "textField");
@@ -235,7 +232,6 @@ public final class QuorateEmbeddingStore implements EmbeddingStore<TextSegment> 
     /**
      * Creates the store. Blocks until the collection has been checked or created.
      *
-     * @return the new store
      * @throws IllegalStateException if the collection does not exist, or does not hold vectors with
      *     the cosine metric
      * @throws QuorateException if the request fails, or if the collection exists with another

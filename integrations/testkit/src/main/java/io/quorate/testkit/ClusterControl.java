@@ -123,7 +123,6 @@ public final class ClusterControl {
    * Returns options with which a client presents a node's own certificate. A node that cannot reach
    * a majority requires it for a recovery, a promotion that accepts loss, or a backup.
    *
-   * @param node the node's name
    * @return the options, for {@link io.quorate.client.QuorateClientBuilder#tls}
    * @throws IllegalStateException if {@link QuorateCluster#tls} is not set
    */
@@ -142,7 +141,6 @@ public final class ClusterControl {
   /**
    * Returns the current status, as reported by the cluster.
    *
-   * @return the cluster status
    * @throws QuorateException if the cluster does not respond within 2 seconds
    */
   public ClusterStatus status() {
@@ -251,7 +249,6 @@ public final class ClusterControl {
    * Starts a node that was killed. Returns as soon as the node responds, which may be before it has
    * caught up.
    *
-   * @param node the name of the node
    * @throws IllegalStateException if the node is on either side of a network partition
    */
   public void start(String node) {
@@ -324,11 +321,7 @@ public final class ClusterControl {
     process(node).pause();
   }
 
-  /**
-   * Resumes a {@linkplain #pause paused} node with SIGCONT.
-   *
-   * @param node the name of the node
-   */
+  /** Resumes a {@linkplain #pause paused} node with SIGCONT. */
   public void resume(String node) {
     Faults.cleanUp(() -> process(node).resume());
   }
@@ -340,8 +333,6 @@ public final class ClusterControl {
   /**
    * Kills a node, empties its data directory and starts it again, which simulates replacing the
    * machine. The node rejoins the other nodes and never bootstraps a new cluster.
-   *
-   * @param node the name of the node
    */
   public void wipe(String node) {
     Faults.run(new WipeFault(node, processes)::inject);
@@ -376,7 +367,6 @@ public final class ClusterControl {
    * but is not eligible for leadership. If the node is the leader, it transfers leadership shortly
    * after this method returns; use {@link #awaitLeaderOtherThan} to wait for the transfer.
    *
-   * @param node the name of the node
    * @throws QuorateException if the request fails
    */
   public void drain(String node) {
@@ -387,7 +377,6 @@ public final class ClusterControl {
   /**
    * Makes a {@linkplain #drain drained} node eligible for leadership again.
    *
-   * @param node the name of the node
    * @throws QuorateException if the request fails
    */
   public void undrain(String node) {
@@ -400,7 +389,6 @@ public final class ClusterControl {
    * dedicated file system for the node's data. The test kit does not create that file system; it
    * puts all nodes in one temporary directory.
    *
-   * @param node the name of the node
    * @return the reason why the disk cannot be stalled, or empty if it can
    */
   public Optional<String> missingForStalledDisk(String node) {
@@ -412,7 +400,6 @@ public final class ClusterControl {
    * stall lasts until {@link StalledDisk#close}, {@link #resumeDisk} or {@link #heal} is called,
    * and at most 40 seconds.
    *
-   * @param node the name of the node
    * @return a handle that resumes the disk when closed
    * @throws IllegalStateException if the disk is already stalled, or a {@linkplain
    *     #missingForStalledDisk prerequisite} is missing
@@ -427,11 +414,7 @@ public final class ClusterControl {
     return handle;
   }
 
-  /**
-   * Resumes a node's stalled disk. Does nothing if the disk is not stalled.
-   *
-   * @param node the name of the node
-   */
+  /** Resumes a node's stalled disk. Does nothing if the disk is not stalled. */
   public void resumeDisk(String node) {
     processes.node(node);
     var stalled = stalledDisks.get(node);

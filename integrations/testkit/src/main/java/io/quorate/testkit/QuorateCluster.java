@@ -41,11 +41,7 @@ public @interface QuorateCluster {
    */
   int nodes() default 3;
 
-  /**
-   * Specifies the number of non-voting nodes.
-   *
-   * @return the number of learners
-   */
+  /** Specifies the number of non-voting nodes. */
   int learners() default 0;
 
   /**
@@ -65,10 +61,6 @@ public @interface QuorateCluster {
    */
   boolean tls() default false;
 
-  /**
-   * Specifies how long the cluster may take to start, or to become healthy after a fault.
-   *
-   * @return the timeout in seconds
-   */
+  /** Specifies how long the cluster may take to start, or to become healthy after a fault. */
   int timeoutSeconds() default 90;
 }

@@ -57,7 +57,6 @@ public final class QuorateVectorStore extends AbstractObservationVectorStore
    *
    * @param collection the collection, whose timeout, consistency level and write concern apply
    * @param model the model that embeds documents and queries
-   * @return a new builder
    */
   public static Builder builder(DocumentCollection collection, EmbeddingModel model) {
     return new Builder(collection, model);
@@ -224,7 +223,6 @@ public final class QuorateVectorStore extends AbstractObservationVectorStore
      * Sets whether the store creates its collection unless it exists. The default is false.
      *
      * @param enabled true to create the collection, with the model's dimension
-     * @return this builder
      */
     public Builder initializeSchema(boolean enabled) {
       initializeSchema = enabled;
@@ -234,9 +232,6 @@ public final class QuorateVectorStore extends AbstractObservationVectorStore
     /**
      * Sets the metadata keys that {@link #initializeSchema} indexes, also in an existing
      * collection. An index speeds up the filters that use its key, but is never required.
-     *
-     * @param keys the metadata keys
-     * @return this builder
      */
     public Builder indexedKeys(String... keys) {
       indexedKeys = List.of(keys);
@@ -247,7 +242,6 @@ public final class QuorateVectorStore extends AbstractObservationVectorStore
      * Sets the field that holds a document's text. The default is {@code text}.
      *
      * @param name a field name that no document uses as a metadata key
-     * @return this builder
      */
     public Builder textField(String name) {
       Assert.hasText(name, "textField must not be blank");

@@ -5,10 +5,6 @@ import io.quorate.client.QuorateClientBuilder;
 /** Adjusts the auto-configured client. Beans of this type run in order, after the properties. */
 @FunctionalInterface
 public interface QuorateClientCustomizer {
-  /**
-   * Changes the client's settings.
-   *
-   * @param builder the builder of the client
-   */
+  /** Changes the client's settings. */
   void customize(QuorateClientBuilder builder);
 }
