@@ -81,7 +81,8 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void takeOver(PromotionStepRequest request, StreamObserver<PromotionStepReply> reply) {
+  public void promotionStep(
+      PromotionStepRequest request, StreamObserver<PromotionStepReply> reply) {
     reply.onNext(promotions.apply(request));
     reply.onCompleted();
   }
@@ -108,7 +109,7 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public StreamObserver<PeerFrame> link(StreamObserver<PeerFrame> replies) {
+  public StreamObserver<PeerFrame> peerStream(StreamObserver<PeerFrame> replies) {
     // Without a cancel handler, replying to a disconnected peer would throw.
     ((ServerCallStreamObserver<PeerFrame>) replies).setOnCancelHandler(() -> {});
     return new GroupRouter(replies);

@@ -273,7 +273,8 @@ final class PeerConnection {
       Stream opening = new Stream(dialer.dial(address));
       stream = opening;
       opening.requests =
-          (ClientCallStreamObserver<PeerFrame>) NodeGrpc.newStub(opening.channel).link(opening);
+          (ClientCallStreamObserver<PeerFrame>)
+              NodeGrpc.newStub(opening.channel).peerStream(opening);
       write(opening, helloFrame());
     }
     return stream;

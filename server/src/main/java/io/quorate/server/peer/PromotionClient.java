@@ -29,6 +29,6 @@ public final class PromotionClient implements PromotionTransport {
         () ->
             NodeGrpc.newFutureStub(channels.to(address))
                 .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)
-                .takeOver(request));
+                .promotionStep(request));
   }
 }

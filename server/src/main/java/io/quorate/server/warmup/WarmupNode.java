@@ -45,7 +45,7 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
     server.add(
         new NodeGrpc.NodeImplBase() {
           @Override
-          public StreamObserver<PeerFrame> link(StreamObserver<PeerFrame> replies) {
+          public StreamObserver<PeerFrame> peerStream(StreamObserver<PeerFrame> replies) {
             return handler.serve(replies);
           }
         });

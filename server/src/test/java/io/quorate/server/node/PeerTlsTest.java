@@ -282,7 +282,7 @@ class PeerTlsTest {
     var join = JoinRequest.newBuilder().setFrom(identity("n3").setNodeId(id));
     assertDenied(denied, call(n3, NodeGrpc.getJoinMethod(), join.build()));
     var link = PeerFrame.newBuilder().setHello(PeerHello.newBuilder().setFrom(id));
-    assertDenied(denied, call(n3, NodeGrpc.getLinkMethod(), link.build()));
+    assertDenied(denied, call(n3, NodeGrpc.getPeerStreamMethod(), link.build()));
     var open = OpenSnapshotRequest.newBuilder().setReaderId(id).setWitness(true);
     assertDenied(denied, call(as(Kind.MEMBER, n3), SnapshotsGrpc.getOpenMethod(), open.build()));
   }

@@ -35,7 +35,7 @@ class PeerFramesTest {
   private final List<PeerFrame> responses = new CopyOnWriteArrayList<>();
   private final StreamObserver<PeerFrame> stream =
       NodeGrpc.newStub(channel)
-          .link(
+          .peerStream(
               new StreamObserver<>() {
                 @Override
                 public void onNext(PeerFrame frame) {

@@ -133,7 +133,7 @@ public final class TestPeerServer implements AutoCloseable {
           .addService(
               new NodeGrpc.NodeImplBase() {
                 @Override
-                public StreamObserver<PeerFrame> link(StreamObserver<PeerFrame> replies) {
+                public StreamObserver<PeerFrame> peerStream(StreamObserver<PeerFrame> replies) {
                   ((ServerCallStreamObserver<PeerFrame>) replies).setOnCancelHandler(() -> {});
                   return dispatcher.serve(replies);
                 }

@@ -58,7 +58,7 @@ class UnresponsivePeerTest {
             .addService(
                 new NodeGrpc.NodeImplBase() {
                   @Override
-                  public StreamObserver<PeerFrame> link(StreamObserver<PeerFrame> replies) {
+                  public StreamObserver<PeerFrame> peerStream(StreamObserver<PeerFrame> replies) {
                     streams.incrementAndGet();
                     return new HellosOnly(replies);
                   }

@@ -59,7 +59,7 @@ class NodeChannelsTest {
     var node = NodeGrpc.newBlockingStub(channel).withDeadlineAfter(60, TimeUnit.SECONDS);
     return assertThrows(
             StatusRuntimeException.class,
-            () -> node.takeOver(PromotionStepRequest.getDefaultInstance()))
+            () -> node.promotionStep(PromotionStepRequest.getDefaultInstance()))
         .getStatus()
         .getCode();
   }

@@ -21,14 +21,14 @@ final class LatencyWarnings {
     List<String> warnings = new ArrayList<>();
     for (NodeStatus from :
         nodes.stream().sorted(Comparator.comparing(NodeStatus::getId)).toList()) {
-      for (PeerConnectionStatus link : from.getPeerConnectionsList()) {
+      for (PeerConnectionStatus connection : from.getPeerConnectionsList()) {
         nodes.stream()
-            .filter(to -> to.getNodeId().equals(link.getPeerId()))
+            .filter(to -> to.getNodeId().equals(connection.getPeerId()))
             // Compare the IDs so that each pair of nodes is reported only once.
             .filter(to -> from.getId().compareTo(to.getId()) < 0)
             .filter(to -> !to.getRegion().isEmpty() && to.getRegion().equals(from.getRegion()))
-            .filter(to -> link.getRoundTripUs() > MAX_ROUND_TRIP_US)
-            .forEach(to -> warnings.add(warning(from, to, link.getRoundTripUs())));
+            .filter(to -> connection.getRoundTripUs() > MAX_ROUND_TRIP_US)
+            .forEach(to -> warnings.add(warning(from, to, connection.getRoundTripUs())));
       }
     }
     return warnings;

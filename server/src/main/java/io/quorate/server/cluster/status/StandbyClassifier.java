@@ -22,11 +22,11 @@ final class StandbyClassifier {
    */
   static String classify(NodeStatus reported, boolean appointedPrimary) {
     NodeRole role = NodeRole.of(reported);
-    boolean canTakeOver =
+    boolean promotable =
         appointedPrimary
             ? role == NodeRole.LEARNER
             : role == NodeRole.FOLLOWER || role == NodeRole.CANDIDATE;
-    if (!canTakeOver || NodeState.of(reported) != NodeState.RUNNING) {
+    if (!promotable || NodeState.of(reported) != NodeState.RUNNING) {
       return "";
     }
     if (!reported.hasReadWeight() || reported.getReadWeight() > 0) {

@@ -55,8 +55,8 @@ final class ReadErrorMapper {
               "the deadline passed before this node reached the requested consistency level; its"
                   + " applied index is "
                   + state.applied().index());
-      case PeerConnectionException link ->
-          RequestException.unavailable(String.valueOf(link.getMessage()));
+      case PeerConnectionException lost ->
+          RequestException.unavailable(String.valueOf(lost.getMessage()));
       case RejectedExecutionException _ -> RequestException.unavailable("the node is stopping");
       case StateReplacedException _ ->
           RequestException.unavailable("this node's state was replaced during the read; try again");
