@@ -33,7 +33,7 @@ class ExplainedElectionIT {
   private static final double REQUIRED_ACCURACY = 0.95;
   private static final int MEGABYTES = 256;
 
-  private static final Set<Kind> FINAL_CAUSES = Set.of(Kind.PROCESS_GONE, Kind.REQUESTED);
+  private static final Set<Kind> FINAL_CAUSES = Set.of(Kind.PROCESS_EXIT, Kind.REQUESTED);
 
   /**
    * How long to wait for the former leader to rejoin and report why it lost leadership. The cluster
@@ -57,9 +57,9 @@ class ExplainedElectionIT {
     boolean isIdentifiedBy(Election election) {
       var kind = election.kind().orElse(Kind.UNKNOWN);
       return switch (this) {
-        case KILL -> kind == Kind.PROCESS_GONE;
+        case KILL -> kind == Kind.PROCESS_EXIT;
         case PAUSE -> kind == Kind.PAUSE || kind == Kind.GC;
-        case LINK_CUT -> kind == Kind.LINK_LOST;
+        case LINK_CUT -> kind == Kind.CONNECTION_LOST;
         case DISK_STALL -> kind == Kind.DISK_STALL;
         case TRANSFER -> kind == Kind.REQUESTED && election.trigger().equals("transfer");
       };

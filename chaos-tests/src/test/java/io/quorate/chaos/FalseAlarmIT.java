@@ -97,7 +97,7 @@ class FalseAlarmIT {
       load.verify(cluster);
       for (var election : cluster.client().admin().elections(MAX_TERMS + 1)) {
         assertFalse(
-            election.reported() && election.kind().equals(Optional.of(Election.Kind.PROCESS_GONE)),
+            election.reported() && election.kind().equals(Optional.of(Election.Kind.PROCESS_EXIT)),
             () -> "a leader that sent a report is recorded as dead: " + election.cause());
       }
     } finally {

@@ -52,7 +52,7 @@ class TlsDrillIT {
         FaultInjectionPrivileges.missingForNetworks()
             .or(FaultInjectionPrivileges::missingForMounts));
     quorate(UP).expect(0);
-    assertDrillPasses("leader-kill", "process_gone: ");
+    assertDrillPasses("leader-kill", "process_exit: ");
     assertDrillPasses("leader-pause", "paused");
     assertDrillPasses("partition-leader", "is unreachable");
   }

@@ -86,7 +86,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
             .setDetectedMs(12)
             .setElectedMs(80)
             .setUnavailableMs(95)
-            .setKind("process_gone")
+            .setKind("process_exit")
             .setVotes(2)
             .setInheritedEntries(4)
             .setUnknownEntries(-1)

@@ -42,9 +42,9 @@ public record Election(
   /** The cause of a leader change, as diagnosed from the nodes' measurements. */
   public enum Kind {
     /** The previous leader's process exited. */
-    PROCESS_GONE,
+    PROCESS_EXIT,
     /** The other members could not reach the previous leader over the network. */
-    LINK_LOST,
+    CONNECTION_LOST,
     /** The previous leader's process was suspended. */
     PAUSE,
     /** The previous leader was paused by garbage collection. */
@@ -64,8 +64,8 @@ public record Election(
     @Override
     public String toString() {
       return switch (this) {
-        case REQUESTED -> "asked";
-        case BOOTSTRAP -> "founded";
+        case REQUESTED -> "requested";
+        case BOOTSTRAP -> "bootstrap";
         default -> name().toLowerCase(Locale.ROOT);
       };
     }

@@ -3,8 +3,8 @@ package io.quorate.command;
 /**
  * Structured details of an election, which supplement the textual description of its cause.
  *
- * @param kind the measured cause: process_gone, link_lost, pause, gc, disk_stall, asked
- *     (requested), founded (bootstrap), restarted or unknown; empty if not recorded
+ * @param kind the measured cause: process_exit, connection_lost, pause, gc, disk_stall, requested,
+ *     bootstrap, restarted or unknown; empty if not recorded
  * @param votes the number of voters known to have voted for the new leader, including the leader
  *     itself; 0 if unknown
  * @param inheritedEntries the number of entries in the new leader's log that it did not know to be

@@ -21,8 +21,8 @@ export const CATEGORIES = {
 };
 
 const BY_KIND = {
-  process_gone: (from) => `The process of ${from} exited`,
-  link_lost: (from) => `${from} was cut off from the other nodes`,
+  process_exit: (from) => `The process of ${from} exited`,
+  connection_lost: (from) => `${from} was cut off from the other nodes`,
   pause: (from) => `${from} froze and stopped responding`,
   gc: (from) => `Garbage collection paused ${from}`,
   disk_stall: (from) => `The disk of ${from} stalled`,
@@ -38,7 +38,7 @@ const BY_TRIGGER = {
   remove: (from) => `${from} was being removed`,
   demote: (from) => `${from} was being demoted`,
   witness: (from) => `The witness ${from} handed over leadership`,
-  differs: (from) => `The data on ${from} differed from the majority`,
+  data_mismatch: (from) => `The data on ${from} differed from the majority`,
   disk_full: (from) => `The disk of ${from} was full`,
   lost_quorum: (from) => `${from} lost contact with the majority`,
   timeout: (from) => `Heartbeats from ${from} stopped`,
@@ -68,7 +68,7 @@ export function categoryOf({ trigger, kind }) {
   if (["promotion", "restore"].includes(trigger)) return CATEGORIES.manual;
   // Records of older releases have no kind.
   const requested = kind
-    ? kind === "asked" && !["differs", "disk_full"].includes(trigger)
+    ? kind === "requested" && !["data_mismatch", "disk_full"].includes(trigger)
     : ["transfer", "step_down", "drain", "stop", "remove", "demote"].includes(trigger);
   return requested ? CATEGORIES.planned : CATEGORIES.unplanned;
 }
@@ -78,7 +78,7 @@ export function headline({ kind, trigger, from, to }) {
   const previous = from || "the previous leader";
   if (Object.hasOwn(BY_KIND, kind)) return BY_KIND[kind](previous);
   if (Object.hasOwn(BY_TRIGGER, trigger)) return BY_TRIGGER[trigger](previous, to);
-  return kind === "asked" ? `${previous} gave up leadership` : "The cause is unknown";
+  return kind === "requested" ? `${previous} gave up leadership` : "The cause is unknown";
 }
 
 /**

@@ -109,12 +109,12 @@ class ClusterCommandsTest {
     assertEquals(
         "[{\"time\":\"2025-06-15T15:06:40Z\",\"term\":3,\"from\":\"n3\",\"to\":\"n1\",\"trigger\":\"process_lost\",\"cause\":\"the"
             + " process of n3"
-            + " ended\",\"detected_ms\":12,\"elected_ms\":80,\"unavailable_ms\":95,\"kind\":\"process_gone\",\"votes\":2,\"inherited_entries\":4,\"unknown_entries\":-1,\"reported\":false}]\n",
+            + " ended\",\"detected_ms\":12,\"elected_ms\":80,\"unavailable_ms\":95,\"kind\":\"process_exit\",\"votes\":2,\"inherited_entries\":4,\"unknown_entries\":-1,\"reported\":false}]\n",
         runOk("election", "list", "-o", "json").out());
     var explained = runOk("election", "list", "--explain").out();
     assertTrue(explained.contains("n1 became leader, replacing n3"), explained);
     assertTrue(explained.contains("writes were unavailable for 95ms"), explained);
-    assertTrue(explained.contains("Measured: process_gone. "), explained);
+    assertTrue(explained.contains("Measured: process_exit. "), explained);
     assertTrue(explained.contains("elected after 80ms by 2 votes"), explained);
     assertTrue(explained.contains("inherited and committed 4 log entries"), explained);
     assertTrue(explained.contains("has not reported its unacknowledged entries"), explained);

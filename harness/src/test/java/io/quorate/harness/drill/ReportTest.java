@@ -43,7 +43,7 @@ class ReportTest {
     var election =
         election(
             NOON.plusMillis(1_250),
-            "process_gone",
+            "process_exit",
             "<it> is gone",
             new Election.Timing(
                 Optional.of(Duration.ofMillis(30)),

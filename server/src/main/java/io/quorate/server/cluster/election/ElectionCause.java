@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The explanation of a leader change, derived from what the nodes observed.
  *
- * @param trigger the event that started the election: bootstrap, timeout, process_gone, transfer,
- *     step_down, drain, stop, differs, remove, demote, witness, disk_full, disk_stalled, restart,
- *     lost_quorum, promotion or unknown
- * @param kind the category of the root cause: process_gone, link_lost, pause, gc, disk_stall,
- *     asked, founded, restarted or unknown
+ * @param trigger the event that started the election: bootstrap, timeout, process_exit, transfer,
+ *     step_down, drain, stop, data_mismatch, remove, demote, witness, disk_full, disk_stalled,
+ *     restart, lost_quorum, promotion or unknown
+ * @param kind the category of the root cause: process_exit, connection_lost, pause, gc, disk_stall,
+ *     requested, bootstrap, restarted or unknown
  * @param cause a one-sentence explanation for operators
  */
 record ElectionCause(String trigger, String kind, String cause) {
@@ -54,15 +54,15 @@ record ElectionCause(String trigger, String kind, String cause) {
   static ElectionCause newEpoch(long epoch, @Nullable EpochHistory history) {
     String suffix = ", starting epoch " + epoch;
     if (history != null && history.restored()) {
-      return new ElectionCause("restore", "asked", "restored from a backup" + suffix);
+      return new ElectionCause("restore", "requested", "restored from a backup" + suffix);
     }
     if (history != null && !history.before().isEmpty()) {
       String mode = describeMode(history.founding());
       if (!mode.equals(describeMode(history.before().getLast()))) {
-        return new ElectionCause("mode_change", "asked", "mode changed to " + mode + suffix);
+        return new ElectionCause("mode_change", "requested", "mode changed to " + mode + suffix);
       }
     }
-    return new ElectionCause("promotion", "asked", "promoted to primary" + suffix);
+    return new ElectionCause("promotion", "requested", "promoted to primary" + suffix);
   }
 
   private static String describeMode(ReplicaSet set) {
@@ -77,7 +77,7 @@ record ElectionCause(String trigger, String kind, String cause) {
     }
     if (context.former().leader().isEmpty()) {
       return context.first()
-          ? new ElectionCause("bootstrap", "founded", "the cluster was bootstrapped")
+          ? new ElectionCause("bootstrap", "bootstrap", "the cluster was bootstrapped")
           : new ElectionCause(
               "restart", "restarted", "the new leader had not seen any leader since it restarted");
     }
@@ -111,13 +111,13 @@ record ElectionCause(String trigger, String kind, String cause) {
             : "no heartbeat from %s for %d ms; ".formatted(name, context.silenceMs());
     String trigger = context.silenceMs() < 0 ? "unknown" : "timeout";
     return switch (verdict) {
-      case GONE ->
+      case EXITED ->
           new ElectionCause(
-              "process_gone",
-              "process_gone",
+              "process_exit",
+              "process_exit",
               "the process of %s exited: %s that its connections closed and new ones were refused"
                   .formatted(name, reportedBy));
-      case SILENT ->
+      case UNRESPONSIVE ->
           new ElectionCause(
               trigger,
               "pause",
@@ -128,7 +128,7 @@ record ElectionCause(String trigger, String kind, String cause) {
       case UNREACHABLE ->
           new ElectionCause(
               trigger,
-              "link_lost",
+              "connection_lost",
               heartbeatGap
                   + reportedBy
                   + " that it is unreachable, so its host or the network is down");
@@ -162,7 +162,7 @@ record ElectionCause(String trigger, String kind, String cause) {
           case "stop" -> formerName + " was stopped";
           case "remove" -> formerName + " is being removed" + requestedBy;
           case "demote" -> formerName + " is being demoted to learner" + requestedBy;
-          case "differs" ->
+          case "data_mismatch" ->
               "the data on " + formerName + " differs from the data on a majority of the nodes";
           case "witness" ->
               formerName
@@ -174,6 +174,8 @@ record ElectionCause(String trigger, String kind, String cause) {
         };
     String reelectedSuffix = intent.getNodeId().equals(self) ? ", but was then re-elected" : "";
     return new ElectionCause(
-        trigger, trigger.equals("disk_stalled") ? "disk_stall" : "asked", cause + reelectedSuffix);
+        trigger,
+        trigger.equals("disk_stalled") ? "disk_stall" : "requested",
+        cause + reelectedSuffix);
   }
 }

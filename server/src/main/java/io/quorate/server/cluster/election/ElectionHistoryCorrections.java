@@ -67,13 +67,13 @@ final class ElectionHistoryCorrections {
   /**
    * Returns the election record updated with the former leader's own explanation of why it lost
    * leadership. That explanation overrides the other voters' observations, except for a requested
-   * leader change. The cause {@code process_gone} is always replaced, because the former leader's
+   * leader change. The cause {@code process_exit} is always replaced, because the former leader's
    * process is evidently still running.
    */
   static RecordElection of(RecordElection election, FormerLeader leader) {
     ElectionDetails details = election.details();
-    boolean explains = !leader.getKind().isEmpty() && !details.kind().equals("asked");
-    boolean disproves = !explains && details.kind().equals("process_gone");
+    boolean explains = !leader.getKind().isEmpty() && !details.kind().equals("requested");
+    boolean disproves = !explains && details.kind().equals("process_exit");
     String diagnosis =
         explains
             ? leader.getCause() + ", as it reported itself"
@@ -92,7 +92,7 @@ final class ElectionHistoryCorrections {
         election.electedMs(),
         election.unavailableMs(),
         new ElectionDetails(
-            explains ? leader.getKind() : disproves ? "link_lost" : details.kind(),
+            explains ? leader.getKind() : disproves ? "connection_lost" : details.kind(),
             details.votes(),
             details.inheritedEntries(),
             leader.getUnknownEntries(),

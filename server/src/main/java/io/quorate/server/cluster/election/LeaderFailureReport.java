@@ -27,7 +27,10 @@ public record LeaderFailureReport(Map<String, ProbeResult> probeResults, int vot
    */
   ProbeResult verdict() {
     return Stream.of(
-            ProbeResult.GONE, ProbeResult.SILENT, ProbeResult.UNREACHABLE, ProbeResult.ALIVE)
+            ProbeResult.EXITED,
+            ProbeResult.UNRESPONSIVE,
+            ProbeResult.UNREACHABLE,
+            ProbeResult.ALIVE)
         .filter(probeResults::containsValue)
         .findFirst()
         .orElse(ProbeResult.UNKNOWN);

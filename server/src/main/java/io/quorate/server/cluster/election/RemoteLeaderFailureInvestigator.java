@@ -67,7 +67,7 @@ public record RemoteLeaderFailureInvestigator(
     }
     failover
         .exitObservers(former.leader(), former.term())
-        .forEach(observer -> probes.put(observer, ProbeResult.GONE));
+        .forEach(observer -> probes.put(observer, ProbeResult.EXITED));
     return new LeaderFailureReport(probes, votes);
   }
 

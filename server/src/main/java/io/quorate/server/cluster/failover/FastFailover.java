@@ -111,11 +111,11 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
   }
 
   /**
-   * Returns the state of a peer's process: {@code GONE} if this node recently saw it exit, and
+   * Returns the state of a peer's process: {@code EXITED} if this node recently saw it exit, and
    * otherwise the result of a new probe. Blocks for up to about 200 ms.
    */
   public ProbeResult processState(String peer) {
-    return suspicionLog.recentlySawExit(peer, System.nanoTime()) ? ProbeResult.GONE : probe(peer);
+    return suspicionLog.recentlySawExit(peer, System.nanoTime()) ? ProbeResult.EXITED : probe(peer);
   }
 
   /**
@@ -169,7 +169,7 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
   private void probeAsync(String peer) {
     probes.execute(
         () -> {
-          if (probe(peer) == ProbeResult.GONE) {
+          if (probe(peer) == ProbeResult.EXITED) {
             onProcessExit(peer);
           }
         });

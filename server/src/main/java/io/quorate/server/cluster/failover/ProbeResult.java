@@ -7,9 +7,9 @@ public enum ProbeResult {
   /** The other node's process is running and responded to the connection attempt. */
   ALIVE,
   /** The process has exited: the connection was refused, or a different process responded. */
-  GONE,
+  EXITED,
   /** The connection was accepted but no data arrived, so the process is paused or hung. */
-  SILENT,
+  UNRESPONSIVE,
   /**
    * The connection was neither accepted nor refused, so the host is down or there is no network
    * path to it.

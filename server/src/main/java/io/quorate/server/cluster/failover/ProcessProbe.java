@@ -48,7 +48,7 @@ final class ProcessProbe {
         result = of(new InetSocketAddress(ip, hostAndPort.getPort()));
         // If the connection was refused, try the host's next IP address, because the peer may
         // listen on only one of them.
-        if (result != ProbeResult.GONE) {
+        if (result != ProbeResult.EXITED) {
           return result;
         }
       }
@@ -71,12 +71,12 @@ final class ProcessProbe {
         }
       } catch (ConnectException e) {
         return String.valueOf(e.getMessage()).contains("refused")
-            ? ProbeResult.GONE
+            ? ProbeResult.EXITED
             : ProbeResult.UNREACHABLE;
       } catch (NoRouteToHostException e) {
         return ProbeResult.UNREACHABLE;
       } catch (SocketTimeoutException e) {
-        return connected ? ProbeResult.SILENT : ProbeResult.UNREACHABLE;
+        return connected ? ProbeResult.UNRESPONSIVE : ProbeResult.UNREACHABLE;
       } catch (IOException e) {
         LOG.debug("{} accepted the connection and then dropped it: {}", address, e.toString());
       }

@@ -3,7 +3,7 @@ package io.quorate.server.cluster.stall;
 /**
  * A temporary failure that this node detected in itself, such as a process pause or a stalled disk.
  *
- * @param kind the category: disk_stall, pause, gc or link_lost
+ * @param kind the category: disk_stall, pause, gc or connection_lost
  * @param cause a description for operators that is appended to the node's name, such as "was paused
  *     for 900 ms"
  */

@@ -38,7 +38,7 @@ public record StallDiagnosis(PauseMonitor pauses, DiskStallHistory stalls) {
         ? Optional.empty()
         : Optional.of(
             new Stall(
-                "link_lost",
+                "connection_lost",
                 "kept running but had no contact with a majority of the voters for %d ms"
                     .formatted(ms(noQuorumNanos))));
   }

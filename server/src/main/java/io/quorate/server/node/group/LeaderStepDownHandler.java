@@ -75,7 +75,8 @@ final class LeaderStepDownHandler implements StepDownAnnouncer {
    * leader, it transfers leadership first, and returns false without halting if the transfer fails.
    */
   boolean haltForWrongData(String reason) {
-    if (!transfer.tryStepDown("differs", core.config.get(ElectionSettings.TRANSFER_TIMEOUT))) {
+    if (!transfer.tryStepDown(
+        "data_mismatch", core.config.get(ElectionSettings.TRANSFER_TIMEOUT))) {
       return false;
     }
     core.halt(reason);

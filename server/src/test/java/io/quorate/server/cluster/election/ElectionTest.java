@@ -109,10 +109,10 @@ class ElectionTest {
 
   @Test
   void recordsAProcessExitReportedByAnyVoter() {
-    setProbeResults(this, ProbeResult.UNREACHABLE, ProbeResult.GONE);
+    setProbeResults(this, ProbeResult.UNREACHABLE, ProbeResult.EXITED);
     RecordElection record = recordOf(6);
-    assertEquals("process_gone", record.trigger());
-    assertEquals("process_gone", record.details().kind());
+    assertEquals("process_exit", record.trigger());
+    assertEquals("process_exit", record.details().kind());
     assertEquals(
         "the process of a exited: 1 of 3 voters reported that its connections closed and new ones"
             + " were refused",
@@ -121,7 +121,7 @@ class ElectionTest {
 
   @Test
   void recordsAPauseIfTheProcessAcceptsConnectionsWithoutResponding() {
-    setProbeResults(this, ProbeResult.SILENT, ProbeResult.SILENT);
+    setProbeResults(this, ProbeResult.UNRESPONSIVE, ProbeResult.UNRESPONSIVE);
     RecordElection record = recordOf(6);
     assertEquals("timeout", record.trigger());
     assertEquals("pause", record.details().kind());
@@ -135,7 +135,7 @@ class ElectionTest {
     setProbeResults(this, ProbeResult.UNREACHABLE, ProbeResult.UNREACHABLE);
     RecordElection record = recordOf(6);
     assertEquals("timeout", record.trigger());
-    assertEquals("link_lost", record.details().kind());
+    assertEquals("connection_lost", record.details().kind());
   }
 
   @Test
@@ -155,11 +155,11 @@ class ElectionTest {
                   signals.leaderBefore(6),
                   Optional.of(intent("a", 5, trigger)),
                   -1,
-                  new LeaderFailureReport(Map.of("b", ProbeResult.GONE), 2),
+                  new LeaderFailureReport(Map.of("b", ProbeResult.EXITED), 2),
                   Optional.empty(),
                   raft.membership()));
       assertEquals(trigger, cause.trigger());
-      assertEquals("asked", cause.kind());
+      assertEquals("requested", cause.kind());
       assertTrue(cause.cause().startsWith("a "), cause.cause());
       if (!trigger.equals("stop")) {
         assertTrue(cause.cause().contains("requested by alice"), cause.cause());
@@ -214,16 +214,16 @@ class ElectionTest {
     signals.withLeader(6, "c").withLeader(7, "a");
     registry.with(
         new RecordElection(1, 7, "c", "a", "transfer", "", -1, -1, -1, ElectionDetails.NONE));
-    setProbeResults(this, ProbeResult.GONE, ProbeResult.GONE);
-    assertEquals("process_gone", recordOf(8).trigger());
+    setProbeResults(this, ProbeResult.EXITED, ProbeResult.EXITED);
+    assertEquals("process_exit", recordOf(8).trigger());
   }
 
   @Test
   void ignoresAWithdrawnAnnouncement() {
     intents.add(intent("a", 5, "transfer"));
     intents.add(intent("a", 5, ""));
-    setProbeResults(this, ProbeResult.GONE, ProbeResult.GONE);
-    assertEquals("process_gone", recordOf(6).trigger());
+    setProbeResults(this, ProbeResult.EXITED, ProbeResult.EXITED);
+    assertEquals("process_exit", recordOf(6).trigger());
   }
 
   @Test
@@ -255,7 +255,7 @@ class ElectionTest {
     raft.lead(1);
     RecordElection record = fresh.elections(1).getFirst();
     assertEquals("bootstrap", record.trigger());
-    assertEquals("founded", record.details().kind());
+    assertEquals("bootstrap", record.details().kind());
     assertEquals(
         List.of(-1L, -1L, -1L),
         List.of(record.detectedMs(), record.electedMs(), record.unavailableMs()));
@@ -292,10 +292,10 @@ class ElectionTest {
   void recordsAPredecessorThatFailedBeforeItWasReady() {
     signals.withLeader(6, "c");
     intents.add(intent("a", 5, "transfer"));
-    setProbeResults(this, ProbeResult.GONE, ProbeResult.GONE);
+    setProbeResults(this, ProbeResult.EXITED, ProbeResult.EXITED);
     RecordElection own = recordOf(8);
     assertEquals("c", own.from());
-    assertEquals("process_gone", own.trigger());
+    assertEquals("process_exit", own.trigger());
     await().until(() -> registry.elections(10).size() == 3);
     List<RecordElection> all = registry.elections(10);
     assertEquals(List.of(8L, 6L, 5L), all.stream().map(RecordElection::term).toList());
@@ -320,7 +320,7 @@ class ElectionTest {
             (former, term) -> {
               signals.withLeader(6, "c");
               return new LeaderFailureReport(
-                  former.leader().equals("c") ? Map.of("a", ProbeResult.GONE) : Map.of(), 2);
+                  former.leader().equals("c") ? Map.of("a", ProbeResult.EXITED) : Map.of(), 2);
             },
             InstantSource.fixed(Instant.ofEpochMilli(7777)),
             Thread::startVirtualThread);
@@ -329,7 +329,7 @@ class ElectionTest {
     await().until(() -> registry.elections(10).size() == 3);
     RecordElection own = registry.elections(1).getFirst();
     assertEquals("c", own.from());
-    assertEquals("process_gone", own.trigger());
+    assertEquals("process_exit", own.trigger());
   }
 
   @Test
@@ -427,7 +427,7 @@ class ElectionTest {
         List.of("stop", "transfer", "unknown", "bootstrap"),
         listed.stream().map(Election::getTrigger).toList());
     assertEquals(7777, listed.getFirst().getTimeMs());
-    assertEquals("asked", listed.getFirst().getKind());
+    assertEquals("requested", listed.getFirst().getKind());
     assertEquals(-1, listed.getFirst().getUnknownEntries());
     assertEquals(1, recorder.elections(1).getElectionsCount());
   }
@@ -492,7 +492,7 @@ class ElectionTest {
 
   @Test
   void reportFromTheFormerLeaderDisprovesAProcessExit() {
-    setProbeResults(this, ProbeResult.GONE, ProbeResult.GONE);
+    setProbeResults(this, ProbeResult.EXITED, ProbeResult.EXITED);
     RecordElection before = recordOf(6);
     recorder().amend(former("a", 5, "")).join();
     RecordElection amended = registry.elections(1).getFirst();
@@ -502,8 +502,8 @@ class ElectionTest {
             + before.cause()
             + ")",
         amended.cause());
-    assertEquals("process_gone", amended.trigger());
-    assertEquals(new ElectionDetails("link_lost", 2, 4, 3, true), amended.details());
+    assertEquals("process_exit", amended.trigger());
+    assertEquals(new ElectionDetails("connection_lost", 2, 4, 3, true), amended.details());
   }
 
   @Test
@@ -538,7 +538,7 @@ class ElectionTest {
     recorder().amend(former("a", 5, "pause")).join();
     RecordElection amended = registry.elections(1).getFirst();
     assertEquals(before.cause(), amended.cause());
-    assertEquals("asked", amended.details().kind());
+    assertEquals("requested", amended.details().kind());
     assertEquals(3, amended.details().unknownEntries());
   }
 

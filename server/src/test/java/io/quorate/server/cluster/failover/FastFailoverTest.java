@@ -183,7 +183,7 @@ class FastFailoverTest {
                       Set.of("n2", "n3"),
                       observer.failover.exitObservers("n1", TERM),
                       observer.group.self()));
-      assertEquals(ProbeResult.GONE, observer.failover.processState("n1"));
+      assertEquals(ProbeResult.EXITED, observer.failover.processState("n1"));
     }
     assertEquals(Set.of(), best.failover.exitObservers("n1", TERM - 1));
   }
@@ -247,7 +247,7 @@ class FastFailoverTest {
       Node one = node("n2", 19, toLeader);
       awaitConnections(leader, one);
       toLeader.target("localhost:" + pausedServer.getLocalPort());
-      assertEquals(ProbeResult.SILENT, one.failover.processState("n1"));
+      assertEquals(ProbeResult.UNRESPONSIVE, one.failover.processState("n1"));
       assertEquals(ProbeResult.UNKNOWN, one.failover.processState("n9"));
     }
   }

@@ -25,7 +25,7 @@ class ProcessProbeTest {
         node.listen();
         SecurityLog.await().until(() -> ProcessProbe.of(files.address()) == ProbeResult.ALIVE);
       }
-      SecurityLog.await().until(() -> ProcessProbe.of(files.address()) == ProbeResult.GONE);
+      SecurityLog.await().until(() -> ProcessProbe.of(files.address()) == ProbeResult.EXITED);
       assertEquals(List.of(), log.containing("refused"));
     }
   }
@@ -33,7 +33,7 @@ class ProcessProbeTest {
   @Test
   void reportsAPortThatNeverRespondsAsSilent() throws Exception {
     try (var frozen = new ServerSocket(0)) {
-      assertEquals(ProbeResult.SILENT, ProcessProbe.of("127.0.0.1:" + frozen.getLocalPort()));
+      assertEquals(ProbeResult.UNRESPONSIVE, ProcessProbe.of("127.0.0.1:" + frozen.getLocalPort()));
     }
   }
 }

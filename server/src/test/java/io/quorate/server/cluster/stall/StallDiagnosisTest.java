@@ -58,7 +58,7 @@ class StallDiagnosisTest {
     assertEquals(
         Optional.of(
             new Stall(
-                "link_lost",
+                "connection_lost",
                 "kept running but had no contact with a majority of the voters for 4880 ms")),
         between(0, 5100, 100));
   }
