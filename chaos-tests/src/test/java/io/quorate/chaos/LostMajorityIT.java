@@ -145,7 +145,7 @@ class LostMajorityIT {
         List.of(
             "KEY LOST NOW REPLAY",
             "new lost (absent) yes",
-            "taken lost newer no: written since",
+            "taken lost newer no: superseded",
             "gone (absent) old yes"),
         quorate("rollback", "show")
             .expect(0)

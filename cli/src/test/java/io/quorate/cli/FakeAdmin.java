@@ -405,7 +405,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
     respond(
         reply,
         ScrubReport.newBuilder()
-            .setResult("differ")
+            .setResult("mismatch")
             .setIndex(7)
             .setKeys(3)
             .addDifferences(difference)

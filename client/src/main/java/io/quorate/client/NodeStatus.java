@@ -138,7 +138,7 @@ public record NodeStatus(
     /** The node operates normally. */
     RUNNING,
     /** The node responds to status requests, but the leader cannot reach it. */
-    CUT_OFF,
+    ISOLATED,
     /** The node is receiving a snapshot, which is a full copy of another node's data. */
     SYNCING,
     /** The node's replication lag exceeds the configured threshold. */

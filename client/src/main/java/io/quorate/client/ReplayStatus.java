@@ -19,7 +19,7 @@ public enum ReplayStatus {
    * The record is skipped because the key or document was written or deleted after the rollback, or
    * its collection was dropped.
    */
-  WRITTEN_SINCE,
+  SUPERSEDED,
   /**
    * The rolled-back write is not reapplied, because it was never committed. It was discarded by a
    * promotion that preserved all acknowledged writes.

@@ -19,7 +19,7 @@ public sealed interface RolledBackRecord permits RolledBackKey, RolledBackDocume
 
   /** {@return whether the record has been written or deleted since it was rolled back} */
   default boolean conflict() {
-    return status() == ReplayStatus.WRITTEN_SINCE;
+    return status() == ReplayStatus.SUPERSEDED;
   }
 
   /** {@return whether the cluster's current value equals the rolled-back value} */

@@ -40,7 +40,7 @@ public record ScrubReport(
     /** The nodes have identical data. */
     MATCH,
     /** At least one difference was found. */
-    DIFFER,
+    MISMATCH,
     /** No difference was found, but some data was not compared. */
     NOT_CHECKED
   }

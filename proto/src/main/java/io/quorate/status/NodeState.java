@@ -14,7 +14,7 @@ public enum NodeState {
   RECOVERING,
   UNCONFIRMED,
   RUNNING,
-  CUT_OFF,
+  ISOLATED,
   SYNCING,
   LAGGING,
   DRAINING,

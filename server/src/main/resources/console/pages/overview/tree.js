@@ -6,7 +6,7 @@ import { formatDuration, plural } from "../../lib/format.js";
 /** The last status that each member reported. An unreachable one has no region or role. */
 const lastReported = new Map();
 
-const DISCONNECTED = ["unreachable", "cut_off", "disconnected", "diverged", "halted", "stopped"];
+const DISCONNECTED = ["unreachable", "isolated", "disconnected", "diverged", "halted", "stopped"];
 
 /**
  * Returns the rows of the tree in depth-first order. Each has `key`, `name`, `role`, `state`,

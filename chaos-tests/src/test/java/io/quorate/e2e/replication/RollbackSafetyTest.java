@@ -2,9 +2,9 @@ package io.quorate.e2e.replication;
 
 import static io.quorate.client.ReplayStatus.FAILED;
 import static io.quorate.client.ReplayStatus.SETTLED;
+import static io.quorate.client.ReplayStatus.SUPERSEDED;
 import static io.quorate.client.ReplayStatus.UNCOMMITTED;
 import static io.quorate.client.ReplayStatus.UNVERIFIED;
-import static io.quorate.client.ReplayStatus.WRITTEN_SINCE;
 import static io.quorate.e2e.ReplicatedNodes.soon;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -252,12 +252,12 @@ class RollbackSafetyTest {
       after.collection("c").upsert(filler);
     }
 
-    assertEquals(List.of(UNVERIFIED, WRITTEN_SINCE), statuses(replayAll(after)));
+    assertEquals(List.of(UNVERIFIED, SUPERSEDED), statuses(replayAll(after)));
     assertEquals(Map.of("rewritten", "newer"), keys(after));
 
     var rollback = after.replication().rollbacks().getFirst();
     assertEquals(
-        List.of(WRITTEN_SINCE), statuses(after.replication().replayIncludingUnverified(rollback)));
+        List.of(SUPERSEDED), statuses(after.replication().replayIncludingUnverified(rollback)));
     assertEquals(Map.of("deleted", "lost", "rewritten", "newer"), keys(after));
   }
 

@@ -183,7 +183,7 @@ abstract class RollbackSubcommand extends ClientCommand {
     return switch (record.status()) {
       case READY, NOT_NEEDED -> "";
       case SETTLED -> "operation was retried or resolved";
-      case WRITTEN_SINCE -> "written since";
+      case SUPERSEDED -> "superseded";
       case UNCOMMITTED -> "never committed";
       case LEASED -> "had a lease";
       case NO_COLLECTION -> "collection does not exist";

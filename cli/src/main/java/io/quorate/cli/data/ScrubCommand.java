@@ -53,7 +53,7 @@ public final class ScrubCommand extends ClientCommand {
     else print(scrub);
     return switch (scrub.result()) {
       case MATCH, RUNNING -> ExitCode.OK;
-      case DIFFER -> ExitCode.FAILED;
+      case MISMATCH -> ExitCode.FAILED;
       case NONE, NOT_CHECKED -> ExitCode.UNKNOWN;
     };
   }

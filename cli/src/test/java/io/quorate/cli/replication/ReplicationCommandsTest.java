@@ -58,7 +58,7 @@ class ReplicationCommandsTest {
     assertTrue(result.out().contains("n2 answers, but n1 cannot reach it"), result::toString);
     var status = JsonDocument.of(cluster.run("status", "-o", "json").out());
     assertEquals("n1", status.get("leader"));
-    assertEquals("cut_off", status.get("nodes.1.state"));
+    assertEquals("isolated", status.get("nodes.1.state"));
   }
 
   @Test

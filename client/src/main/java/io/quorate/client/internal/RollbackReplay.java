@@ -417,7 +417,7 @@ final class RollbackReplay {
       return ReplayStatus.SETTLED;
     }
     if (conflicts.isSuperseded(record) || (hasGap && revision > commonRevision)) {
-      return ReplayStatus.WRITTEN_SINCE;
+      return ReplayStatus.SUPERSEDED;
     }
     if (record.getOrigin().getUncommitted()) {
       return ReplayStatus.UNCOMMITTED;

@@ -197,7 +197,7 @@ record StatusCollector(UnaryRpcClient unary, Duration timeout) {
         .clearLagBytes()
         .mergeFrom(listed)
         .setRole(own.getRole())
-        .setState(own.getState().equals("running") ? "cut_off" : own.getState())
+        .setState(own.getState().equals("running") ? "isolated" : own.getState())
         .setReason(own.getReason())
         .build();
   }

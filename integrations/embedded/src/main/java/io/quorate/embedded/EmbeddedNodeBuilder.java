@@ -238,7 +238,7 @@ public final class EmbeddedNodeBuilder {
         throw new StartupException(node.retiredReason().orElse(status.getReason()));
       }
       if (NodeState.of(status) == NodeState.UNCONFIRMED
-          || (NodeState.of(status) == NodeState.CUT_OFF
+          || (NodeState.of(status) == NodeState.ISOLATED
               && status.getMirror().getAppliedIndex() > 0)) {
         break;
       }

@@ -193,7 +193,7 @@ final class MirrorStatusReporter implements NodeHealth, TopologySource {
     return switch (mirror.getState()) {
       case STARTING -> NodeState.STARTING;
       case MirrorReports.SYNCING, DIVERGED -> NodeState.SYNCING;
-      case DISCONNECTED -> NodeState.CUT_OFF;
+      case DISCONNECTED -> NodeState.ISOLATED;
       case MirrorReports.DISK_FULL -> NodeState.DISK_FULL;
       case MirrorReports.HALTED -> NodeState.HALTED;
       default -> mirror.getServesReads() ? NodeState.RUNNING : NodeState.LAGGING;

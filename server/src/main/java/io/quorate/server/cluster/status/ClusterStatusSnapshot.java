@@ -488,9 +488,9 @@ record ClusterStatusSnapshot(
           .forEach(pending -> status.setReason(pending.getReason()));
     }
     if (NodeState.of(status) == NodeState.RUNNING) {
-      Optional<String> cutOffReason = unresponsiveReason(peer.id());
-      if (cutOffReason.isPresent()) {
-        status.setState(NodeState.CUT_OFF.label()).setReason(cutOffReason.get());
+      Optional<String> isolationReason = unresponsiveReason(peer.id());
+      if (isolationReason.isPresent()) {
+        status.setState(NodeState.ISOLATED.label()).setReason(isolationReason.get());
       } else if (ReplicaState.of(status.getReplicaState()) == ReplicaState.LAGGING) {
         status.setState(NodeState.LAGGING.label());
       }

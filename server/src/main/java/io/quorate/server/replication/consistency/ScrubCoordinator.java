@@ -145,7 +145,7 @@ public final class ScrubCoordinator implements AutoCloseable {
       requestedIds = null;
       progress = null;
     }
-    if (result.getResult().equals("differ")) {
+    if (result.getResult().equals("mismatch")) {
       LOG.warn(
           "scrub found that data differs between nodes at log index {}: {}",
           result.getIndex(),

@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class StateComparison {
   private static final String MATCH = "match";
-  private static final String DIFFER = "differ";
+  private static final String MISMATCH = "mismatch";
   private static final String NOT_CHECKED = "not_checked";
 
   /**
@@ -376,7 +376,7 @@ final class StateComparison {
         .forEach(report::addNodes);
     List<String> results = report.getNodesList().stream().map(ScrubbedNode::getResult).toList();
     report.setResult(
-        Stream.of(DIFFER, NOT_CHECKED).filter(results::contains).findFirst().orElse(MATCH));
+        Stream.of(MISMATCH, NOT_CHECKED).filter(results::contains).findFirst().orElse(MATCH));
     canHalt = canHalt(requested);
     for (String id :
         requested.stream().sorted(Comparator.comparing((String id) -> id.equals(self))).toList()) {
@@ -419,16 +419,16 @@ final class StateComparison {
   private ScrubbedNode.Builder evaluate(String id) {
     ScrubbedNode.Builder node = ScrubbedNode.newBuilder().setId(membership.nameOf(id));
     if (damaged.containsKey(id)) {
-      return node.setResult(DIFFER).setReason(damaged.get(id));
+      return node.setResult(MISMATCH).setReason(damaged.get(id));
     }
     if (wrong.containsKey(id)) {
-      return node.setResult(DIFFER).setReason("differs from the majority: " + wrong.get(id));
+      return node.setResult(MISMATCH).setReason("differs from the majority: " + wrong.get(id));
     }
     if (unchecked.containsKey(id)) {
       return node.setResult(NOT_CHECKED).setReason(unchecked.get(id));
     }
     if (disputed.records() > 0) {
-      return node.setResult(DIFFER).setReason("no majority agrees on: " + disputed);
+      return node.setResult(MISMATCH).setReason("no majority agrees on: " + disputed);
     }
     return compared.size() < 2
         ? node.setResult(NOT_CHECKED).setReason("there is no other node to compare it with")

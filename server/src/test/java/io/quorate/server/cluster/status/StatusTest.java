@@ -225,7 +225,7 @@ class StatusTest {
   void memberCutOffFromTheLeaderDoesNotCount() {
     setLastResponseAges(40, 34_000);
     assertEquals(0, status().getFailureTolerance());
-    assertEquals("cut_off", of("c").getState());
+    assertEquals("isolated", of("c").getState());
     assertEquals("leader a has received no response from it for 34000 ms", of("c").getReason());
     assertEquals("running", of("b").getState());
     assertFalse(okToStop("a").getOk());

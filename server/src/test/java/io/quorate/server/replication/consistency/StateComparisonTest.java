@@ -194,7 +194,7 @@ class StateComparisonTest {
 
     ScrubReport report = compare();
     assertEquals(
-        List.of("match", "match", "differ"),
+        List.of("match", "match", "mismatch"),
         report.getNodesList().stream().map(node -> node.getResult()).toList());
     assertTrue(member("c").wrong.contains("header index"), member("c").wrong);
   }
@@ -213,7 +213,7 @@ class StateComparisonTest {
     applyTo("c", documents(ada.toBuilder().setVector(0, 2).build()));
 
     ScrubReport report = compare();
-    assertEquals("differ", report.getResult());
+    assertEquals("mismatch", report.getResult());
     assertEquals(
         List.of("key-00005 b", "key-02000x b", "key-02999 b"),
         report.getDifferencesList().stream()
@@ -253,7 +253,7 @@ class StateComparisonTest {
     start("a", "b");
     applyTo("b", put("key-00005", "wrong"));
     ScrubReport report = compare();
-    assertEquals("differ", report.getResult());
+    assertEquals("mismatch", report.getResult());
     assertEquals("a | b", report.getDifferences(0).getGroups());
     assertEquals(0, report.getDifferences(0).getDivergentCount());
     assertTrue(members.values().stream().allMatch(member -> member.wrong.isEmpty()));
@@ -285,11 +285,11 @@ class StateComparisonTest {
   void aDamagedNodeHaltsOnlyIfItsVoteIsNotNeeded() throws InterruptedException {
     start("a", "b");
     damaged = "b";
-    assertEquals("differ", compare(Set.of("a", "b"), Set.of("a", "b", "w")).getResult());
+    assertEquals("mismatch", compare(Set.of("a", "b"), Set.of("a", "b", "w")).getResult());
     assertEquals("", member("b").wrong);
     assertTrue(dispute.contains("the data of b is wrong"), dispute);
     start("w");
-    assertEquals("differ", compare(Set.of("a", "b"), Set.of("a", "b", "w")).getResult());
+    assertEquals("mismatch", compare(Set.of("a", "b"), Set.of("a", "b", "w")).getResult());
     assertEquals("injected", member("b").wrong);
   }
 
