@@ -182,7 +182,7 @@ class DocumentsIT {
                       .withTextFields("text"));
               fill(documents, TestSeed.random("documents"));
               for (var node : cluster.nodes()) {
-                for (var kind : List.of("vectors", "words")) {
+                for (var kind : List.of("vectors", "text")) {
                   Await.until(
                       node + " has committed its index in directory " + kind,
                       Cluster.TIMEOUT,
@@ -202,7 +202,7 @@ class DocumentsIT {
               wiped.wipe();
               wiped.start();
               cluster.awaitAllServing();
-              for (var kind : List.of("vectors", "words")) {
+              for (var kind : List.of("vectors", "text")) {
                 Await.until(
                     wiped + " has received the index for " + kind,
                     Cluster.TIMEOUT,

@@ -31,10 +31,10 @@ public record CollectionInfo(
   /**
    * Reports the progress of a search index on one node. Immutable.
    *
-   * @param content the kind of index: {@code "vectors"}, or {@code "words"} for the full-text index
+   * @param kind the kind of index: {@code "vectors"}, or {@code "text"} for the full-text index
    * @param documents the number of documents indexed so far
    * @param remaining the estimated time until all documents are indexed; zero if unknown or if the
    *     index is complete
    */
-  public record IndexProgress(String content, long documents, Duration remaining) {}
+  public record IndexProgress(String kind, long documents, Duration remaining) {}
 }

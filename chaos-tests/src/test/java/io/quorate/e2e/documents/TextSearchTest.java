@@ -66,7 +66,7 @@ class TextSearchTest {
 
   private boolean isIndexed() throws IOException {
     try (var files =
-        Files.find(dataDir, 9, (file, attributes) -> file.toString().contains("/words/"))) {
+        Files.find(dataDir, 9, (file, attributes) -> file.toString().contains("/text/"))) {
       return files.anyMatch(file -> file.getFileName().toString().startsWith("_"));
     }
   }

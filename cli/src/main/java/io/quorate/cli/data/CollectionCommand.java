@@ -276,7 +276,7 @@ public final class CollectionCommand extends CommandGroup {
         output.line(
             "%s: %s indexed on the responding node%s"
                 .formatted(
-                    index.content(),
+                    index.kind(),
                     PluralFormatter.of(index.documents(), "document"),
                     index.remaining().isZero()
                         ? ""

@@ -438,7 +438,7 @@ public final class DocCommand extends CommandGroup {
 
     @Option(
         names = "--text",
-        paramLabel = "WORDS",
+        paramLabel = "QUERY",
         description = "Terms and quoted \"phrases\" to search for in the collection's text fields.")
     private String text = "";
 

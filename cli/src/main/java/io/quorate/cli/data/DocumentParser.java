@@ -132,7 +132,7 @@ final class DocumentParser {
                 .map(
                     index ->
                         Json.fields()
-                            .add("content", index.content())
+                            .add("kind", index.kind())
                             .add("documents", index.documents())
                             .add("remaining_ms", index.remaining().toMillis()))
                 .toList());

@@ -96,7 +96,7 @@ final class DocumentCodec {
             .map(
                 index ->
                     new CollectionInfo.IndexProgress(
-                        index.getContent(),
+                        index.getKind(),
                         index.getDocuments(),
                         Duration.ofMillis(index.getRemainingMs())))
             .toList(),

@@ -11,7 +11,7 @@
  * mirror/
  *   mirror.json         the cluster ID, fallback addresses and last confirmation
  *   log/                recent log entries
- *   state/, vectors/, words/, auth-policy, transfer/    as in a member's group directory
+ *   state/, vectors/, text/, auth-policy, transfer/    as in a member's group directory
  * </pre>
  */
 @NullMarked

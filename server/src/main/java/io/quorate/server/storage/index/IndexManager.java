@@ -151,8 +151,8 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     this.diskIsFull = diskIsFull;
     this.onCorruption = onCorruption;
     this.opened = new CountDownLatch(Files.isDirectory(directory) ? 1 : 0);
-    this.worker = executor("quorate-" + kind.name + "-work");
-    this.boostedWorker = executor("quorate-" + kind.name + "-hurry");
+    this.worker = executor("quorate-" + kind.name + "-indexer");
+    this.boostedWorker = executor("quorate-" + kind.name + "-urgent");
     this.poller = new PeriodicTask("quorate-" + kind.name, POLL_INTERVAL, this::poll);
   }
 
@@ -203,7 +203,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
         .map(
             each ->
                 IndexProgress.newBuilder()
-                    .setContent(kind.name)
+                    .setKind(kind.name)
                     .setDocuments(each.progress().documents())
                     .setRemainingMs(each.progress().remaining().toMillis())
                     .build());

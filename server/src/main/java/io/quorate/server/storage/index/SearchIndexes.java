@@ -41,7 +41,7 @@ public final class SearchIndexes implements AutoCloseable {
   private static final int MIN_TEXT_DOCUMENTS = 1;
 
   private final IndexManager<DistinctVectors, VectorIndex> vectors;
-  private final IndexManager<TextFields, TextIndex> words;
+  private final IndexManager<TextFields, TextIndex> text;
 
   /**
    * Starts maintaining the vector and full-text indexes for the documents of a Raft group.
@@ -63,10 +63,10 @@ public final class SearchIndexes implements AutoCloseable {
             state,
             diskIsFull,
             onCorruption);
-    this.words =
+    this.text =
         new IndexManager<>(
             new IndexManager.Kind<>(
-                "words", TextFields.class, MIN_TEXT_DOCUMENTS, false, TextIndex::new),
+                "text", TextFields.class, MIN_TEXT_DOCUMENTS, false, TextIndex::new),
             directory,
             state,
             diskIsFull,
@@ -100,7 +100,7 @@ public final class SearchIndexes implements AutoCloseable {
 
       @Override
       public @Nullable TextSnapshot textIndex(long collection, long changes) {
-        TextIndex index = words.get(collection);
+        TextIndex index = text.get(collection);
         return index == null ? null : index.searcher(generation, changes);
       }
 
@@ -111,7 +111,7 @@ public final class SearchIndexes implements AutoCloseable {
 
       @Override
       public List<IndexProgress> progress(long collection) {
-        return Stream.of(vectors, words).flatMap(manager -> manager.progress(collection)).toList();
+        return Stream.of(vectors, text).flatMap(manager -> manager.progress(collection)).toList();
       }
     };
   }
@@ -123,7 +123,7 @@ public final class SearchIndexes implements AutoCloseable {
    * @return the links of each index that is currently available
    */
   public List<List<Path>> link(Path target) {
-    return Stream.of(vectors, words).flatMap(manager -> manager.link(target).stream()).toList();
+    return Stream.of(vectors, text).flatMap(manager -> manager.link(target).stream()).toList();
   }
 
   /** Returns whether a file received in a full sync is an index file created by {@link #link}. */
@@ -152,6 +152,6 @@ public final class SearchIndexes implements AutoCloseable {
   @Override
   public void close() {
     vectors.close();
-    words.close();
+    text.close();
   }
 }

@@ -193,7 +193,7 @@ class AnalyzerVersionsTest {
           .getCollectionsList()
           .stream()
           .flatMap(collection -> collection.getIndexingList().stream())
-          .filter(index -> index.getContent().equals("words"))
+          .filter(index -> index.getKind().equals("text"))
           .mapToLong(index -> index.getDocuments())
           .sum();
     }
