@@ -213,7 +213,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
             .setReason(writable ? "" : "no leader: 2 of 3 voters do not answer");
     if (appointedPrimary)
       status.setMode("primary-replica").getReplicationBuilder().setMode("async");
-    if (unknownRisk) status.getAtRiskBuilder().setAgeMs(-1);
+    if (unknownRisk) status.getUnreplicatedBuilder().setAgeMs(-1);
     for (var i = 0; i < 3; i++) {
       var name = "n" + (i + 1);
       status.addNodes(
@@ -280,7 +280,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
             .setLeader(next)
             .setPrevious(previous)
             .setTerm(term)
-            .setTookMs(42)
+            .setDurationMs(42)
             .build());
   }
 
@@ -297,7 +297,12 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
             .setNode("n4")
             .addVoters("n1")
             .addLearners("n4")
-            .setMessage(request.getAs() + " at " + request.getAddress() + " by " + request.getBy())
+            .setMessage(
+                request.getRole()
+                    + " at "
+                    + request.getAddress()
+                    + " by "
+                    + request.getRequestedBy())
             .build());
   }
 
@@ -316,7 +321,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
     drainTimeoutMs = request.getTimeoutMs();
     if (ignoresDrains) return;
     drained = request.getUndo() ? "" : request.getNode();
-    var message = (request.getUndo() ? "undrained by " : "drained by ") + request.getBy();
+    var message = (request.getUndo() ? "undrained by " : "drained by ") + request.getRequestedBy();
     respond(reply, MembershipReply.newBuilder().setMessage(message).build());
   }
 

@@ -8,6 +8,6 @@ import java.time.Duration;
  * @param leader the name of the new leader
  * @param previous the name of the previous leader
  * @param term the Raft term of the new leader
- * @param took the duration of the transfer
+ * @param duration the duration of the transfer
  */
-public record LeaderChange(String leader, String previous, long term, Duration took) {}
+public record LeaderChange(String leader, String previous, long term, Duration duration) {}

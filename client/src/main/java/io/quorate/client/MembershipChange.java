@@ -9,7 +9,7 @@ import java.util.List;
  * @param node the name of the affected node
  * @param voters the names of the voters after the change
  * @param learners the names of the learners after the change
- * @param took the duration of the change
+ * @param duration the duration of the change
  * @param message a human-readable summary
  */
 public record MembershipChange(

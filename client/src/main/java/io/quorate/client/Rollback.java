@@ -11,7 +11,7 @@ import java.time.Instant;
  * @param node the name of the node that has the rollback
  * @param address the {@code host:port} of that node
  * @param epoch the epoch in which the writes were made
- * @param continuedIn the epoch in which the cluster continued without the writes
+ * @param newEpoch the epoch in which the cluster continued without the writes
  * @param index the last log index at which the node's old log and the cluster's log agree
  * @param written the time at which the node saved the rollback
  * @param operations the number of rolled-back client operations
@@ -28,7 +28,7 @@ public record Rollback(
     String node,
     String address,
     long epoch,
-    long continuedIn,
+    long newEpoch,
     long index,
     Instant written,
     long operations,

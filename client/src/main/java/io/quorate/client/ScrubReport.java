@@ -12,7 +12,7 @@ import java.util.List;
  * @param records the number of records of all kinds compared so far
  * @param keys the number of keys among those records
  * @param bytes the size of those records, in bytes
- * @param took the duration of the scrub so far
+ * @param duration the duration of the scrub so far
  * @param differences the first 1,000 records that differ
  * @param truncated whether there are more differences than those listed
  * @param nodes the result for each node
@@ -23,7 +23,7 @@ public record ScrubReport(
     long records,
     long keys,
     long bytes,
-    Duration took,
+    Duration duration,
     List<Difference> differences,
     boolean truncated,
     List<Node> nodes) {

@@ -58,7 +58,7 @@ public final class ClusterStatusSummarizer {
         .ifPresent(summary::setMaxLagOperations);
     max(replicas, NodeStatus::hasSnapshotBytes, NodeStatus::getSnapshotBytes)
         .ifPresent(summary::setMaxSnapshotBytes);
-    max(replicas, NodeStatus::hasLastHeardMs, NodeStatus::getLastHeardMs)
+    max(replicas, NodeStatus::hasLastContactMs, NodeStatus::getLastContactMs)
         .ifPresent(summary::setLastContactMs);
     return summary.build();
   }

@@ -257,7 +257,7 @@ public final class ChangeLog {
       change.getDocumentBuilder().setVectorOmitted(true);
     }
     if (!oldVectorHash.equals(newVectorHash)) {
-      change.setFormerVector(bytes(oldVectorHash)).setVector(bytes(newVectorHash));
+      change.setPreviousVector(bytes(oldVectorHash)).setVector(bytes(newVectorHash));
     }
     add(Change.newBuilder().setDocument(change), document.getSerializedSize(), batch);
   }

@@ -59,7 +59,7 @@ public final class ChangeLogReader {
     change
         .getDocumentBuilder()
         .setCollection(document.getCollection())
-        .setFormerVector(document.getFormerVector())
+        .setPreviousVector(document.getPreviousVector())
         .setVector(document.getVector())
         .getDocumentBuilder()
         .setId(document.getDocument().getId());

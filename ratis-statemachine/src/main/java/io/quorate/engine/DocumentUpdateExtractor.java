@@ -26,7 +26,7 @@ public final class DocumentUpdateExtractor {
             new DocumentUpdate(
                 record.counter(),
                 change.getDocument().getId(),
-                hash(change.getFormerVector()),
+                hash(change.getPreviousVector()),
                 hash(change.getVector())));
       }
     }

@@ -71,12 +71,12 @@ export function promoteLearner(name) {
       };
     },
     async run() {
-      const { voters, took_ms: tookMs } = await change("POST", memberPath(name, "promote"), {});
+      const { voters, duration_ms: durationMs } = await change("POST", memberPath(name, "promote"), {});
       return {
         title: `${name} is now a voter`,
         facts: [
           ["Voters", voters.join(", ")],
-          ["Duration", formatDuration(tookMs)],
+          ["Duration", formatDuration(durationMs)],
         ],
       };
     },

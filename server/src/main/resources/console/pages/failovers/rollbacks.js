@@ -157,7 +157,7 @@ function RollbackDialog({ rollback, onClose }) {
   const facts = [
     ["Saved", formatDateTime(rollback.written_ms)],
     ["Writes", `${formatWrites(rollback)}, in epoch ${rollback.epoch}`],
-    ["Cluster continued", `In epoch ${rollback.continued_in}, from index ${rollback.index}`],
+    ["Cluster continued", `In epoch ${rollback.new_epoch}, from index ${rollback.index}`],
     rollback.collections > 0 && ["Created or dropped", plural(rollback.collections, "collection")],
     rollback.operations > 0 && ["All operations", html`<code>${rollback.file}</code>`],
   ];

@@ -60,7 +60,7 @@ function leader(status, elections) {
   return { label, value: status.leader, note: html`<a href="#/failovers">${term}</a>${age}` };
 }
 
-function lag({ summary, nodes, leader, at_risk: risk }) {
+function lag({ summary, nodes, leader, unreplicated: risk }) {
   const label = "Replication lag";
   const replicas = summary.replica_ids.length;
   if (!leader) return { label, value: "Unknown", note: "No replication" };

@@ -160,7 +160,7 @@ final class BackupCreateCommand extends ClientCommand {
           .document(
               BackupJson.of(backup)
                   .add("copied_bytes", result.copiedBytes())
-                  .add("took_ms", elapsed.toMillis()));
+                  .add("duration_ms", elapsed.toMillis()));
       return;
     }
     output()

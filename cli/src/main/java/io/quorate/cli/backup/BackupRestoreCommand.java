@@ -178,7 +178,7 @@ final class BackupRestoreCommand extends Subcommand {
                 BackupJson.of(target, restore)
                     .add("data_dir", directory.toString())
                     .add("restored", !plan)
-                    .add("took_ms", elapsed.toMillis()));
+                    .add("duration_ms", elapsed.toMillis()));
         return ExitCode.OK;
       }
       output().line((plan ? "Would restore " : "Restored ") + describe(target, restore) + ".");

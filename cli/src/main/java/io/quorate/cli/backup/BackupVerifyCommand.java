@@ -51,7 +51,7 @@ final class BackupVerifyCommand extends Subcommand {
         output()
             .document(
                 BackupJson.of(plan, job)
-                    .add("took_ms", elapsed.toMillis())
+                    .add("duration_ms", elapsed.toMillis())
                     .add("segments", segments)
                     .add("gaps", gaps.stream().map(BackupJson::of).toList()));
         return ExitCode.OK;

@@ -32,7 +32,7 @@ final class LeaderShowCommand extends ClientCommand {
                   .add("previous", last.flatMap(Election::from))
                   .add("term", status.term())
                   .add(
-                      "took_ms",
+                      "duration_ms",
                       last.flatMap(election -> election.timing().elected())
                           .map(Duration::toMillis)));
     } else {

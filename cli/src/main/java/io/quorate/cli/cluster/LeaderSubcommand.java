@@ -37,7 +37,7 @@ abstract class LeaderSubcommand extends ClientCommand {
                   .add("leader", NodeFormatter.orNull(change.leader()))
                   .add("previous", NodeFormatter.orNull(change.previous()))
                   .add("term", change.term())
-                  .add("took_ms", change.took().toMillis()));
+                  .add("duration_ms", change.duration().toMillis()));
     } else {
       output().line(describe(change));
     }
@@ -46,7 +46,7 @@ abstract class LeaderSubcommand extends ClientCommand {
 
   static String describe(LeaderChange change) {
     var term = TermFormat.format(change.term());
-    if (change.leader().equals(change.previous()) && change.took().isZero()) {
+    if (change.leader().equals(change.previous()) && change.duration().isZero()) {
       return "%s is already the leader in %s; no election was held"
           .formatted(change.leader(), term);
     }
@@ -55,7 +55,7 @@ abstract class LeaderSubcommand extends ClientCommand {
             change.leader(),
             term,
             NodeFormatter.orNone(change.previous()),
-            change.took().toMillis());
+            change.duration().toMillis());
   }
 
   private static void awaitWritable(

@@ -31,7 +31,7 @@ abstract class MembershipSubcommand extends ClientCommand {
                   .add("node", change.node())
                   .add("voters", change.voters())
                   .add("learners", change.learners())
-                  .add("took_ms", change.took().toMillis())
+                  .add("duration_ms", change.duration().toMillis())
                   .add("message", change.message()));
     } else {
       if (!change.message().isEmpty()) output().line(change.message());
@@ -39,7 +39,9 @@ abstract class MembershipSubcommand extends ClientCommand {
           .line(
               "voters: %s; learners: %s; took %d ms"
                   .formatted(
-                      names(change.voters()), names(change.learners()), change.took().toMillis()));
+                      names(change.voters()),
+                      names(change.learners()),
+                      change.duration().toMillis()));
       if (change.voters().size() < 3) output().line("The cluster cannot tolerate a voter failure.");
     }
     return ExitCode.OK;

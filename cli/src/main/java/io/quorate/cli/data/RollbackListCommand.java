@@ -58,7 +58,7 @@ final class RollbackListCommand extends ClientCommand {
         .add("name", rollback.name())
         .add("node", rollback.node())
         .add("epoch", rollback.epoch())
-        .add("continued_in", rollback.continuedIn())
+        .add("new_epoch", rollback.newEpoch())
         .add("index", rollback.index())
         .add("written", rollback.written().toString())
         .add("operations", rollback.operations())

@@ -77,7 +77,7 @@ public final class ScrubCommand extends ClientCommand {
         .add("keys_checked", scrub.keys())
         .add("records_checked", scrub.records())
         .add("bytes_checked", scrub.bytes())
-        .add("took_ms", scrub.took().toMillis())
+        .add("duration_ms", scrub.duration().toMillis())
         .add("differences", scrub.differences().stream().map(this::json).toList())
         .add("more", scrub.truncated())
         .add(
@@ -116,7 +116,7 @@ public final class ScrubCommand extends ClientCommand {
                     PluralFormatter.of(scrub.keys(), "key"),
                     PluralFormatter.of(scrub.records(), "record"),
                     scrub.index(),
-                    scrub.took().toMillis() / 1e3));
+                    scrub.duration().toMillis() / 1e3));
     for (var each : scrub.nodes()) {
       if (!each.reason().isEmpty()) {
         var unchecked = each.result() == ScrubReport.Result.NOT_CHECKED ? " was not checked" : "";

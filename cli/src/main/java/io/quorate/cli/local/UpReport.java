@@ -26,7 +26,7 @@ record UpReport(ClusterFile file, Output output, boolean hasDataOption) {
               .add("console_url", consoleUrl().orElse(null))
               .add("data_dir", file.directory().toString())
               .add("tls_dir", file.tls() ? file.certificates().path().toString() : null)
-              .add("took_ms", elapsed.toMillis()));
+              .add("duration_ms", elapsed.toMillis()));
       return;
     }
     output.line("Ready after %.1f s.".formatted(elapsed.toMillis() / 1_000.0));

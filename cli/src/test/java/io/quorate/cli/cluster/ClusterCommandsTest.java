@@ -86,10 +86,10 @@ class ClusterCommandsTest {
   void leaderCommandsChangeTheLeader() {
     assertEquals("n1, term 3\n", runOk("leader", "show").out());
     assertEquals(
-        "{\"leader\":\"n1\",\"previous\":\"n3\",\"term\":3,\"took_ms\":80}\n",
+        "{\"leader\":\"n1\",\"previous\":\"n3\",\"term\":3,\"duration_ms\":80}\n",
         runOk("leader", "show", "-o", "json").out());
     assertEquals(
-        "{\"leader\":\"n2\",\"previous\":\"n1\",\"term\":4,\"took_ms\":42}\n",
+        "{\"leader\":\"n2\",\"previous\":\"n1\",\"term\":4,\"duration_ms\":42}\n",
         runOk("leader", "transfer", "n2", "--wait", "-o", "json").out());
     runOk("leader", "step-down", "--wait");
     assertEquals("n1, term 5\n", runOk("leader", "show").out());

@@ -94,7 +94,7 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout, String clientName) impl
         TransferRequest.newBuilder()
             .setTarget(node)
             .setTimeoutMs(UnaryRpcClient.serverTimeoutMs(transferTimeout))
-            .setBy(clientName)
+            .setRequestedBy(clientName)
             .setTrigger("transfer")
             .build();
     return toLeaderChange(
@@ -106,7 +106,7 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout, String clientName) impl
     var request =
         StepDownRequest.newBuilder()
             .setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout))
-            .setBy(clientName)
+            .setRequestedBy(clientName)
             .setTrigger("step_down")
             .build();
     return toLeaderChange(unary.send(ClusterGrpc.getStepDownMethod(), request, timeout));
@@ -117,7 +117,7 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout, String clientName) impl
         reply.getLeader(),
         reply.getPrevious(),
         reply.getTerm(),
-        Duration.ofMillis(reply.getTookMs()));
+        Duration.ofMillis(reply.getDurationMs()));
   }
 
   @Override
@@ -136,8 +136,8 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout, String clientName) impl
     var request =
         AddNodeRequest.newBuilder()
             .setAddress(address)
-            .setAs(role.name().toLowerCase(Locale.ROOT))
-            .setBy(clientName)
+            .setRole(role.name().toLowerCase(Locale.ROOT))
+            .setRequestedBy(clientName)
             .setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout))
             .build();
     return toMembershipChange(unary.send(ClusterGrpc.getAddNodeMethod(), request, timeout));
@@ -296,7 +296,7 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout, String clientName) impl
   private NodeRequest.Builder request(String node) {
     return NodeRequest.newBuilder()
         .setNode(node)
-        .setBy(clientName)
+        .setRequestedBy(clientName)
         .setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout));
   }
 
@@ -305,7 +305,7 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout, String clientName) impl
         reply.getNode(),
         reply.getVotersList(),
         reply.getLearnersList(),
-        Duration.ofMillis(reply.getTookMs()),
+        Duration.ofMillis(reply.getDurationMs()),
         reply.getMessage());
   }
 }

@@ -158,7 +158,7 @@ record ReplicationImpl(UnaryRpcClient unary, KvImpl kv, Duration timeout) implem
         rollback.getNode(),
         address,
         rollback.getEpoch(),
-        rollback.getContinuedIn(),
+        rollback.getNewEpoch(),
         rollback.getIndex(),
         Instant.ofEpochMilli(rollback.getWrittenMs()),
         rollback.getOperations(),

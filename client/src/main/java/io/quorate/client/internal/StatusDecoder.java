@@ -49,7 +49,9 @@ public final class StatusDecoder {
             status.getHealthy(),
             text(status.getReason()),
             status.getFailureTolerance(),
-            status.hasAtRisk() ? Optional.of(unreplicated(status.getAtRisk())) : Optional.empty(),
+            status.hasUnreplicated()
+                ? Optional.of(unreplicated(status.getUnreplicated()))
+                : Optional.empty(),
             status.getWarningsList()),
         status.getSuccessorsList(),
         status.hasReplication()
@@ -190,7 +192,7 @@ public final class StatusDecoder {
             constant(node.getReplicaState(), ReplicaState.UNKNOWN),
             lag(node),
             duration(node.hasCatchUpMs(), node.getCatchUpMs()),
-            instant(node.getLastHeardMs()),
+            instant(node.getLastContactMs()),
             !node.hasServesReads() || node.getServesReads()),
         new NodeStatus.Traffic(
             count(node.hasLogBytesSent(), node.getLogBytesSent()),
@@ -297,7 +299,7 @@ public final class StatusDecoder {
         report.getRecords(),
         report.getKeys(),
         report.getBytes(),
-        Duration.ofMillis(report.getTookMs()),
+        Duration.ofMillis(report.getDurationMs()),
         report.getDifferencesList().stream().map(StatusDecoder::difference).toList(),
         report.getTruncated(),
         report.getNodesList().stream()

@@ -82,7 +82,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 .transferLeadership(
                     request,
                     requestContext(
-                        request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+                        request.getTimeoutMs(), request.getForwarded(), request.getRequestedBy())));
   }
 
   @Override
@@ -95,7 +95,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 .stepDown(
                     request,
                     requestContext(
-                        request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+                        request.getTimeoutMs(), request.getForwarded(), request.getRequestedBy())));
   }
 
   @Override
@@ -113,7 +113,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 .addNode(
                     request,
                     requestContext(
-                        request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+                        request.getTimeoutMs(), request.getForwarded(), request.getRequestedBy())));
   }
 
   @Override
@@ -126,7 +126,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 .removeNode(
                     request,
                     requestContext(
-                        request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+                        request.getTimeoutMs(), request.getForwarded(), request.getRequestedBy())));
   }
 
   @Override
@@ -139,7 +139,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 .promoteNode(
                     request,
                     requestContext(
-                        request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+                        request.getTimeoutMs(), request.getForwarded(), request.getRequestedBy())));
   }
 
   @Override
@@ -152,7 +152,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 .demoteNode(
                     request,
                     requestContext(
-                        request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+                        request.getTimeoutMs(), request.getForwarded(), request.getRequestedBy())));
   }
 
   @Override
@@ -165,7 +165,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 .drainNode(
                     request,
                     requestContext(
-                        request.getTimeoutMs(), request.getForwarded(), request.getBy())));
+                        request.getTimeoutMs(), request.getForwarded(), request.getRequestedBy())));
   }
 
   @Override

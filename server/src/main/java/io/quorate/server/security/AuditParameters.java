@@ -26,7 +26,7 @@ public final class AuditParameters {
    * Fields that do not describe the action, or that could be mistaken for the caller's identity.
    */
   private static final Set<String> OMITTED =
-      Set.of("by", "forwarded", "timeout_ms", "replay_writes");
+      Set.of("requested_by", "forwarded", "timeout_ms", "replay_writes");
 
   private AuditParameters() {}
 

@@ -35,7 +35,7 @@ class ReplicationRoutesTest {
           .setLagBytes(0)
           .setLagMs(0)
           .setCatchUpMs(0)
-          .setLastHeardMs(1_729_612_800_456L)
+          .setLastContactMs(1_729_612_800_456L)
           .setLogBytesReceived(1000)
           .setLogBytesSent(1000)
           .build();
@@ -48,7 +48,7 @@ class ReplicationRoutesTest {
           .setLagBytes(102_400)
           .setLagMs(1500)
           .setCatchUpMs(2100)
-          .setLastHeardMs(1_729_612_800_456L)
+          .setLastContactMs(1_729_612_800_456L)
           .setLogBytesSent(900)
           .setSnapshotBytes(52_428_800)
           .build();

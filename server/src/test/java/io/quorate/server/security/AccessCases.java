@@ -180,8 +180,12 @@ final class AccessCases {
     add(ClusterGrpc.getOkToStopMethod(), "node: 'n1'", OK, READ_CLUSTER);
     admin(AuthGrpc.getGetPolicyMethod(), "", OK);
     admin(AuthGrpc.getChangePolicyMethod(), "change { create_user { name: '$NEW' } }", OK);
-    admin(ClusterGrpc.getTransferLeadershipMethod(), "target: 'n9' by: 'admin'", REJECTED);
-    admin(ClusterGrpc.getAddNodeMethod(), "as: 'none' forwarded: true by: 'admin'", REJECTED);
+    admin(
+        ClusterGrpc.getTransferLeadershipMethod(), "target: 'n9' requested_by: 'admin'", REJECTED);
+    admin(
+        ClusterGrpc.getAddNodeMethod(),
+        "role: 'none' forwarded: true requested_by: 'admin'",
+        REJECTED);
     admin(ClusterGrpc.getRemoveNodeMethod(), "node: 'n9'", REJECTED);
     admin(ClusterGrpc.getPromoteNodeMethod(), "node: 'n9'", REJECTED);
     admin(ClusterGrpc.getDemoteNodeMethod(), "node: 'n9'", REJECTED);

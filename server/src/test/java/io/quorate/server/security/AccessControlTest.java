@@ -524,7 +524,7 @@ class AccessControlTest {
         "OK",
         erin.call(
                 ClusterGrpc.getTransferLeadershipMethod(),
-                "target: '" + entry.name() + "' by: 'mallory'")
+                "target: '" + entry.name() + "' requested_by: 'mallory'")
             .code());
     cluster.awaitWritable();
     erin.send("POST /replication/mode {'mode':''}");

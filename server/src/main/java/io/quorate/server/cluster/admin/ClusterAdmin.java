@@ -127,7 +127,8 @@ public final class ClusterAdmin implements ClusterApi {
   public CompletableFuture<LeaderChange> transferLeadership(
       TransferRequest request, RequestContext call) {
     String requestedBy = call.caller().name();
-    TransferRequest forwarded = request.toBuilder().setForwarded(true).setBy(requestedBy).build();
+    TransferRequest forwarded =
+        request.toBuilder().setForwarded(true).setRequestedBy(requestedBy).build();
     return completed(
         forwarder.onLeader(
             call,
@@ -153,7 +154,8 @@ public final class ClusterAdmin implements ClusterApi {
   @Override
   public CompletableFuture<LeaderChange> stepDown(StepDownRequest request, RequestContext call) {
     String requestedBy = call.caller().name();
-    StepDownRequest forwarded = request.toBuilder().setForwarded(true).setBy(requestedBy).build();
+    StepDownRequest forwarded =
+        request.toBuilder().setForwarded(true).setRequestedBy(requestedBy).build();
     return completed(
         forwarder.onLeader(
             call,
@@ -169,13 +171,14 @@ public final class ClusterAdmin implements ClusterApi {
 
   @Override
   public CompletableFuture<MembershipReply> addNode(AddNodeRequest request, RequestContext call) {
-    String role = orElse(request.getAs(), "voter");
+    String role = orElse(request.getRole(), "voter");
     if (!Set.of("voter", "learner", "standby", "witness").contains(role)) {
       throw RequestException.invalid(
           "a node can be added as voter, learner, standby or witness; found " + role);
     }
     String requestedBy = call.caller().name();
-    AddNodeRequest forwarded = request.toBuilder().setForwarded(true).setBy(requestedBy).build();
+    AddNodeRequest forwarded =
+        request.toBuilder().setForwarded(true).setRequestedBy(requestedBy).build();
     return completed(
         forwarder.onLeader(
             call,
@@ -235,7 +238,8 @@ public final class ClusterAdmin implements ClusterApi {
       RemoteCall remoteCall) {
     Deadline deadline = call.deadline();
     String requestedBy = call.caller().name();
-    NodeRequest forwarded = request.toBuilder().setForwarded(true).setBy(requestedBy).build();
+    NodeRequest forwarded =
+        request.toBuilder().setForwarded(true).setRequestedBy(requestedBy).build();
     return completed(
         forwarder.onLeader(
             call,
@@ -272,7 +276,8 @@ public final class ClusterAdmin implements ClusterApi {
                 + " instead of "
                 + node.name());
       }
-      NodeRequest forwarded = request.toBuilder().setForwarded(true).setBy(requestedBy).build();
+      NodeRequest forwarded =
+          request.toBuilder().setForwarded(true).setRequestedBy(requestedBy).build();
       return completed(
           forwarder.forwardTo(
               node.grpc(),
@@ -295,7 +300,7 @@ public final class ClusterAdmin implements ClusterApi {
             .addAllVoters(membership.voters().stream().map(membership::nameOf).sorted().toList())
             .addAllLearners(
                 membership.learners().stream().map(membership::nameOf).sorted().toList())
-            .setTookMs((System.nanoTime() - start) / 1_000_000)
+            .setDurationMs((System.nanoTime() - start) / 1_000_000)
             .setMessage(
                 request.getUndo()
                     ? node.name() + " is eligible for leadership again"

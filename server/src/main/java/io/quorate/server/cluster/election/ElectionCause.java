@@ -148,7 +148,8 @@ record ElectionCause(String trigger, String kind, String cause) {
   private static ElectionCause announced(
       LeadershipIntent intent, String self, Membership membership) {
     String formerName = membership.nameOf(intent.getNodeId());
-    String requestedBy = intent.getBy().isEmpty() ? "" : ", requested by " + intent.getBy();
+    String requestedBy =
+        intent.getRequestedBy().isEmpty() ? "" : ", requested by " + intent.getRequestedBy();
     String trigger = intent.getTrigger();
     String cause =
         switch (trigger) {

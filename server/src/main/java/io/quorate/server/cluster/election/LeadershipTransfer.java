@@ -56,7 +56,7 @@ public final class LeadershipTransfer {
       LOG.info(
           "leadership transferred to {} in {} ms ({})",
           change.getLeader(),
-          change.getTookMs(),
+          change.getDurationMs(),
           trigger);
       return true;
     } catch (RequestException e) {
@@ -128,7 +128,7 @@ public final class LeadershipTransfer {
             .setNodeId(replicator.self())
             .setTerm(before.term())
             .setTrigger(trigger)
-            .setBy(requestedBy)
+            .setRequestedBy(requestedBy)
             .setTarget(target.id())
             .build();
     intentPublisher.announce(intent);
@@ -159,7 +159,7 @@ public final class LeadershipTransfer {
         .setLeader(membership.nameOf(leader))
         .setPrevious(membership.nameOf(replicator.self()))
         .setTerm(replicator.leadership().term())
-        .setTookMs(Duration.ofNanos(System.nanoTime() - start).toMillis())
+        .setDurationMs(Duration.ofNanos(System.nanoTime() - start).toMillis())
         .build();
   }
 

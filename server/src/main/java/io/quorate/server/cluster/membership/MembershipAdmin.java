@@ -356,7 +356,7 @@ public final class MembershipAdmin {
         .setNode(node)
         .addAllVoters(membership.voters().stream().map(membership::nameOf).sorted().toList())
         .addAllLearners(membership.learners().stream().map(membership::nameOf).sorted().toList())
-        .setTookMs(Duration.ofNanos(System.nanoTime() - start).toMillis())
+        .setDurationMs(Duration.ofNanos(System.nanoTime() - start).toMillis())
         .setMessage(message)
         .build();
   }

@@ -115,7 +115,7 @@ record ClusterStatusSnapshot(
     long silentMs =
         leader.get().getPeerContactsList().stream()
             .filter(ack -> ack.getPeerId().equals(id))
-            .mapToLong(PeerContact::getSilentMs)
+            .mapToLong(PeerContact::getSinceContactMs)
             .findFirst()
             .orElse(-1);
     return silentMs >= 0 && silentMs < contactTimeout.toMillis()
@@ -295,7 +295,9 @@ record ClusterStatusSnapshot(
     leader().ifPresent(leader -> status.setLeader(leader.getId()).setTerm(leader.getTerm()));
     replication()
         .ifPresent(settings -> status.setReplication(settings.toBuilder().setPrimary(primary())));
-    leader().filter(NodeStatus::hasAtRisk).ifPresent(it -> status.setAtRisk(it.getAtRisk()));
+    leader()
+        .filter(NodeStatus::hasUnreplicated)
+        .ifPresent(it -> status.setUnreplicated(it.getUnreplicated()));
     BackupSummary.addTo(status, statuses.values());
     ArchiveSummary.addTo(status, statuses.values());
     List<MirrorStatus> mirrors =
@@ -374,7 +376,7 @@ record ClusterStatusSnapshot(
 
   private Optional<String> asyncLossWarning() {
     return leader()
-        .filter(NodeStatus::getAnswersTentatively)
+        .filter(NodeStatus::getTentativeAcks)
         .map(
             _ ->
                 "mode async: a failover can lose the most recently acknowledged puts; use write"

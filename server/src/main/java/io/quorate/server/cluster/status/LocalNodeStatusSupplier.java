@@ -76,7 +76,7 @@ public final class LocalNodeStatusSupplier implements Supplier<NodeStatus> {
         status
             .addPeerContactsBuilder()
             .setPeerId(peer)
-            .setSilentMs(replicator.sinceLastReply(peer).map(Duration::toMillis).orElse(-1L));
+            .setSinceContactMs(replicator.sinceLastReply(peer).map(Duration::toMillis).orElse(-1L));
       }
     }
     pendingReasons

@@ -40,8 +40,8 @@ final class OkToStopCheck {
               + " is the leader: a graceful stop transfers leadership first, and writes pause"
               + " briefly");
       view.leader()
-          .filter(NodeStatus::hasAtRisk)
-          .map(OkToStopCheck::describeWritesAtRisk)
+          .filter(NodeStatus::hasUnreplicated)
+          .map(OkToStopCheck::describeUnreplicated)
           .ifPresent(reply::addConsequences);
     }
     if (!membership.isMajority(after)) {
@@ -77,13 +77,15 @@ final class OkToStopCheck {
         .build();
   }
 
-  private static String describeWritesAtRisk(NodeStatus leader) {
-    if (leader.getAtRisk().getOperations() == 0) {
+  private static String describeUnreplicated(NodeStatus leader) {
+    if (leader.getUnreplicated().getOperations() == 0) {
       return "no other node has confirmed that it stores the latest writes of " + leader.getId();
     }
     return "only %s has the last %d acknowledged writes (%d bytes of log): they are unavailable while it is stopped, and lost if its disk fails"
         .formatted(
-            leader.getId(), leader.getAtRisk().getOperations(), leader.getAtRisk().getBytes());
+            leader.getId(),
+            leader.getUnreplicated().getOperations(),
+            leader.getUnreplicated().getBytes());
   }
 
   private static String describeLostMajority(

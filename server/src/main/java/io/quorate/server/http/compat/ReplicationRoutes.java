@@ -292,7 +292,7 @@ public record ReplicationRoutes(AdminCalls admin, String bindAddress, long logSi
           case UNKNOWN -> null;
         },
         lagMs(node),
-        node.hasLastHeardMs() ? node.getLastHeardMs() / 1000 : null,
+        node.hasLastContactMs() ? node.getLastContactMs() / 1000 : null,
         operations,
         node.getAddress(),
         operations,

@@ -123,7 +123,7 @@ public record MemberRoutes(AdminCalls admin) {
     var add =
         AddNodeRequest.newBuilder()
             .setAddress(request.address)
-            .setAs(role.name().toLowerCase(Locale.ROOT))
+            .setRole(role.name().toLowerCase(Locale.ROOT))
             .setTimeoutMs(AdminCalls.changeTimeoutMs(call));
     return admin.change(ClusterApi::addNode, add.build(), call);
   }

@@ -84,7 +84,7 @@ final class ReplicationMonitor {
             core.node.ratis()::bytesSent,
             core.replicator.log()::bytesReceived);
     core.metrics.replication().heartbeats(progress::heartbeats);
-    core.metrics.replication().unreplicatedWrites(replicas::atRisk);
+    core.metrics.replication().unreplicatedWrites(replicas::unreplicated);
   }
 
   void start() {
@@ -119,7 +119,7 @@ final class ReplicationMonitor {
 
   private void addStatus(NodeStatus.Builder status) {
     replicas.self().ifPresent(self -> ReplicaStatusMapper.merge(self, status));
-    replicas.atRisk().ifPresent(status::setAtRisk);
+    replicas.unreplicated().ifPresent(status::setUnreplicated);
     status.addAllReplicas(replicas.all());
     // Measure the lag against the operation count in this very status, so that the reader can
     // derive the last known position of a replica that does not respond.

@@ -96,7 +96,7 @@ final class RequestPipeline {
     core.statusFields.add(
         status -> {
           writeQuorumStatus().ifPresent(status::setReplication);
-          status.setAnswersTentatively(core.replicator.commitPolicy().acknowledgesEarly());
+          status.setTentativeAcks(core.replicator.commitPolicy().acknowledgesEarly());
         });
     core.metrics.proposals(
         core.proposer::queued,

@@ -159,7 +159,7 @@ public final class ScrubCoordinator implements AutoCloseable {
           result.getIndex(),
           result.getResult(),
           result.getRecords(),
-          result.getTookMs());
+          result.getDurationMs());
     }
   }
 

@@ -169,7 +169,7 @@ final class StateComparison {
       compared.forEach(
           id -> unchecked.put(id, "the log entry that starts the scrub could not be written"));
     }
-    report.setTookMs((System.nanoTime() - startNanos) / 1_000_000);
+    report.setDurationMs((System.nanoTime() - startNanos) / 1_000_000);
     finish(requested, self);
     return report.build();
   }

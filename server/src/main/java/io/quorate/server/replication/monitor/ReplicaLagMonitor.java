@@ -114,7 +114,7 @@ public final class ReplicaLagMonitor {
    * Returns the acknowledged writes that would be lost if this node's disk failed now. Returns
    * empty if there are none or if this node is the only data member.
    */
-  Optional<UnreplicatedWrites> atRisk() {
+  Optional<UnreplicatedWrites> unreplicated() {
     long acknowledged = leader.applied().getAsLong();
     List<String> others = replicator.otherMemberIds().stream().filter(isWitness.negate()).toList();
     List<String> reachable = others.stream().filter(replicator::isResponsive).toList();
@@ -173,7 +173,7 @@ public final class ReplicaLagMonitor {
             .setLogBytesSent(leader.bytesSent().applyAsLong(id));
     Duration sinceContact = Duration.ofNanos(now - entry.lastContactNanos);
     if (entry.hasResponded) {
-      replica.setLastHeardMs(System.currentTimeMillis() - sinceContact.toMillis());
+      replica.setLastContactMs(System.currentTimeMillis() - sinceContact.toMillis());
     }
     Progress report = progress.get(id);
     Optional<Duration> lag =

@@ -147,8 +147,8 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
    * Returns the acknowledged writes that would be lost if this node's disk failed. Returns empty if
    * there are none or if this node is not the leader. Thread-safe.
    */
-  public Optional<UnreplicatedWrites> atRisk() {
-    return replicator.leadership().ready() ? lagMonitor.atRisk() : Optional.empty();
+  public Optional<UnreplicatedWrites> unreplicated() {
+    return replicator.leadership().ready() ? lagMonitor.unreplicated() : Optional.empty();
   }
 
   /** Returns whether clients should read from the given member. */

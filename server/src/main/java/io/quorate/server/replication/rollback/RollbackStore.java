@@ -114,7 +114,7 @@ public final class RollbackStore {
             .setName(name)
             .setNode(node)
             .setEpoch(former.epoch())
-            .setContinuedIn(next.epoch())
+            .setNewEpoch(next.epoch())
             .setIndex(Math.max(0, end.index()))
             .setTerm(Math.max(0, end.term()))
             .setFirstChange(isFirst ? firstChange : 0)
@@ -134,9 +134,9 @@ public final class RollbackStore {
    * Saves the effects of the entries after {@code commonIndex} that a mirror has applied and the
    * cluster has discarded. Returns empty if they changed no key or document.
    *
-   * @param continuedIn the cluster's current epoch
+   * @param newEpoch the cluster's current epoch
    */
-  public Optional<Rollback> addApplied(StateView state, long commonIndex, long continuedIn)
+  public Optional<Rollback> addApplied(StateView state, long commonIndex, long newEpoch)
       throws IOException {
     TermIndex end = new TermIndex(state.applied().term(), commonIndex);
     long firstChange = state.firstChangeAfter(end);
@@ -165,7 +165,7 @@ public final class RollbackStore {
             .setName(name)
             .setNode(node)
             .setEpoch(state.epoch())
-            .setContinuedIn(continuedIn)
+            .setNewEpoch(newEpoch)
             .setIndex(commonIndex)
             .setTerm(state.termAt(commonIndex))
             .setFirstChange(isFirst ? firstChange : 0)

@@ -274,7 +274,8 @@ class ClusterAdminTest {
     raft.lead(5);
     admin.removeNode(node("a"), CALL).join();
     assertEquals(1, raft.transfers.size());
-    assertEquals("alice", intents.getFirst().getBy(), "the announcement names the requester");
+    assertEquals(
+        "alice", intents.getFirst().getRequestedBy(), "the announcement names the requester");
     assertEquals(List.of("remove a to " + raft.transfers.getFirst() + ":0"), forwarded);
     assertEquals(List.of(), raft.changes);
   }
@@ -327,6 +328,7 @@ class ClusterAdminTest {
         code(
             () ->
                 admin.addNode(
-                    AddNodeRequest.newBuilder().setAddress("d:0").setAs("leader").build(), CALL)));
+                    AddNodeRequest.newBuilder().setAddress("d:0").setRole("leader").build(),
+                    CALL)));
   }
 }

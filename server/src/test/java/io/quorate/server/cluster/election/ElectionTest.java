@@ -54,7 +54,7 @@ class ElectionTest {
         .setTerm(term)
         .setTrigger(trigger)
         .setTarget("b")
-        .setBy("alice")
+        .setRequestedBy("alice")
         .setReason("a write hangs")
         .build();
   }

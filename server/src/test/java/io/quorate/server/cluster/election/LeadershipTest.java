@@ -134,7 +134,7 @@ class LeadershipTest {
                 .setNodeId("a")
                 .setTerm(5)
                 .setTrigger("transfer")
-                .setBy("alice")
+                .setRequestedBy("alice")
                 .setTarget("c")
                 .build()),
         announced);

@@ -227,7 +227,7 @@ class FastFailoverTest {
             .setNodeId("n1")
             .setTerm(TERM)
             .setTrigger("transfer")
-            .setBy("alice")
+            .setRequestedBy("alice")
             .setTarget("n2")
             .build();
     leader.send("n2", intent);

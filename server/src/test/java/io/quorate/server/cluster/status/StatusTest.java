@@ -162,12 +162,12 @@ class StatusTest {
     nodes.remove("b");
     nodes.remove("c");
     NodeStatus.Builder leader = get("a").toBuilder();
-    leader.addPeerContactsBuilder().setPeerId("b").setSilentMs(10);
-    leader.addPeerContactsBuilder().setPeerId("c").setSilentMs(10);
+    leader.addPeerContactsBuilder().setPeerId("b").setSinceContactMs(10);
+    leader.addPeerContactsBuilder().setPeerId("c").setSinceContactMs(10);
     nodes.put("a", leader.build());
     assertEquals(1, service().localFailureTolerance());
 
-    leader.getPeerContactsBuilder(1).setSilentMs(60_000);
+    leader.getPeerContactsBuilder(1).setSinceContactMs(60_000);
     nodes.put("a", leader.build());
     assertEquals(0, service().localFailureTolerance());
   }
@@ -216,8 +216,8 @@ class StatusTest {
     nodes.put(
         "a",
         get("a").toBuilder()
-            .addPeerContacts(PeerContact.newBuilder().setPeerId("b").setSilentMs(silentMsOfB))
-            .addPeerContacts(PeerContact.newBuilder().setPeerId("c").setSilentMs(silentMsOfC))
+            .addPeerContacts(PeerContact.newBuilder().setPeerId("b").setSinceContactMs(silentMsOfB))
+            .addPeerContacts(PeerContact.newBuilder().setPeerId("c").setSinceContactMs(silentMsOfC))
             .build());
   }
 
@@ -235,13 +235,13 @@ class StatusTest {
 
   @Test
   void okToStopWarnsAboutUnreplicatedWrites() {
-    assertFalse(status().hasAtRisk());
+    assertFalse(status().hasUnreplicated());
     nodes.put(
         "a",
         Objects.requireNonNull(nodes.get("a")).toBuilder()
-            .setAtRisk(UnreplicatedWrites.newBuilder().setOperations(7).setBytes(900))
+            .setUnreplicated(UnreplicatedWrites.newBuilder().setOperations(7).setBytes(900))
             .build());
-    assertEquals(7, status().getAtRisk().getOperations());
+    assertEquals(7, status().getUnreplicated().getOperations());
     assertTrue(
         okToStop("a").getConsequencesList().toString().contains("the last 7 acknowledged writes"));
   }

@@ -103,7 +103,7 @@ class ReplicaStatusPublisherTest {
       assertEquals(0, replica.getLagMs());
       assertEquals(0, replica.getCatchUpMs());
       assertEquals(4096, replica.getLogBytesSent());
-      assertTrue(replica.hasLastHeardMs());
+      assertTrue(replica.hasLastContactMs());
       assertTrue(replica.getServesReads());
     }
   }
@@ -112,15 +112,15 @@ class ReplicaStatusPublisherTest {
   void writesStoredOnlyOnTheLeaderAreAtRisk() {
     leader.lastReplyAges.put("b", Duration.ZERO);
     leader.matchIndexes.put("b", 100L);
-    assertTrue(atLeader.atRisk().isEmpty());
+    assertTrue(atLeader.unreplicated().isEmpty());
     applied(40);
     leader.matchIndexes.put("b", 40L);
     sinceNextCommit = Optional.of(Duration.ofSeconds(3));
-    UnreplicatedWrites risk = atLeader.atRisk().orElseThrow();
+    UnreplicatedWrites risk = atLeader.unreplicated().orElseThrow();
     assertEquals(960, risk.getOperations());
     assertEquals(600, risk.getBytes());
     assertEquals(3000, risk.getAgeMs());
-    assertTrue(atReplica.atRisk().isEmpty());
+    assertTrue(atReplica.unreplicated().isEmpty());
   }
 
   @Test
@@ -130,7 +130,7 @@ class ReplicaStatusPublisherTest {
     leader.matchIndexes.put("witness", 100L);
     leader.matchIndexes.put("b", 40L);
     leader.unresponsive("b");
-    assertEquals(600, atLeader.atRisk().orElseThrow().getBytes());
+    assertEquals(600, atLeader.unreplicated().orElseThrow().getBytes());
   }
 
   @Test
@@ -139,9 +139,9 @@ class ReplicaStatusPublisherTest {
     leader.matchIndexes.put("b", 100L);
     leader.matchIndexes.put("c", 40L);
     leader.unresponsive("b", "c");
-    assertTrue(atLeader.atRisk().isEmpty(), "b has every entry and may come back");
+    assertTrue(atLeader.unreplicated().isEmpty(), "b has every entry and may come back");
     leader.lastReplyAges.put("c", Duration.ZERO);
-    assertEquals(600, atLeader.atRisk().orElseThrow().getBytes());
+    assertEquals(600, atLeader.unreplicated().orElseThrow().getBytes());
   }
 
   @Test
@@ -153,7 +153,7 @@ class ReplicaStatusPublisherTest {
     assertFalse(replica.hasLagEntries());
     assertFalse(replica.hasLagOperations());
     assertFalse(replica.hasLagBytes());
-    assertFalse(replica.hasLastHeardMs());
+    assertFalse(replica.hasLastContactMs());
   }
 
   @Test
@@ -240,6 +240,6 @@ class ReplicaStatusPublisherTest {
     leader.lastReplyAges.put("b", Duration.ZERO);
     applied(1000);
     leader.matchIndexes.put("b", 99L);
-    assertEquals(Optional.empty(), atLeader.atRisk());
+    assertEquals(Optional.empty(), atLeader.unreplicated());
   }
 }

@@ -19,7 +19,7 @@ class RollbackFormatTest {
         name: "epoch-1-group"
         node: "n1"
         epoch: 1
-        continued_in: 2
+        new_epoch: 2
         index: 30
         written_ms: 1798308340682
         operations: 3
