@@ -106,7 +106,7 @@ public final class ClusterCodec {
         .setPrimary(replicas.primary())
         // Sort the members so that every node produces the same bytes.
         .addAllMembers(replicas.members().stream().sorted().toList())
-        .setWriteQuorum(replicas.rule())
+        .setWriteQuorum(replicas.writeQuorum())
         .setMode(replicas.mode())
         .setSyncQuorum(replicas.syncQuorum())
         .setForced(replicas.forced())

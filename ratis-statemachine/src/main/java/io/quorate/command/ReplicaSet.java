@@ -12,8 +12,8 @@ import java.util.Set;
  * @param primary the peer ID of the primary, which must be a member; if the leader is elected, the
  *     member that started the epoch
  * @param members the peer IDs of the members
- * @param rule the write quorum: how many members, including the primary, must persist an entry
- *     before it is applied; from 1 to the number of members
+ * @param writeQuorum the write quorum: how many members, including the primary, must persist an
+ *     entry before it is applied; from 1 to the number of members
  * @param mode the name of the replication mode: async, semi-sync or sync, or also consensus if the
  *     leader is elected
  * @param syncQuorum the number of replicas that sync mode waits for
@@ -26,7 +26,7 @@ import java.util.Set;
 public record ReplicaSet(
     String primary,
     Set<String> members,
-    int rule,
+    int writeQuorum,
     String mode,
     int syncQuorum,
     boolean forced,
@@ -38,16 +38,21 @@ public record ReplicaSet(
       throw new InvalidCommandException(
           "primary " + primary + " is not one of the members " + members);
     }
-    if (rule < 1 || rule > members.size()) {
+    if (writeQuorum < 1 || writeQuorum > members.size()) {
       throw new InvalidCommandException(
-          "write quorum " + rule + " cannot be met by " + members.size() + " members");
+          "write quorum " + writeQuorum + " cannot be met by " + members.size() + " members");
     }
   }
 
   /** Creates an in-sync replica set for epoch 1, the tenure of the cluster's first primary. */
   public ReplicaSet(
-      String primary, Set<String> members, int rule, String mode, int syncQuorum, boolean forced) {
-    this(primary, members, rule, mode, syncQuorum, forced, 1);
+      String primary,
+      Set<String> members,
+      int writeQuorum,
+      String mode,
+      int syncQuorum,
+      boolean forced) {
+    this(primary, members, writeQuorum, mode, syncQuorum, forced, 1);
   }
 
   /**
@@ -56,12 +61,12 @@ public record ReplicaSet(
   public ReplicaSet(
       String primary,
       Set<String> members,
-      int rule,
+      int writeQuorum,
       String mode,
       int syncQuorum,
       boolean forced,
       long epoch) {
-    this(primary, members, rule, mode, syncQuorum, forced, epoch, false);
+    this(primary, members, writeQuorum, mode, syncQuorum, forced, epoch, false);
   }
 
   /** Returns a set of voters that elect their leader and commit by majority. */
@@ -76,7 +81,8 @@ public record ReplicaSet(
    * mode to wait for. The members and the current write quorum are unchanged.
    */
   public ReplicaSet withMode(String newMode, int newSyncQuorum) {
-    return new ReplicaSet(primary, members, rule, newMode, newSyncQuorum, forced, epoch, elected);
+    return new ReplicaSet(
+        primary, members, writeQuorum, newMode, newSyncQuorum, forced, epoch, elected);
   }
 
   /**
@@ -84,7 +90,7 @@ public record ReplicaSet(
    * actual write quorum may be lower while too few members are available.
    */
   public int desiredQuorum() {
-    return desiredQuorum(mode, syncQuorum, rule);
+    return desiredQuorum(mode, syncQuorum, writeQuorum);
   }
 
   /**
@@ -117,7 +123,7 @@ public record ReplicaSet(
   public boolean isEquivalentTo(ReplicaSet other) {
     return primary.equals(other.primary)
         && members.equals(other.members)
-        && rule == other.rule
+        && writeQuorum == other.writeQuorum
         && mode.equals(other.mode)
         && syncQuorum == other.syncQuorum
         && epoch == other.epoch

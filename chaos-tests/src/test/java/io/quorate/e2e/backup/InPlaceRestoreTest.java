@@ -360,7 +360,7 @@ class InPlaceRestoreTest {
           new EpochHistory(
               UUID.randomUUID().toString(),
               EpochHistory.ancestorsUpTo(end, last).orElseThrow(),
-              Objects.requireNonNull(last.lineage()).founding(),
+              Objects.requireNonNull(last.history()).initialSet(),
               List.of(),
               true,
               true);

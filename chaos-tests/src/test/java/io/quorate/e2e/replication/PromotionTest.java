@@ -390,7 +390,7 @@ class PromotionTest {
   private void admit(String name, EmbeddedNode member) throws IOException {
     var json = new ObjectMapper().setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE);
     var known = json.readTree(tempDir.resolve(member.name()).resolve("node.json").toFile());
-    var group = json.treeToValue(known.get("formed"), GroupSpec.class);
+    var group = json.treeToValue(known.get("group"), GroupSpec.class);
     try (var data =
         DataDirectory.open(tempDir.resolve(name), known.get("cluster").asText(), name)) {
       data.enter(group.withLearner(new PeerAddress(data.nodeId(), name, "", "", "")));

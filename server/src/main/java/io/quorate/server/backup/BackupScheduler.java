@@ -97,7 +97,7 @@ public final class BackupScheduler implements AutoCloseable {
      * that the backup contains no writes that were rolled back.
      */
     boolean contains(CatalogEntry backup) {
-      EpochHistory history = group.lineage();
+      EpochHistory history = group.history();
       return backup.groupId().equals(group.groupId())
           && (group.hasTerm(backup.term())
               || (history != null

@@ -39,7 +39,7 @@ public final class AutoFailoverCommitPolicy implements CommitPolicy, SyncQuorum 
     this.replicator = replicator;
     this.mode = mode;
     this.peers = peers;
-    this.reduced = epoch.lineage() != null && epoch.lineage().founding().forced();
+    this.reduced = epoch.history() != null && epoch.history().initialSet().forced();
   }
 
   @Override

@@ -45,7 +45,7 @@ public record EffectiveReplicationMode(String name, int syncQuorum) {
    * that was chosen at the start of the current epoch.
    */
   public static EffectiveReplicationMode elected(NodeConfig config, GroupSpec epoch) {
-    return of(config, epoch, Optional.ofNullable(epoch.lineage()).map(EpochHistory::founding));
+    return of(config, epoch, Optional.ofNullable(epoch.history()).map(EpochHistory::initialSet));
   }
 
   boolean isConsensus() {

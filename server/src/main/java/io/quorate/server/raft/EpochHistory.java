@@ -25,19 +25,20 @@ import java.util.stream.Stream;
  * @param id a UUID string that distinguishes epochs with the same number, which two forced
  *     promotions can produce
  * @param ancestors all earlier epochs, in the order in which they were superseded
- * @param founding the epoch's initial primary, members and write quorum, which apply until a log
+ * @param initialSet the epoch's initial primary, members and write quorum, which apply until a log
  *     entry changes them
- * @param before the in-sync sets that may have been in effect when the epoch started, oldest first
+ * @param previousSets the in-sync sets that may have been in effect when the epoch started, oldest
+ *     first
  * @param restored whether the epoch started from a backup rather than from its first primary's log
- * @param modeRecorded whether the replication mode in {@code founding} overrides every node's
+ * @param modeRecorded whether the replication mode in {@code initialSet} overrides every node's
  *     configuration; false if the epoch started before all members were known to support log entry
  *     format 7 (docs/design/primary-replica.md)
  */
 public record EpochHistory(
     String id,
     List<Ancestor> ancestors,
-    ReplicaSet founding,
-    List<ReplicaSet> before,
+    ReplicaSet initialSet,
+    List<ReplicaSet> previousSets,
     boolean restored,
     @JsonSetter(nulls = Nulls.AS_EMPTY) @JsonInclude(JsonInclude.Include.NON_DEFAULT)
         boolean modeRecorded) {
@@ -74,7 +75,7 @@ public record EpochHistory(
 
   public EpochHistory {
     ancestors = List.copyOf(ancestors);
-    before = List.copyOf(before);
+    previousSets = List.copyOf(previousSets);
   }
 
   /**
@@ -82,8 +83,8 @@ public record EpochHistory(
    * from a restored backup.
    */
   public EpochHistory(
-      String id, List<Ancestor> ancestors, ReplicaSet founding, List<ReplicaSet> before) {
-    this(id, ancestors, founding, before, false, false);
+      String id, List<Ancestor> ancestors, ReplicaSet initialSet, List<ReplicaSet> previousSets) {
+    this(id, ancestors, initialSet, previousSets, false, false);
   }
 
   static EpochHistory of(io.quorate.proto.internal.v1.EpochHistory proto) {
@@ -110,10 +111,10 @@ public record EpochHistory(
     var proto =
         io.quorate.proto.internal.v1.EpochHistory.newBuilder()
             .setId(id)
-            .setInitialSet(ClusterCodec.encode(founding))
+            .setInitialSet(ClusterCodec.encode(initialSet))
             .setRestored(restored)
             .setModeRecorded(modeRecorded);
-    before.forEach(set -> proto.addPreviousSet(ClusterCodec.encode(set)));
+    previousSets.forEach(set -> proto.addPreviousSet(ClusterCodec.encode(set)));
     for (Ancestor ancestor : ancestors) {
       proto
           .addAncestorsBuilder()
@@ -136,7 +137,7 @@ public record EpochHistory(
    * @return the ancestors, or empty if no epoch of this cluster ever contained the entry
    */
   public static Optional<List<Ancestor>> ancestorsUpTo(TermIndex end, GroupSpec last) {
-    EpochHistory history = last.lineage();
+    EpochHistory history = last.history();
     if (history == null || history.containsEntry(end)) {
       return Optional.of(ancestorsThrough(last, end));
     }
@@ -170,7 +171,7 @@ public record EpochHistory(
   }
 
   private static List<Ancestor> ancestorsThrough(GroupSpec last, TermIndex end) {
-    EpochHistory history = last.lineage();
+    EpochHistory history = last.history();
     var ancestors = new ArrayList<>(history == null ? List.of() : history.ancestors);
     ancestors.add(
         new Ancestor(
@@ -178,7 +179,7 @@ public record EpochHistory(
             last.epoch(),
             end.term(),
             end.index(),
-            history != null && history.founding.forced(),
+            history != null && history.initialSet.forced(),
             history != null && history.restored));
     return ancestors;
   }
@@ -197,7 +198,7 @@ public record EpochHistory(
    */
   public Optional<TermIndex> forkPoint(GroupSpec earlier) {
     Optional<TermIndex> direct = minEndSince(earlier.epochId());
-    EpochHistory otherHistory = earlier.lineage();
+    EpochHistory otherHistory = earlier.history();
     if (otherHistory == null) {
       return direct;
     }
@@ -234,7 +235,7 @@ public record EpochHistory(
    */
   public boolean containsEntry(TermIndex position) {
     long epoch = TermHistory.epochOf(position.term());
-    return epoch == founding.epoch()
+    return epoch == initialSet.epoch()
         || ancestors.stream()
             .filter(ancestor -> ancestor.epoch == epoch)
             .anyMatch(ancestor -> position.compareTo(minEndSince(ancestor.id).orElseThrow()) <= 0);
@@ -253,7 +254,7 @@ public record EpochHistory(
         Ancestor next =
             i + 1 < ancestors.size()
                 ? ancestors.get(i + 1)
-                : new Ancestor(id, founding.epoch(), 0, 0, founding.forced(), restored);
+                : new Ancestor(id, initialSet.epoch(), 0, 0, initialSet.forced(), restored);
         // The entry may have been committed if it carried over into the next epoch, or if that
         // epoch did not start with a lossless promotion. A next epoch with a lower number means
         // that a restore reordered the ancestors (see ancestorsUpTo).
@@ -286,9 +287,9 @@ public record EpochHistory(
     }
     return forkPoint(member).isEmpty()
         || unknown.stream().anyMatch(Ancestor::forced)
-        || founding.forced()
+        || initialSet.forced()
         || ancestors.stream()
-            .filter(ancestor -> member.lineage() == null || !member.lineage().hasAncestor(ancestor))
+            .filter(ancestor -> member.history() == null || !member.history().hasAncestor(ancestor))
             .anyMatch(Ancestor::forced);
   }
 
@@ -314,7 +315,7 @@ public record EpochHistory(
   private Stream<Ancestor> epochsNotIn(EpochHistory other) {
     return Stream.concat(
         ancestors.stream().filter(ancestor -> !other.hasAncestor(ancestor)),
-        Stream.of(new Ancestor(id, founding.epoch(), 0, 0, founding.forced())));
+        Stream.of(new Ancestor(id, initialSet.epoch(), 0, 0, initialSet.forced())));
   }
 
   /**

@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param groupId the cluster's id, a UUID string that stays the same across epochs
  * @param epoch the epoch number, starting at 1
- * @param lineage the history of the epoch, or null in the first epoch
+ * @param history the history of the epoch, or null in the first epoch
  */
 public record GroupSpec(
     String groupId,
     long epoch,
     List<Member> peers,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable EpochHistory lineage) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable EpochHistory history) {
   private static final long TERMS_PER_RANGE = TermFormat.PER_RANGE;
   private static final int RANGES_PER_EPOCH = (int) (TermHistory.TERMS_PER_EPOCH / TERMS_PER_RANGE);
 
@@ -46,7 +46,7 @@ public record GroupSpec(
    */
   @JsonIgnore
   public String epochId() {
-    return lineage == null ? groupId : lineage.id();
+    return history == null ? groupId : history.id();
   }
 
   /**
@@ -80,11 +80,11 @@ public record GroupSpec(
    * mode, the primary is the only voter. A group in its first epoch is returned unchanged.
    */
   public GroupSpec withInitialVoters() {
-    return lineage == null
+    return history == null
         ? this
         : with(
             peers.stream()
-                .map(peer -> Member.of(peer.address(), lineage.founding().hasVote(peer.id)))
+                .map(peer -> Member.of(peer.address(), history.initialSet().hasVote(peer.id)))
                 .toList());
   }
 
@@ -95,7 +95,7 @@ public record GroupSpec(
    */
   @JsonIgnore
   public boolean isElected() {
-    return lineage != null && lineage.founding().elected();
+    return history != null && history.initialSet().elected();
   }
 
   /**
@@ -103,7 +103,7 @@ public record GroupSpec(
    * overrides the mode in every node's configuration.
    */
   public boolean recordsMode() {
-    return lineage != null && lineage.modeRecorded();
+    return history != null && history.modeRecorded();
   }
 
   /**
@@ -112,10 +112,10 @@ public record GroupSpec(
    * same epoch number, the chance that they get the same range is one in a million.
    */
   public long termBefore() {
-    return lineage == null
+    return history == null
         ? 0
         : (epoch - 1) * TermHistory.TERMS_PER_EPOCH
-            + Math.floorMod(lineage.id().hashCode(), RANGES_PER_EPOCH) * TERMS_PER_RANGE;
+            + Math.floorMod(history.id().hashCode(), RANGES_PER_EPOCH) * TERMS_PER_RANGE;
   }
 
   /**
@@ -123,13 +123,13 @@ public record GroupSpec(
    * assigned its own range of terms.
    */
   public boolean hasTerm(long term) {
-    return lineage == null
+    return history == null
         ? TermHistory.epochOf(term) == 1
         : term >= termBefore() && term < termBefore() + TERMS_PER_RANGE;
   }
 
   public GroupSpec with(List<Member> members) {
-    return new GroupSpec(groupId, epoch, members, lineage);
+    return new GroupSpec(groupId, epoch, members, history);
   }
 
   /** Returns the specification of the Raft group with which a new cluster starts. */
@@ -168,8 +168,8 @@ public record GroupSpec(
               .setHttp(peer.http)
               .setVoter(peer.voter));
     }
-    if (lineage != null) {
-      description.setHistory(lineage.toProto());
+    if (history != null) {
+      description.setHistory(history.toProto());
     }
     return description.build();
   }
@@ -205,7 +205,7 @@ public record GroupSpec(
         groupId,
         epoch,
         Stream.concat(peers.stream(), Stream.of(Member.of(address, false))).toList(),
-        lineage);
+        history);
   }
 
   /**
@@ -219,6 +219,6 @@ public record GroupSpec(
         peers.stream()
             .map(peer -> peer.id.equals(address.id()) ? Member.of(address, peer.voter) : peer)
             .toList(),
-        lineage);
+        history);
   }
 }

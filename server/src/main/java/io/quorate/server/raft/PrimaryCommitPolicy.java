@@ -31,7 +31,7 @@ public final class PrimaryCommitPolicy implements CommitPolicy {
   @Override
   public boolean hasRecordedPrimary() {
     GroupSpec epoch = replicator.origin();
-    return replicator.replicas().isPresent() || (epoch.lineage() != null && !epoch.isElected());
+    return replicator.replicas().isPresent() || (epoch.history() != null && !epoch.isElected());
   }
 
   /**
@@ -49,7 +49,7 @@ public final class PrimaryCommitPolicy implements CommitPolicy {
   @Override
   public int writeQuorum() {
     Optional<ReplicaSet> current = replicator.replicas();
-    return current.isPresent() ? current.get().rule() : 0;
+    return current.isPresent() ? current.get().writeQuorum() : 0;
   }
 
   @Override
@@ -81,8 +81,8 @@ public final class PrimaryCommitPolicy implements CommitPolicy {
             .filter(set -> set.epoch() == replicator.epoch())
             .or(
                 () ->
-                    Optional.ofNullable(replicator.origin().lineage())
-                        .map(EpochHistory::founding)));
+                    Optional.ofNullable(replicator.origin().history())
+                        .map(EpochHistory::initialSet)));
   }
 
   @Override
@@ -116,7 +116,7 @@ public final class PrimaryCommitPolicy implements CommitPolicy {
     List<String> listed =
         current.members().stream().filter(id -> membership.peer(id).isPresent()).toList();
     List<String> unresponsive = listed.stream().filter(id -> !isReachable(id)).toList();
-    if (listed.size() - unresponsive.size() >= current.rule()) {
+    if (listed.size() - unresponsive.size() >= current.writeQuorum()) {
       return Optional.empty();
     }
     String reason =
@@ -128,7 +128,7 @@ public final class PrimaryCommitPolicy implements CommitPolicy {
                 + " run `quorate node remove --force`";
     return Optional.of(
         "mode %s requires every write on %d members, and %s"
-            .formatted(current.mode(), current.rule(), reason));
+            .formatted(current.mode(), current.writeQuorum(), reason));
   }
 
   @Override
@@ -139,7 +139,7 @@ public final class PrimaryCommitPolicy implements CommitPolicy {
           ReplicationModeStatus.newBuilder()
               .setMode(mode(current).name())
               .setSyncQuorum(mode(current).syncQuorum())
-              .setMembers(current.map(ReplicaSet::rule).orElse(1))
+              .setMembers(current.map(ReplicaSet::writeQuorum).orElse(1))
               .setDesiredMembers(mode(current).members())
               .setBlockedReason(
                   replicator.isBecomingLeader()
@@ -153,8 +153,8 @@ public final class PrimaryCommitPolicy implements CommitPolicy {
             ReplicationModeStatus.newBuilder()
                 .setMode(known.mode())
                 .setSyncQuorum(known.syncQuorum())
-                .setMembers(known.rule())
-                .setDesiredMembers(known.rule())
+                .setMembers(known.writeQuorum())
+                .setDesiredMembers(known.writeQuorum())
                 .build());
   }
 

@@ -157,20 +157,20 @@ public final class QuorumCalculator {
       List<ReplicaSet> logged,
       List<Set<String>> voters) {
     List<ReplicaSet> sets = new ArrayList<>();
-    if (group.lineage() != null && TermHistory.epochOf(applied.term()) < group.epoch()) {
-      if (lacksInheritedEntries(group.lineage(), end)) {
+    if (group.history() != null && TermHistory.epochOf(applied.term()) < group.epoch()) {
+      if (lacksInheritedEntries(group.history(), end)) {
         // Also include the in-sync sets of earlier primaries. Entries that those primaries
         // acknowledged were replicated under their write quorums, so the current write quorum does
         // not tell which members have them.
         long since = TermHistory.epochOf(applied.term());
         logged.stream().filter(set -> set.epoch() >= since).forEach(sets::add);
       }
-      if (!group.lineage().founding().forced()) {
-        sets.addAll(group.lineage().before());
+      if (!group.history().initialSet().forced()) {
+        sets.addAll(group.history().previousSets());
       }
       // The in-sync set chosen at promotion is stored outside the log. Treat it as if it were the
       // new primary's first log entry.
-      sets.add(group.lineage().founding());
+      sets.add(group.history().initialSet());
     }
     logged.stream().filter(set -> set.epoch() == group.epoch()).forEach(sets::add);
     if (sets.isEmpty() || group.isElected()) {
@@ -189,7 +189,7 @@ public final class QuorumCalculator {
   private static boolean lacksInheritedEntries(EpochHistory history, TermIndex end) {
     TermIndex start = history.startPosition();
     return !history.restored()
-        && TermHistory.epochOf(end.term()) < history.founding().epoch()
+        && TermHistory.epochOf(end.term()) < history.initialSet().epoch()
         && (end.term() != start.term() || end.index() < start.index());
   }
 
@@ -229,7 +229,8 @@ public final class QuorumCalculator {
 
     QuorumRules.Configuration of(ReplicaSet set) {
       int primary = set.elected() ? NO_PRIMARY : members.indexOf(set.primary());
-      return new QuorumRules.Configuration(primary, of(set.members()), set.rule(), set.forced());
+      return new QuorumRules.Configuration(
+          primary, of(set.members()), set.writeQuorum(), set.forced());
     }
 
     List<QuorumRules.Configuration> ofAll(List<ReplicaSet> sets) {

@@ -119,7 +119,7 @@ final class EpochFencingInterceptor implements ServerInterceptor {
   private boolean isFromCurrentEpoch(RaftRpcRequestProto sender, long term) {
     GroupSpec current = epoch;
     return current.hasTerm(term)
-        && (current.lineage() == null || current.isElected() || isFirstPrimary(sender));
+        && (current.history() == null || current.isElected() || isFirstPrimary(sender));
   }
 
   /**
@@ -129,14 +129,14 @@ final class EpochFencingInterceptor implements ServerInterceptor {
    */
   private boolean mayLead(RequestVoteRequestProto candidate) {
     GroupSpec current = epoch;
-    return current.lineage() == null
+    return current.history() == null
         || isFirstPrimary(candidate.getServerRequest())
         || current.hasTerm(candidate.getCandidateLastEntry().getTerm());
   }
 
   private boolean isFirstPrimary(RaftRpcRequestProto sender) {
-    return Objects.requireNonNull(epoch.lineage())
-        .founding()
+    return Objects.requireNonNull(epoch.history())
+        .initialSet()
         .primary()
         .equals(sender.getRequestorId().toStringUtf8());
   }

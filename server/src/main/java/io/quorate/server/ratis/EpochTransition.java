@@ -132,7 +132,7 @@ public final class EpochTransition {
    * contain such data.
    */
   public boolean canContinueIn(GroupSpec next) {
-    EpochHistory history = next.lineage();
+    EpochHistory history = next.history();
     if (history == null
         || next.isElected()
         || !isRunning()
@@ -140,12 +140,12 @@ public final class EpochTransition {
         || isInFullSync()) {
       return false;
     }
-    if (history.founding().primary().equals(group.self())) {
+    if (history.initialSet().primary().equals(group.self())) {
       return true;
     }
     // A learner's unapplied log entries may be truncated if the promotion was not forced, because
     // clients never saw those entries.
-    boolean mayTruncate = isLearner() && !history.founding().forced();
+    boolean mayTruncate = isLearner() && !history.initialSet().forced();
     TermIndex reached = mayTruncate ? state.applied() : group.log().end();
     return watermarkGate.isIdle()
         && state.applied().index() >= (isLearner() ? 0 : reached.index())
@@ -209,7 +209,7 @@ public final class EpochTransition {
   }
 
   private void enterEpoch(GroupSpec next) {
-    watermarkGate.enterEpoch(Objects.requireNonNull(next.lineage()));
+    watermarkGate.enterEpoch(Objects.requireNonNull(next.history()));
     group.setOrigin(next);
     // Unlike a restarted primary, a newly promoted one need not wait for the replicas to confirm
     // its role. Either they agreed to the promotion, or the operator forced it.
@@ -233,7 +233,7 @@ public final class EpochTransition {
     if (current == null || term == epochStartTerm || !watermarkGate.needsEpochStartEntry()) {
       return;
     }
-    ReplicaSet initialSet = Objects.requireNonNull(group.origin().lineage()).founding();
+    ReplicaSet initialSet = Objects.requireNonNull(group.origin().history()).initialSet();
     ProposedCommand first = ProposedCommand.of(new Command.SetReplicas(initialSet));
     // Nothing has been negotiated yet, so use the version that every release supports.
     Entry entry = new Entry(1, 0, 0, List.of(first), false, 0);

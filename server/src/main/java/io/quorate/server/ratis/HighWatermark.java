@@ -72,11 +72,11 @@ final class HighWatermark {
     if (spec.isElected()) {
       return false;
     }
-    EpochHistory history = spec.lineage();
+    EpochHistory history = spec.history();
     // Prefer the primary that the last promotion recorded, because the state machine may not have
     // applied that promotion yet.
     if (history != null) {
-      return history.founding().primary().equals(self);
+      return history.initialSet().primary().equals(self);
     }
     Optional<ReplicaSet> known = watermarkGate.replicas();
     return known.isPresent()

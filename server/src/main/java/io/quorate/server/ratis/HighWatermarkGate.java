@@ -144,11 +144,11 @@ final class HighWatermarkGate implements AutoCloseable {
    * queued.
    */
   synchronized void enterEpoch(EpochHistory history) {
-    epoch = history.founding().epoch();
-    elected = history.founding().elected();
-    firstPrimary = !elected && history.founding().primary().equals(self);
+    epoch = history.initialSet().epoch();
+    elected = history.initialSet().elected();
+    firstPrimary = !elected && history.initialSet().primary().equals(self);
     follower = !firstPrimary;
-    previousInSyncSets = history.before();
+    previousInSyncSets = history.previousSets();
   }
 
   void require(Supplier<SyncQuorum> quorum) {
@@ -352,7 +352,7 @@ final class HighWatermarkGate implements AutoCloseable {
     return follower
         || current == null
         || !current.primary().equals(self)
-        || current.rule() == 1
+        || current.writeQuorum() == 1
         || QuorumCalculator.meetsWriteQuorum(current, storedOn(first.index));
   }
 

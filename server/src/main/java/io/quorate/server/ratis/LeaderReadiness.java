@@ -99,8 +99,8 @@ final class LeaderReadiness {
     GroupSpec spec = group.origin();
     // After a promotion without automatic failover, only the new primary may be the leader,
     // although Ratis may still consider the former primary a voter.
-    return (spec.lineage() == null
-            || spec.lineage().founding().hasVote(group.self())
+    return (spec.history() == null
+            || spec.history().initialSet().hasVote(group.self())
             || spec.isElected())
         && !division.isLogFailed()
         && division.applyFailure() == null

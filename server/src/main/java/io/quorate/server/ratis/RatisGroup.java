@@ -120,7 +120,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     this.watermarkGate =
         new HighWatermarkGate(
             self,
-            spec.lineage(),
+            spec.history(),
             index -> tracker.membersWith(index, false),
             this::onEntryReleased,
             events::leadershipChanged);

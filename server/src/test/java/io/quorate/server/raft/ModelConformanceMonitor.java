@@ -156,8 +156,8 @@ public final class ModelConformanceMonitor {
     Epoch epoch = epoch(Ballot.of(group));
     require(node.promised == epoch, "a node entered an epoch other than the one it promised");
     if (node.entered != epoch) {
-      EpochHistory history = Objects.requireNonNull(group.lineage());
-      if (history.founding().primary().equals(id)) {
+      EpochHistory history = Objects.requireNonNull(group.history());
+      if (history.initialSet().primary().equals(id)) {
         epoch.termBefore = group.termBefore();
         startEpoch(node, epoch, history);
       }
@@ -195,12 +195,12 @@ public final class ModelConformanceMonitor {
               new Configuration(
                   previous.primary(), previous.members(), previous.writeQuorum(), true));
     }
-    boolean forced = history.founding().forced();
+    boolean forced = history.initialSet().forced();
     require(!forced || epoch.acceptsLoss, "a promotion was forced without operator approval");
     require(
         forced || QuorumRules.canStartEpoch(inDoubt(base), sealed),
         "too few members are sealed: " + Long.toBinaryString(sealed) + " for " + inDoubt(base));
-    epoch.initialLog = base.then(epoch.ballot, 0, configuration(history.founding(), forced));
+    epoch.initialLog = base.then(epoch.ballot, 0, configuration(history.initialSet(), forced));
     for (Sealed other : epoch.sealed.values()) {
       require(
           !isConflict(other.log, base), "a diverged history was skipped without operator approval");
@@ -407,7 +407,7 @@ public final class ModelConformanceMonitor {
 
   private Configuration configuration(ReplicaSet set, boolean forced) {
     long members = set.members().stream().mapToLong(id -> QuorumRules.bit(number(id))).sum();
-    return new Configuration(number(set.primary()), members, set.rule(), forced);
+    return new Configuration(number(set.primary()), members, set.writeQuorum(), forced);
   }
 
   private int number(String id) {

@@ -27,7 +27,7 @@ class QuorumRulesAgreementTest {
   /** An epoch (the tenure of one primary) and the log that its primary wrote. */
   private record Epoch(GroupSpec group, ModelLog log) {
     EpochHistory history() {
-      return Objects.requireNonNull(group.lineage());
+      return Objects.requireNonNull(group.history());
     }
   }
 
@@ -92,10 +92,10 @@ class QuorumRulesAgreementTest {
         List<Configuration> doubted =
             QuorumCalculator.inDoubt(epoch.group, log.position, applied.position, logged, VOTERS)
                 .stream()
-                .map(set -> configuration(set.rule(), set.forced()))
+                .map(set -> configuration(set.writeQuorum(), set.forced()))
                 .toList();
         boolean discarded =
-            log == epoch.log.epochStart.before && epoch.history().founding().forced();
+            log == epoch.log.epochStart.before && epoch.history().initialSet().forced();
         assertTrue(
             discarded || doubted.containsAll(log.inDoubt),
             () -> log + " in " + epoch + ": " + doubted + " instead of " + log.inDoubt);

@@ -60,7 +60,9 @@ final class SimulatedCluster implements AutoCloseable {
     @Override
     public String toString() {
       String writeQuorum =
-          replicas == null ? "" : " quorum " + replicas.rule() + " of " + replicas.members().size();
+          replicas == null
+              ? ""
+              : " quorum " + replicas.writeQuorum() + " of " + replicas.members().size();
       return (position.term() + "/" + position.index() + writeQuorum + " " + write).strip();
     }
   }
@@ -428,8 +430,8 @@ final class SimulatedCluster implements AutoCloseable {
   }
 
   private String primary(GroupSpec epoch) {
-    EpochHistory history = epoch.lineage();
-    return history == null ? firstPrimary : history.founding().primary();
+    EpochHistory history = epoch.history();
+    return history == null ? firstPrimary : history.initialSet().primary();
   }
 
   private CompletableFuture<PromotionStepReply> sendRequest(
@@ -733,7 +735,7 @@ final class SimulatedCluster implements AutoCloseable {
         flush();
       }
       if (gate().needsEpochStartEntry()) {
-        log(Objects.requireNonNull(Objects.requireNonNull(epoch).lineage()).founding(), null, "");
+        log(Objects.requireNonNull(Objects.requireNonNull(epoch).history()).initialSet(), null, "");
       }
     }
 
@@ -807,11 +809,11 @@ final class SimulatedCluster implements AutoCloseable {
 
     @Override
     public boolean canContinueIn(GroupSpec next) {
-      EpochHistory history = next.lineage();
+      EpochHistory history = next.history();
       if (epoch == null || history == null || !closed) {
         return false;
       }
-      TermIndex reached = isLeader || history.founding().forced() ? end() : applied();
+      TermIndex reached = isLeader || history.initialSet().forced() ? end() : applied();
       return isFirstPrimary(next, this)
           || (gate().isIdle()
               && (!isLeader || applied().index() >= end().index())
@@ -850,13 +852,13 @@ final class SimulatedCluster implements AutoCloseable {
     @Override
     public void enter(GroupSpec next) {
       GroupSpec now = epoch;
-      EpochHistory history = next.lineage();
+      EpochHistory history = next.history();
       if (now != null && now.epochId().equals(next.epochId())) {
         return;
       }
       boolean firstInEpoch = isFirstPrimary(next, this);
       logEvent(name + (firstInEpoch ? " leads epoch " : " enters epoch ") + next.epoch());
-      if (firstInEpoch && history != null && history.founding().forced() && !forced) {
+      if (firstInEpoch && history != null && history.initialSet().forced() && !forced) {
         count("runs with accepted loss");
         forced = true;
       }

@@ -56,9 +56,9 @@ record ElectionCause(String trigger, String kind, String cause) {
     if (history != null && history.restored()) {
       return new ElectionCause("restore", "requested", "restored from a backup" + suffix);
     }
-    if (history != null && !history.before().isEmpty()) {
-      String mode = describeMode(history.founding());
-      if (!mode.equals(describeMode(history.before().getLast()))) {
+    if (history != null && !history.previousSets().isEmpty()) {
+      String mode = describeMode(history.initialSet());
+      if (!mode.equals(describeMode(history.previousSets().getLast()))) {
         return new ElectionCause("mode_change", "requested", "mode changed to " + mode + suffix);
       }
     }

@@ -276,7 +276,7 @@ public final class ElectionRecorder {
         && registry.elections(MAX_LISTED).stream()
             .noneMatch(past -> past.term() < term && TermHistory.epochOf(past.term()) == epoch)) {
       GroupSpec group = replicator.origin();
-      return ElectionCause.newEpoch(epoch, group.epoch() == epoch ? group.lineage() : null);
+      return ElectionCause.newEpoch(epoch, group.epoch() == epoch ? group.history() : null);
     }
     return ElectionCause.of(
         new ElectionCause.Context(
@@ -305,7 +305,7 @@ public final class ElectionRecorder {
     Membership membership = replicator.membership();
     Predecessor predecessor =
         Predecessor.of(
-            led, former, replicator.origin().lineage(), registry.elections(MAX_LISTED), membership);
+            led, former, replicator.origin().history(), registry.elections(MAX_LISTED), membership);
     return new RecordElection(
         wallMs,
         led.term(),

@@ -44,18 +44,18 @@ record Predecessor(String name, String caveat) {
     boolean isObserved = !observed.leader().isEmpty();
     String remembered = isObserved ? membership.nameOf(observed.leader()) : recorded;
     if (epoch == null
-        || epoch.before().isEmpty()
-        || epoch.founding().epoch() != TermHistory.epochOf(led.term())
-        || epoch.founding().epoch()
+        || epoch.previousSets().isEmpty()
+        || epoch.initialSet().epoch() != TermHistory.epochOf(led.term())
+        || epoch.initialSet().epoch()
             == TermHistory.epochOf(Math.max(observed.term(), recordedTerm))) {
       return new Predecessor(remembered, "");
     }
 
-    ReplicaSet before = epoch.before().getLast();
+    ReplicaSet before = epoch.previousSets().getLast();
     String name;
     if (epoch.restored()) {
       // A restore requires a running leader, and names it as the first primary of the new epoch.
-      name = membership.nameOf(epoch.founding().primary());
+      name = membership.nameOf(epoch.initialSet().primary());
     } else if (!before.elected()) {
       name = membership.nameOf(before.primary());
     } else {
@@ -73,7 +73,7 @@ record Predecessor(String name, String caveat) {
           name, "; the record of how %s had become the leader was lost".formatted(name));
     }
     boolean mayBeOutdated =
-        epoch.founding().forced() && (before.elected() || before.primary().equals(led.leader()));
+        epoch.initialSet().forced() && (before.elected() || before.primary().equals(led.leader()));
     return new Predecessor(
         name, mayBeOutdated ? "; the unreachable members may have had a leader after " + name : "");
   }

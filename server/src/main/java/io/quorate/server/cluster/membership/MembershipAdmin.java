@@ -307,11 +307,11 @@ public final class MembershipAdmin {
                             .flatMap(Collection::stream)
                             .filter(peer -> now.members().contains(peer.id()))
                             .count()
-                        < now.rule());
+                        < now.writeQuorum());
     if (replicas.isPresent()) {
       throw RequestException.refused(
           "mode %s requires every write on %d members, so without this member writes would block until another replica joins. Add a replica first, start the primary with replication.mode async, or use --force to remove it anyway"
-              .formatted(replicas.get().mode(), replicas.get().rule()));
+              .formatted(replicas.get().mode(), replicas.get().writeQuorum()));
     }
   }
 

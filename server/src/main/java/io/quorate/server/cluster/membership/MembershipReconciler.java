@@ -172,10 +172,10 @@ public final class MembershipReconciler implements AutoCloseable {
    */
   private void recordIntendedVoters() {
     long term = replicator.leadership().term();
-    EpochHistory history = replicator.origin().lineage();
-    if (history != null && history.founding().elected() && term != votersRecordedTerm) {
+    EpochHistory history = replicator.origin().history();
+    if (history != null && history.initialSet().elected() && term != votersRecordedTerm) {
       Membership now = replicator.membership();
-      boolean hadPrimary = !history.before().getLast().elected();
+      boolean hadPrimary = !history.previousSets().getLast().elected();
       registration.recordIntendedVoters(
           hadPrimary && now.voters().stream().anyMatch(registration::isIntendedLearner)
               ? now.peers().stream().map(PeerAddress::id).toList()

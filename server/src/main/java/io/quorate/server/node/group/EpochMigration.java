@@ -75,14 +75,14 @@ public final class EpochMigration {
       throws IOException {
     DataDirectory directory = node.directory();
     GroupDirectory groupDirectory = directory.groupDirectory(next.groupId());
-    EpochHistory history = next.lineage();
+    EpochHistory history = next.history();
     GroupSpec former = directory.formerGroup().orElse(null);
     if (history != null && former != null) {
       // Discard any downloaded snapshot that contains rolled-back entries. It would otherwise
       // replace the local data when the Raft group opens.
       SnapshotFetcher.discard(groupDirectory.root(), end -> !history.containsEntry(end));
       OfflineLogEditor.repairTail(groupDirectory.log());
-      boolean isFirstPrimary = history.founding().primary().equals(directory.nodeId());
+      boolean isFirstPrimary = history.initialSet().primary().equals(directory.nodeId());
       TermIndex end =
           isFirstPrimary && !history.restored()
               ? startEpoch(groupDirectory, former)
@@ -120,7 +120,7 @@ public final class EpochMigration {
    * stopped after installing the backup but before deleting the old log.
    */
   private static boolean isInHistory(GroupSpec former, TermIndex applied) {
-    return former.lineage() == null || former.lineage().containsEntry(applied);
+    return former.history() == null || former.history().containsEntry(applied);
   }
 
   /**
@@ -349,7 +349,7 @@ public final class EpochMigration {
    * that this node has not deleted yet.
    */
   private static TermIndex effectiveEnd(TermIndex end, DataDirectory directory, GroupSpec group) {
-    EpochHistory history = group.lineage();
+    EpochHistory history = group.history();
     return directory
         .formerGroup()
         .filter(former -> history != null && !history.includes(former.epochId()))

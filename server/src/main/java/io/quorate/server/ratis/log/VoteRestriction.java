@@ -75,7 +75,7 @@ public record VoteRestriction(long epoch, TermIndex position, String cause) {
    * of that primary's log at promotion, because all later entries were discarded anyway.
    */
   public TermIndex requiredIn(GroupSpec group) {
-    EpochHistory history = group.lineage();
+    EpochHistory history = group.history();
     return history != null
             && group.epoch() > epoch
             && history.startPosition().compareTo(position) < 0

@@ -95,7 +95,7 @@ public final class InSyncSetManager implements AutoCloseable {
     }
     LOG.info(
         "proposing a write quorum of {} among {} in mode {}",
-        next.get().rule(),
+        next.get().writeQuorum(),
         replicator.membership().names(next.get().members()),
         next.get().mode());
     proposed = next.get();
@@ -142,7 +142,9 @@ public final class InSyncSetManager implements AutoCloseable {
     }
     EffectiveReplicationMode mode = policy.mode(current);
     int quorum =
-        Math.min(mode.members(), Math.max(members.size(), current.map(ReplicaSet::rule).orElse(1)));
+        Math.min(
+            mode.members(),
+            Math.max(members.size(), current.map(ReplicaSet::writeQuorum).orElse(1)));
     if (quorum > members.size()) {
       return Optional.empty();
     }

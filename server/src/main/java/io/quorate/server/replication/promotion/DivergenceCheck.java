@@ -27,10 +27,10 @@ final class DivergenceCheck {
    */
   static boolean haveDiverged(GroupSpec one, GroupSpec other) {
     return one.groupId().equals(other.groupId())
-        && one.lineage() != null
-        && other.lineage() != null
-        && !one.lineage().includes(other.epochId())
-        && !other.lineage().includes(one.epochId());
+        && one.history() != null
+        && other.history() != null
+        && !one.history().includes(other.epochId())
+        && !other.history().includes(one.epochId());
   }
 
   /**
@@ -57,14 +57,14 @@ final class DivergenceCheck {
     return haveDiverged(mine, theirs)
         && MemberStates.hasEntries(own)
         && MemberStates.hasEntries(other)
-        && Objects.requireNonNull(mine.lineage()).isConflict(theirs, MemberStates.end(other))
-        && !mine.lineage().supersedes(Objects.requireNonNull(theirs.lineage()));
+        && Objects.requireNonNull(mine.history()).isConflict(theirs, MemberStates.end(other))
+        && !mine.history().supersedes(Objects.requireNonNull(theirs.history()));
   }
 
   private static String describe(PromotionStepReply member) {
     GroupSpec group = GroupSpec.of(member.getGroup());
-    EpochHistory history = Objects.requireNonNull(group.lineage());
-    String firstPrimary = history.founding().primary();
+    EpochHistory history = Objects.requireNonNull(group.history());
+    String firstPrimary = history.initialSet().primary();
     return "%s is in epoch %d (%s), started by %s"
         .formatted(
             member.getName(),

@@ -46,7 +46,7 @@ final class EpochPlanner {
         new ReplicaSet(
             firstPrimary,
             known.members(),
-            known.rule(),
+            known.writeQuorum(),
             known.mode(),
             known.syncQuorum(),
             false,
@@ -124,9 +124,9 @@ final class EpochPlanner {
     GroupSpec group = GroupSpec.of(member.getGroup());
     TermIndex highWatermark =
         new TermIndex(member.getHighWatermarkTerm(), member.getHighWatermarkIndex());
-    return best.lineage() == null
+    return best.history() == null
         || group.epochId().equals(best.epochId())
-        || best.lineage()
+        || best.history()
             .forkPoint(group)
             .filter(forkPoint -> highWatermark.compareTo(forkPoint) <= 0)
             .isPresent();

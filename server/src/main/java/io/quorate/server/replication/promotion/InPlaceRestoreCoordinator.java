@@ -130,7 +130,7 @@ final class InPlaceRestoreCoordinator {
     } catch (RequestException e) {
       throw unknownOutcome();
     }
-    EpochHistory history = after.group().lineage();
+    EpochHistory history = after.group().history();
     if (!after.acceptsWrites(after.leader()) || history == null || !history.includes(ballot.id())) {
       throw unknownOutcome();
     }
@@ -142,7 +142,7 @@ final class InPlaceRestoreCoordinator {
   /** Describes the part of the members' logs that the next epoch discards. */
   private static PromotionReply.Builder reply(MemberStates states, GroupSpec next, String leader) {
     long keptIndex =
-        Objects.requireNonNull(next.lineage())
+        Objects.requireNonNull(next.history())
             .forkPoint(GroupSpec.of(states.best().getGroup()))
             .orElseThrow()
             .index();

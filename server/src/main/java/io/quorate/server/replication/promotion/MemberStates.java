@@ -171,7 +171,7 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
    * mode may require more than a majority.
    */
   static int writeQuorum(ReplicaSet set) {
-    return set.elected() ? Math.max(set.rule(), set.desiredQuorum()) : set.rule();
+    return set.elected() ? Math.max(set.writeQuorum(), set.desiredQuorum()) : set.writeQuorum();
   }
 
   /**
@@ -222,13 +222,14 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
     }
     ReplicaSet known = latestInSyncSet();
     Set<String> copied = membersWithBackup(backup);
-    if (copied.size() < known.rule() || !(known.elected() || copied.contains(known.primary()))) {
+    if (copied.size() < known.writeQuorum()
+        || !(known.elected() || copied.contains(known.primary()))) {
       throw RequestException.refused(
           "only %d of %s have copied the backup, but the restore requires %d%s"
               .formatted(
                   copied.size(),
                   names(known.members()),
-                  known.rule(),
+                  known.writeQuorum(),
                   known.elected() ? "" : ", including the primary"));
     }
   }
@@ -250,9 +251,9 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
     for (PromotionStepReply reply : byId.values()) {
       GroupSpec member = GroupSpec.of(reply.getGroup());
       if (!member.epochId().equals(chosen.epochId())
-          && (chosen.lineage() == null
+          && (chosen.history() == null
               ? hasEntries(reply)
-              : chosen.lineage().isConflict(member, end(reply)))) {
+              : chosen.history().isConflict(member, end(reply)))) {
         throw RequestException.refused(
             "%s and %s have two diverged histories: epochs %d and %d, one of which started with a forced promotion. %s"
                 .formatted(

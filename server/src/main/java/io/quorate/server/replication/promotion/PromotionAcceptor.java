@@ -291,7 +291,7 @@ public final class PromotionAcceptor {
       // Stop accepting log entries now, because this node may have missed the promotion
       // coordinator's request to do so.
       participant.seal();
-      boolean restored = Objects.requireNonNull(next.lineage()).restored();
+      boolean restored = Objects.requireNonNull(next.history()).restored();
       if (!restored) {
         checkStartPosition(next);
       }
@@ -311,8 +311,8 @@ public final class PromotionAcceptor {
    */
   @GuardedBy("step")
   private void checkStartPosition(GroupSpec next) throws IOException {
-    EpochHistory history = Objects.requireNonNull(next.lineage());
-    if (history.founding().primary().equals(directory.nodeId())
+    EpochHistory history = Objects.requireNonNull(next.history());
+    if (history.initialSet().primary().equals(directory.nodeId())
         && !participant
             .participantState()
             .orElseThrow(PromotionAcceptor::notAMember)
@@ -328,7 +328,7 @@ public final class PromotionAcceptor {
 
   @GuardedBy("step")
   private boolean isConflict(GroupSpec current, GroupSpec next) throws IOException {
-    EpochHistory history = next.lineage();
+    EpochHistory history = next.history();
     return history == null
         || history.forkPoint(current).isEmpty()
         || history.isConflict(

@@ -264,7 +264,7 @@ final class PromotionRpcClient {
       Deadline deadline,
       List<CompletableFuture<PromotionStepReply>> entering,
       boolean needsFirstPrimary) {
-    String firstPrimary = Objects.requireNonNull(next.lineage()).founding().primary();
+    String firstPrimary = Objects.requireNonNull(next.history()).initialSet().primary();
     Deadline pollAllAfter =
         Deadline.after(sealed.witnesses().contains(firstPrimary) ? Duration.ZERO : QUERY_TIMEOUT);
     while (!deadline.isPast()) {

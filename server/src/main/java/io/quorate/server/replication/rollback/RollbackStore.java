@@ -96,7 +96,7 @@ public final class RollbackStore {
     long operations =
         RolledBackOperationsFile.write(log, end, directory.resolve(name + OPERATIONS));
     var changed =
-        new RolledBackChanges(state, Objects.requireNonNull(next.lineage())::mayHaveCommitted);
+        new RolledBackChanges(state, Objects.requireNonNull(next.history())::mayHaveCommitted);
     long firstChange = state.firstChangeAfter(end);
     changed.collect(firstChange, directory.resolve(name + CHANGES));
     if (operations == 0 && changed.isEmpty()) {

@@ -81,7 +81,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     this.root = root;
     this.lock = lock;
     this.record = record;
-    this.openedInEpoch = record.formed() == null ? null : record.formed().epochId();
+    this.openedInEpoch = record.group() == null ? null : record.group().epochId();
   }
 
   /**
@@ -208,7 +208,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
 
   private static Optional<String> identityLossReason(Path root, NodeIdentityRecord record)
       throws IOException {
-    GroupSpec entered = record.formed();
+    GroupSpec entered = record.group();
     if (entered == null) {
       return Optional.empty();
     }
@@ -264,17 +264,17 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
 
   @Override
   public synchronized boolean isRejoining() {
-    return record.previous() != null;
+    return record.previousId() != null;
   }
 
   @Override
   public synchronized Optional<GroupSpec> enteredGroup() {
-    return Optional.ofNullable(record.formed());
+    return Optional.ofNullable(record.group());
   }
 
   /** Returns the {@link #enteredGroup()} of a data directory that is not open and may not exist. */
   public static Optional<GroupSpec> readEnteredGroup(Path root) throws IOException {
-    return readRecord(root).map(NodeIdentityRecord::formed);
+    return readRecord(root).map(NodeIdentityRecord::group);
   }
 
   /** Returns the cluster name in a data directory that is not open and may not exist. */
@@ -302,7 +302,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     }
     // Older Quorate versions did not write the members file, so compare the configured members
     // with the peers recorded in node.json instead.
-    GroupSpec entered = record.formed();
+    GroupSpec entered = record.group();
     String ownName = record.name();
     return entered != null
         && members.stream()
@@ -400,7 +400,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
 
   @Override
   public synchronized void enter(GroupSpec group) {
-    GroupSpec entered = record.formed();
+    GroupSpec entered = record.group();
     if (entered != null && !entered.groupId().equals(group.groupId())) {
       throw new IllegalStateException(
           "node "
@@ -417,7 +417,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     if (entered == null) {
       initializeLog(groupDirectory(group.groupId()));
     }
-    write(record.withFormed(group));
+    write(record.withGroup(group));
   }
 
   /** Creates an empty Raft log directory for a group, with term 0 and no vote. */
@@ -436,7 +436,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
    * empty if the node has not joined a cluster.
    */
   public synchronized Optional<Ballot> promisedBallot() {
-    GroupSpec entered = record.formed();
+    GroupSpec entered = record.group();
     return entered == null
         ? Optional.empty()
         : Optional.of(record.promised() == null ? Ballot.of(entered) : record.promised());
@@ -457,8 +457,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
    */
   public synchronized void enterEpoch(GroupSpec next) {
     GroupSpec former =
-        formerGroup(root, record).orElseGet(() -> Objects.requireNonNull(record.formed()));
-    write(record.withFormer(former).withFormed(next).withPromised(Ballot.of(next)));
+        formerGroup(root, record).orElseGet(() -> Objects.requireNonNull(record.group()));
+    write(record.withPreviousGroup(former).withGroup(next).withPromised(Ballot.of(next)));
   }
 
   @GuardedBy("this")
@@ -480,8 +480,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   }
 
   private static Optional<GroupSpec> formerGroup(Path root, NodeIdentityRecord record) {
-    GroupSpec entered = record.formed();
-    return Optional.ofNullable(record.former())
+    GroupSpec entered = record.group();
+    return Optional.ofNullable(record.previousGroup())
         .filter(
             former ->
                 entered != null
@@ -509,7 +509,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
    * configuration.
    */
   public synchronized void updateOwnAddress(PeerAddress self) {
-    GroupSpec entered = record.formed();
+    GroupSpec entered = record.group();
     if (entered != null && !entered.withAddress(self).equals(entered)) {
       enter(entered.withAddress(self));
     }

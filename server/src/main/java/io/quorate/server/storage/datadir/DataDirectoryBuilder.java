@@ -103,7 +103,7 @@ public final class DataDirectoryBuilder implements AutoCloseable {
   public void enter(GroupSpec group, List<String> members) throws IOException {
     DataDirectory.initializeLog(groupDirectory(group.groupId()));
     DataDirectory.writeMembers(root, members);
-    DurableFiles.replace(root.resolve("node.json"), record.withFormed(group).toJson());
+    DurableFiles.replace(root.resolve("node.json"), record.withGroup(group).toJson());
   }
 
   /**

@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param nodeId the node's UUID, which is also its Raft peer ID
  * @param created the wall-clock creation time, in ISO 8601 format
- * @param previous the ID of the earlier identity whose log this directory lost, or null
- * @param formed the group that the node has entered, or null if it has not entered one
- * @param former the group of an earlier epoch whose log and state are carried over into {@code
- *     formed}, or null
+ * @param previousId the ID of the earlier identity whose log this directory lost, or null
+ * @param group the group that the node has entered, or null if it has not entered one
+ * @param previousGroup the group of an earlier epoch whose log and state are carried over into
+ *     {@code group}, or null
  * @param promised the highest promotion ballot that this node has promised, or null
  */
 record NodeIdentityRecord(
@@ -32,9 +32,9 @@ record NodeIdentityRecord(
     String cluster,
     String name,
     String created,
-    @Nullable String previous,
-    @Nullable GroupSpec formed,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable GroupSpec former,
+    @Nullable String previousId,
+    @Nullable GroupSpec group,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable GroupSpec previousGroup,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Ballot promised) {
   static final String REJOIN_ADVICE =
       ", or move the data directory aside to rejoin as a new node. Keep it until the node has"
@@ -48,30 +48,31 @@ record NodeIdentityRecord(
           .build();
 
   /** Creates the record of a new node, which has a random ID and has not joined a cluster yet. */
-  static NodeIdentityRecord create(String cluster, String name, @Nullable String previous) {
+  static NodeIdentityRecord create(String cluster, String name, @Nullable String previousId) {
     return new NodeIdentityRecord(
         UUID.randomUUID().toString(),
         cluster,
         name,
         Instant.now().toString(),
-        previous,
+        previousId,
         null,
         null,
         null);
   }
 
-  NodeIdentityRecord withFormed(GroupSpec group) {
+  NodeIdentityRecord withGroup(GroupSpec entered) {
     return new NodeIdentityRecord(
-        nodeId, cluster, name, created, previous, group, former, promised);
+        nodeId, cluster, name, created, previousId, entered, previousGroup, promised);
   }
 
   NodeIdentityRecord withPromised(Ballot ballot) {
-    return new NodeIdentityRecord(nodeId, cluster, name, created, previous, formed, former, ballot);
+    return new NodeIdentityRecord(
+        nodeId, cluster, name, created, previousId, group, previousGroup, ballot);
   }
 
-  NodeIdentityRecord withFormer(GroupSpec group) {
+  NodeIdentityRecord withPreviousGroup(GroupSpec earlier) {
     return new NodeIdentityRecord(
-        nodeId, cluster, name, created, previous, formed, group, promised);
+        nodeId, cluster, name, created, previousId, group, earlier, promised);
   }
 
   byte[] toJson() {

@@ -33,9 +33,9 @@ class PredecessorTest {
   }
 
   private static EpochHistory epoch(
-      ReplicaSet founding, ReplicaSet before, long lastTerm, boolean restored) {
+      ReplicaSet initialSet, ReplicaSet before, long lastTerm, boolean restored) {
     var ancestor = new EpochHistory.Ancestor("old", before.epoch(), lastTerm, 9, false);
-    return new EpochHistory("new", List.of(ancestor), founding, List.of(before), restored, true);
+    return new EpochHistory("new", List.of(ancestor), initialSet, List.of(before), restored, true);
   }
 
   private static EpochHistory forcedAfter(ReplicaSet before, long lastTerm) {

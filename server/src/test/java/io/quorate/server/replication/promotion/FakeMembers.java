@@ -214,9 +214,9 @@ final class FakeMembers implements AutoCloseable {
 
     @Override
     public void enter(GroupSpec next) {
-      EpochHistory history = Objects.requireNonNull(next.lineage());
+      EpochHistory history = Objects.requireNonNull(next.history());
       group = next;
-      replicas = history.founding();
+      replicas = history.initialSet();
       end = new TermIndex(next.termBefore() + 1, history.startPosition().index() + 1);
       sealed = false;
     }

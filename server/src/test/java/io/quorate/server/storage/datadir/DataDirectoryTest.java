@@ -335,12 +335,12 @@ class DataDirectoryTest {
     String id = createInGroup();
     String epochHistoryJson =
         """
-        "lineage": {
+        "history": {
           "id": "second",
           "ancestors": [{"id": "first", "epoch": 1, "last_term": 1, "last_index": 7, "forced": false}],
-          "founding": {"primary": "%s", "members": ["%s"], "rule": 1, "mode": "async",
+          "initial_set": {"primary": "%s", "members": ["%s"], "write_quorum": 1, "mode": "async",
             "sync_quorum": 1, "forced": false, "epoch": 2, "elected": true},
-          "before": [],
+          "previous_sets": [],
           "restored": false
         },
         """
@@ -352,7 +352,7 @@ class DataDirectoryTest {
     NodeIdentityRecord record =
         NodeIdentityRecord.parse(json.getBytes(StandardCharsets.UTF_8), "node.json");
 
-    EpochHistory read = requireNonNull(requireNonNull(record.formed()).lineage());
+    EpochHistory read = requireNonNull(requireNonNull(record.group()).history());
     assertFalse(read.modeRecorded());
     assertFalse(read.ancestors().getFirst().restored());
     // An older Quorate release rejects unknown fields, so rewriting node.json must not add any.

@@ -18,23 +18,23 @@ class NodeRecordFormatTest {
         """
         {
           "node_id": "id-1", "cluster": "shop", "name": "n1",
-          "created": "2026-12-26T18:05:32Z", "previous": "id-0",
-          "formed": {
+          "created": "2026-12-26T18:05:32Z", "previous_id": "id-0",
+          "group": {
             "group_id": "group", "epoch": 3,
             "peers": [{"id": "id-1", "name": "n1", "grpc": "host:7400", "raft": "host:7401",
                        "http": "host:7402", "voter": true}],
-            "lineage": {
+            "history": {
               "id": "epoch-3",
               "ancestors": [{"id": "epoch-2", "epoch": 2, "last_term": 7, "last_index": 30,
                              "forced": true, "restored": true}],
-              "founding": {"primary": "id-1", "members": ["id-1"], "rule": 1, "mode": "async",
+              "initial_set": {"primary": "id-1", "members": ["id-1"], "write_quorum": 1, "mode": "async",
                            "sync_quorum": 1, "forced": true, "epoch": 3, "elected": true},
-              "before": [{"primary": "id-0", "members": ["id-0"], "rule": 1, "mode": "consensus",
+              "previous_sets": [{"primary": "id-0", "members": ["id-0"], "write_quorum": 1, "mode": "consensus",
                           "sync_quorum": 1, "forced": false, "epoch": 2, "elected": true}],
               "restored": true, "mode_recorded": true
             }
           },
-          "former": {"group_id": "group", "epoch": 1, "peers": []},
+          "previous_group": {"group_id": "group", "epoch": 1, "peers": []},
           "promised": {"epoch": 4, "id": "epoch-4"}
         }
         """;
