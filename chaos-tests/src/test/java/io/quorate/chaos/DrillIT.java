@@ -161,7 +161,7 @@ class DrillIT {
 
   private static void assertReportMatchesHistory(JsonNode json) throws Exception {
     var history = History.read(Path.of(json.get("history").asText()));
-    var injectedAt = json.get("strikes").get(0).get("time_ns").asLong();
+    var injectedAt = json.get("faults").get(0).get("time_ns").asLong();
     var last = 0L;
     var longest = 0L;
     var all = new ArrayList<>(history.byKey().get(json.get("probe_key").asText()));
@@ -174,7 +174,7 @@ class DrillIT {
       last = write.returnedAt();
     }
     assertEquals(longest / 1e6, json.get("client_gap_ms").get("max").asDouble(), 10);
-    for (var fault : json.get("strikes")) {
+    for (var fault : json.get("faults")) {
       assertEquals(firstWriteMs(history, fault), fault.get("first_write_ms").asDouble(), 10);
     }
   }
@@ -213,8 +213,9 @@ class DrillIT {
    * leader change.
    */
   private static void assertElected(JsonNode json) {
-    var fault = json.get("strikes").get(json.get("strikes").size() - 1);
-    assertTrue(fault.get("led").asBoolean() && fault.get("new_leader").asBoolean(), json::toString);
+    var fault = json.get("faults").get(json.get("faults").size() - 1);
+    assertTrue(
+        fault.get("was_leader").asBoolean() && fault.get("new_leader").asBoolean(), json::toString);
     assertTrue(json.get("elections").size() > 0, json::toString);
     assertTrue(
         json.get("detected_ms").isNumber() && json.get("elected_ms").isNumber(), json::toString);
@@ -237,14 +238,14 @@ class DrillIT {
   @Order(3)
   void followerKill() throws Exception {
     var json = runPassingDrill("follower-kill");
-    assertFalse(json.get("strikes").get(0).get("new_leader").asBoolean());
+    assertFalse(json.get("faults").get(0).get("new_leader").asBoolean());
   }
 
   @Test
   @Order(4)
   void followerWipe() throws Exception {
     var before = identities();
-    var victim = runPassingDrill("follower-wipe").get("strikes").get(0).get("node").asText();
+    var victim = runPassingDrill("follower-wipe").get("faults").get(0).get("node").asText();
     var after = identities();
     assertTrue(before.size() == 3 && after.size() == 3);
     before.removeAll(after);
@@ -272,7 +273,7 @@ class DrillIT {
       responses = List.copyOf(poller.responses);
     }
     assertElected(json);
-    var fault = json.get("strikes").get(0);
+    var fault = json.get("faults").get(0);
     var cut = fault.get("time_ns").asLong() + fault.get("first_write_ms").asLong() * 1_000_000;
     assertTrue(
         responses.stream()
@@ -342,7 +343,7 @@ class DrillIT {
     var ciReport = runPassingDrill("leader-pause");
     assertElected(ciReport);
     up("lan");
-    assertEquals(3, runPassingDrill("rolling-restart").get("strikes").size());
+    assertEquals(3, runPassingDrill("rolling-restart").get("faults").size());
     var lanReport = runPassingDrill("leader-pause");
     assertElected(lanReport);
     TestLog.line(

@@ -125,7 +125,7 @@ class FollowerReadIT {
         if (!seen.value().orElse("").equals(value)) {
           tally.stale().incrementAndGet();
           TestLog.line(
-              "STALE READ: %s is %s, expected %s; %s", key, seen.value(), value, seen.evidence());
+              "STALE READ: %s is %s, expected %s; %s", key, seen.value(), value, seen.header());
         }
       } catch (QuorateException | StatusRuntimeException e) {
         // Tolerate a failed read. The test checks separately that enough reads succeed.

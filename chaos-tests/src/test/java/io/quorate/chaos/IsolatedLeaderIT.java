@@ -68,15 +68,15 @@ class IsolatedLeaderIT {
     assertThrows(StatusRuntimeException.class, () -> read(old, Consistency.LINEARIZABLE));
     var partitionMs = (System.nanoTime() - partitionedAt) / 1_000_000;
     var stale = old.direct().get("key", Consistency.EVENTUAL, Cluster.TIMEOUT);
-    TestLog.line("response header from the isolated node: %s", stale.evidence());
+    TestLog.line("response header from the isolated node: %s", stale.header());
     assertEquals(
         "before", stale.value().orElseThrow(), "the isolated node should return its stale value");
-    assertEquals("local", stale.evidence().getMethod());
-    var bound = stale.evidence().getStalenessMs();
+    assertEquals("local", stale.header().getMethod());
+    var bound = stale.header().getStalenessMs();
     assertTrue(
         bound == -1 || bound >= partitionMs,
         () -> "reported staleness is " + bound + " ms after a partition of " + partitionMs + " ms");
-    assertNotEquals("leader", stale.evidence().getRole());
+    assertNotEquals("leader", stale.header().getRole());
 
     network.heal();
     Await.until(

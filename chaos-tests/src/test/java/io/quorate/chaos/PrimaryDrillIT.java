@@ -108,7 +108,7 @@ class PrimaryDrillIT {
     var lost = json.get("acknowledged_lost").asLong();
     var rollback = json.get("rollbacks").get(0);
     assertTrue(lost >= 20 && lost <= rollback.get("operations").asLong(), json::toString);
-    assertEquals(json.get("strikes").get(0).get("node"), rollback.get("node"));
+    assertEquals(json.get("faults").get(0).get("node"), rollback.get("node"));
     assertTrue(rollback.get("keys").asLong() > 0, json::toString);
     assertTrue(client.replication().rollbacks().stream().allMatch(Rollback::replayed));
   }
@@ -136,7 +136,7 @@ class PrimaryDrillIT {
     var json = result.expect(0).json();
     assertTrue(json.get("passed").asBoolean(), result::toString);
     assertEquals(0, json.get("duplicated").asLong());
-    assertTrue(json.get("strikes").get(0).get("new_leader").asBoolean(), result::toString);
+    assertTrue(json.get("faults").get(0).get("new_leader").asBoolean(), result::toString);
     assertTrue(client.admin().status().epoch() >= before + promotions);
     assertTrue(client.kv().scanPage(ScanOptions.prefix("quorate-drill/")).kvs().isEmpty());
     return json;

@@ -104,7 +104,7 @@ public final class CommandFailure extends RuntimeException {
       details
           .add("index", unmet.index())
           .add("acknowledged_by", unmet.acknowledgedBy())
-          .add("wanted", unmet.requiredMembers());
+          .add("required_members", unmet.requiredMembers());
       if (unmet.result().orElse(null) instanceof OpResult.Transaction transaction) {
         details.add("succeeded", transaction.succeeded());
       }

@@ -35,7 +35,7 @@ public final class SingleNodeClient implements AutoCloseable {
    * The result of a read: the value, if the key exists, and the response header, which reports how
    * up to date the value is.
    */
-  public record ReadResult(Optional<String> value, ResponseHeader evidence) {}
+  public record ReadResult(Optional<String> value, ResponseHeader header) {}
 
   SingleNodeClient(String address, ChannelCredentials credentials) {
     channel = Grpc.newChannelBuilder(address, credentials).build();

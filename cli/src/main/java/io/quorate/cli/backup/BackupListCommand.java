@@ -126,7 +126,7 @@ final class BackupListCommand extends Subcommand {
         .add("user", backup == null ? null : backup.user())
         .add("abandoned", listed.abandoned())
         .add("complete", listed.isRestorable())
-        .add("other_key", listed.formerKey())
+        .add("key_mismatch", listed.formerKey())
         .add("problem", listed.isRestorable() ? null : listed.problem())
         .add(
             "ranges", own.stream().filter(it -> it.kind() != Kind.GAP).map(BackupJson::of).toList())

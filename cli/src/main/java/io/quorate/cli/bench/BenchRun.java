@@ -96,7 +96,7 @@ final class BenchRun {
     return switch (report.result()) {
       case DONE -> ExitCode.OK;
       case INTERRUPTED -> ExitCode.FAILED;
-      case UNANSWERED -> ExitCode.UNKNOWN;
+      case UNRESPONSIVE -> ExitCode.UNKNOWN;
     };
   }
 }

@@ -43,7 +43,7 @@ public final class StatusJson {
         .add("mode", quorum.mode())
         .add("sync_quorum", quorum.syncQuorum())
         .add("members", quorum.members())
-        .add("wanted", quorum.desiredMembers())
+        .add("desired_members", quorum.desiredMembers())
         .add("auto_failover", quorum.autoFailover());
   }
 

@@ -68,7 +68,7 @@ final class RollbackReplayCommand extends RollbackSubcommand {
           .document(
               Json.fields()
                   .add("written", written)
-                  .add("left", json(skipped))
+                  .add("skipped", json(skipped))
                   .add("collections", collections)
                   .add("errors", errors));
     } else {

@@ -118,7 +118,7 @@ abstract class RollbackSubcommand extends ClientCommand {
               .add("collection", document.collection())
               .add("id", document.id())
               .add("lost", document.rolledBack().map(DocumentParser::json).orElse(null))
-              .add("now", document.current().map(DocumentParser::json).orElse(null))
+              .add("current", document.current().map(DocumentParser::json).orElse(null))
               .add("conflict", document.conflict())
               .add("status", status(document))
               .add("reason", reason(document));
@@ -129,7 +129,7 @@ abstract class RollbackSubcommand extends ClientCommand {
     var fields = encoding.addKey(Json.fields(), key.key());
     return fields
         .add("lost", value(key.rolledBack()))
-        .add("now", value(key.current()))
+        .add("current", value(key.current()))
         .add("lease", key.leaseId().orElse(0))
         .add("conflict", key.conflict())
         .add("status", status(key))

@@ -97,9 +97,9 @@ public final class ScrubCommand extends ClientCommand {
         .addKey(
             Json.fields().add("kind", difference.kind()).add("collection", difference.collection()),
             difference.key())
-        .add("wrong", difference.divergent())
+        .add("divergent", difference.divergent())
         .add("absent", difference.absent())
-        .add("unsound", difference.corrupt())
+        .add("corrupt", difference.corrupt())
         .add("same", difference.groups());
   }
 

@@ -29,7 +29,7 @@ public final class UncommittedWritesOutput {
           .add("id", target.key().isEmpty() ? null : target.key().utf8());
     }
     var fields = ENCODING.addKey(Json.fields(), target.key());
-    target.end().ifPresent(end -> fields.add("up_to", ENCODING.addKey(Json.fields(), end)));
+    target.end().ifPresent(end -> fields.add("end", ENCODING.addKey(Json.fields(), end)));
     return fields;
   }
 

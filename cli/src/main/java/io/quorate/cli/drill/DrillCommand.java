@@ -41,7 +41,7 @@ public final class DrillCommand extends CommandGroup {
     private static Json.Fields json(Drill drill) {
       return Json.fields()
           .add("drill", drill.toString())
-          .add("needs_host", drill.needsHost())
+          .add("requires_host", drill.needsHost())
           .add("description", drill.description());
     }
   }

@@ -123,7 +123,7 @@ final class HistoryCheckCommand extends Subcommand {
     return Json.fields()
         .add("kind", violation.kind())
         .add("key", violation.key())
-        .add("why", violation.explanation())
+        .add("explanation", violation.explanation())
         .add("operations", violation.operations().stream().map(HistoryCheckCommand::json).toList());
   }
 

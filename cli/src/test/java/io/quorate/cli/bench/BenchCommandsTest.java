@@ -118,7 +118,7 @@ class BenchCommandsTest {
     var json = JsonDocument.of(ran.out());
     assertTrue((long) json.get("operations") > 0, ran::toString);
     assertEquals(true, json.get("partial"));
-    assertEquals("unanswered", json.get("ended"));
+    assertEquals("unresponsive", json.get("stop_reason"));
     assertTrue((long) json.get("errors") > 0, ran::toString);
     assertEquals("", keys());
   }

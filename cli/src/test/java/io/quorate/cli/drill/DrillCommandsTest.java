@@ -77,8 +77,8 @@ class DrillCommandsTest {
     assertEquals(7L, json.get("elected_ms"));
     assertEquals(true, json.get("passed"));
     assertEquals(true, json.get("linearizable"));
-    assertEquals("n1", json.text("strikes.0.node"));
-    assertEquals(true, json.get("strikes.0.led"));
+    assertEquals("n1", json.text("faults.0.node"));
+    assertEquals(true, json.get("faults.0.was_leader"));
     assertEquals(ran.out(), Files.readString(report));
     assertEquals(history().toString(), json.text("history"));
     assertMatchesHistory(json);
@@ -93,7 +93,7 @@ class DrillCommandsTest {
    * they match the drill's JSON report.
    */
   private static void assertMatchesHistory(JsonDocument json) throws Exception {
-    var injectedAt = (long) json.get("strikes.0.time_ns");
+    var injectedAt = (long) json.get("faults.0.time_ns");
     var acknowledged =
         History.read(Path.of(json.text("history"))).operations().stream()
             .filter(operation -> operation.ok() && operation.f().equals(OperationKind.WRITE))

@@ -36,10 +36,10 @@ public final class ReportJson {
         .add("passed", report.passed())
         .add("reasons", report.reasons())
         .add("max_gap_ms", report.maxGap().toMillis())
-        .add("began", report.startTime().wall().toString())
-        .add("strikes", faults(report))
+        .add("start_time", report.startTime().wall().toString())
+        .add("faults", faults(report))
         .add("elections", report.elections().stream().map(ReportJson::election).toList())
-        .add("complaints", report.measurements().violations())
+        .add("violations", report.measurements().violations())
         .add("rollbacks", report.replays().stream().map(ReportJson::replay).toList())
         .add("probe_key", report.probeKey())
         .add("history", report.history().toString());
@@ -53,7 +53,7 @@ public final class ReportJson {
       var fields =
           Json.fields()
               .add("node", fault.node())
-              .add("led", fault.wasLeader())
+              .add("was_leader", fault.wasLeader())
               .add("new_leader", fault.newLeader())
               .add("time", report.startTime().wall(fault.atNanos()).toString())
               .add("time_ns", fault.atNanos())
@@ -78,7 +78,7 @@ public final class ReportJson {
         .add("node", replay.rollback().node())
         .add("operations", replay.rollback().operations())
         .add("keys", replay.rollback().keys())
-        .add("left", replay.skipped());
+        .add("skipped", replay.skipped());
   }
 
   private static Json.Fields election(Election election) {

@@ -130,7 +130,7 @@ public final class LoadRun {
       var interrupted = clock.await(interruption, startNanos + number * SECOND);
       progress.accept(sample(number));
       if (interrupted) return LoadStopReason.INTERRUPTED;
-      if (streak.nanos(clock.nanos()) >= failureTimeoutNanos()) return LoadStopReason.UNANSWERED;
+      if (streak.nanos(clock.nanos()) >= failureTimeoutNanos()) return LoadStopReason.UNRESPONSIVE;
     }
     return LoadStopReason.DONE;
   }
@@ -170,7 +170,7 @@ public final class LoadRun {
     var noSuccesses = kinds.stream().allMatch(kind -> totals.operations(kind) == 0);
     var failed = !totals.failures().isEmpty() || !late.failures().isEmpty();
     return unresponsive || generator.unfinished() > 0 || (noSuccesses && failed)
-        ? LoadStopReason.UNANSWERED
+        ? LoadStopReason.UNRESPONSIVE
         : LoadStopReason.DONE;
   }
 

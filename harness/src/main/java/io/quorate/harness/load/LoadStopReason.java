@@ -9,7 +9,7 @@ public enum LoadStopReason {
   /** The user interrupted the run. */
   INTERRUPTED,
   /** The store stopped responding or returned only errors. */
-  UNANSWERED;
+  UNRESPONSIVE;
 
   /** Returns the lowercase name used in reports, such as {@code done}. */
   @Override

@@ -23,7 +23,7 @@ public final class ReportJson {
         .add("latency_us", latency(report.latency()))
         .add("errors", report.errors())
         .add("partial", report.partial())
-        .add("ended", report.result().toString())
+        .add("stop_reason", report.result().toString())
         .add("warm_up_only", report.warmUpOnly())
         .add("seconds", thousandths(report.seconds()))
         .add("outcomes", outcomes(report))

@@ -73,7 +73,7 @@ public final class ReportText {
     var reason =
         switch (report.result()) {
           case INTERRUPTED -> "interrupted";
-          case UNANSWERED -> "the store stopped responding or returned only errors";
+          case UNRESPONSIVE -> "the store stopped responding or returned only errors";
           case DONE -> throw new IllegalArgumentException("the report is not partial");
         };
     return "PARTIAL: %s; results cover %.1f s%s"

@@ -103,7 +103,7 @@ class ReportTest {
                 + "\"acknowledged_lost\":0,\"duplicated\":0,\"linearizable\":true,\"passed\":true"),
         text);
     var json = new ObjectMapper().readTree(text);
-    assertEquals("2026-06-01T12:00:01Z", json.requiredAt("/strikes/0/time").asText());
+    assertEquals("2026-06-01T12:00:01Z", json.requiredAt("/faults/0/time").asText());
     assertEquals("n2", json.requiredAt("/elections/0/to").asText());
     assertEquals(Histories.PROBE, json.requiredAt("/probe_key").asText());
   }

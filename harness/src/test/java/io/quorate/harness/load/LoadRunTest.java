@@ -86,7 +86,7 @@ class LoadRunTest {
   void abortsWithPartialResultsWhenTheStoreFails() throws Exception {
     store.crashAfter(4_050);
     var report = run(2, 60, 0);
-    assertEquals(LoadStopReason.UNANSWERED, report.result());
+    assertEquals(LoadStopReason.UNRESPONSIVE, report.result());
     assertEquals(42, report.operations());
     assertTrue(report.perSecond().size() < 20, () -> "seconds " + report.perSecond().size());
     assertTrue(report.errors() > 0);
@@ -98,7 +98,7 @@ class LoadRunTest {
   void detectsAStoreFailureShortlyBeforeTheEnd() throws Exception {
     store.crashAfter(4_050);
     var report = run(0, 5, 0);
-    assertEquals(LoadStopReason.UNANSWERED, report.result());
+    assertEquals(LoadStopReason.UNRESPONSIVE, report.result());
     assertEquals(5, report.perSecond().size());
     assertEquals(2, report.errors());
   }
@@ -107,7 +107,7 @@ class LoadRunTest {
   void finishesEvenIfTheStoreNeverResponds() throws Exception {
     store.hangAfter(1_050);
     var report = run(0, 2, 0);
-    assertEquals(LoadStopReason.UNANSWERED, report.result());
+    assertEquals(LoadStopReason.UNRESPONSIVE, report.result());
     assertEquals(2, report.unfinished());
     assertTrue(ReportText.of(report).contains("unfinished: 2"), ReportText.of(report));
   }
@@ -129,7 +129,7 @@ class LoadRunTest {
   void aRunThatOnlyFailsIsNotDone() throws Exception {
     store.failNext(1_000);
     var report = run(0, 1, 1);
-    assertEquals(LoadStopReason.UNANSWERED, report.result());
+    assertEquals(LoadStopReason.UNRESPONSIVE, report.result());
     assertEquals(0, report.operations());
     assertEquals(0, report.unknown(), "a failed get never has an unknown outcome");
     var json = new ObjectMapper().readTree(Json.text(ReportJson.of(report)));
