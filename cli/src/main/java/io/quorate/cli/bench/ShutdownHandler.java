@@ -26,7 +26,7 @@ final class ShutdownHandler implements AutoCloseable {
 
   private final CountDownLatch requested = new CountDownLatch(1);
   private final CountDownLatch done = new CountDownLatch(1);
-  private final Thread hook = new Thread(this::onShutdown, "bench-interruption");
+  private final Thread hook = new Thread(this::onShutdown, "quorate-bench-shutdown");
   private volatile long requestedAt;
 
   ShutdownHandler() {

@@ -135,7 +135,7 @@ public final class WatchCommand extends ClientCommand {
   private void follow(Watch watch) {
     var printer =
         new WatchPrinter(terminal(), output(), encoding, keysOnly, progress, watch.cursor());
-    var hook = new Thread(printer::stop, "watch-interruption");
+    var hook = new Thread(printer::stop, "quorate-watch-shutdown");
     Runtime.getRuntime().addShutdownHook(hook);
     try {
       var connected = true;

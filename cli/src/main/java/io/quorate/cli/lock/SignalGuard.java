@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
  */
 final class SignalGuard implements AutoCloseable {
   private final Thread owner = Thread.currentThread();
-  private final Thread hook = new Thread(this::onSignal, "lock-shutdown");
+  private final Thread hook = new Thread(this::onSignal, "quorate-lock-shutdown");
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
   private volatile boolean succeeded;
 

@@ -179,7 +179,7 @@ public final class DrillRun {
   }
 
   private void runUnderLoad(ClusterStatus before) throws Exception {
-    var hook = new Thread(this::onShutdown, "drill-undo");
+    var hook = new Thread(this::onShutdown, "quorate-drill-cleanup");
     Runtime.getRuntime().addShutdownHook(hook);
     var client =
         config

@@ -77,10 +77,11 @@ final class DrillWorkload {
   }
 
   void start() {
-    threads.add(Thread.ofPlatform().daemon().name("drill-probe").unstarted(this::probe));
+    threads.add(Thread.ofPlatform().daemon().name("quorate-drill-probe").unstarted(this::probe));
     for (var i = 0; i < WORKERS; i++) {
       var worker = new Worker(i);
-      threads.add(Thread.ofPlatform().daemon().name("drill-worker-" + i).unstarted(worker::run));
+      threads.add(
+          Thread.ofPlatform().daemon().name("quorate-drill-worker-" + i).unstarted(worker::run));
     }
     threads.forEach(Thread::start);
   }

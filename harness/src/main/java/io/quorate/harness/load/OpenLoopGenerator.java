@@ -26,7 +26,7 @@ final class OpenLoopGenerator implements LoadGenerator {
   private final Clock clock;
   private final RandomOperationSender choices;
   private final Thread thread =
-      Thread.ofPlatform().daemon().name("bench-pace").unstarted(this::send);
+      Thread.ofPlatform().daemon().name("quorate-bench-pacer").unstarted(this::send);
 
   /**
    * The number of in-flight operations. The count starts at one and the sender thread subtracts

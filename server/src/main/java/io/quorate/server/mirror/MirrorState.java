@@ -106,7 +106,8 @@ final class MirrorState implements AutoCloseable {
     this.record = MirrorRecord.read(recordFile);
     this.policies = new AuthPolicyStore(() -> Optional.of(directory.authPolicy()), tls);
     ExecutorService waiters =
-        Executors.newSingleThreadExecutor(NodeThreads.platform().name("quorate-applied").factory());
+        Executors.newSingleThreadExecutor(
+            NodeThreads.platform().name("quorate-apply-notifier").factory());
     resources.add(waiters::shutdown);
     this.local = new LocalState(waiters);
     resources.add(local.keyCounter().start());
@@ -150,7 +151,7 @@ final class MirrorState implements AutoCloseable {
   void keepReplacedDataForScans() {
     local.keepReplacedData();
     resources.add(
-        new PeriodicTask("quorate-replaced-data", Duration.ofSeconds(1), this::deleteReplaced));
+        new PeriodicTask("quorate-state-cleanup", Duration.ofSeconds(1), this::deleteReplaced));
   }
 
   private synchronized void deleteReplaced() throws IOException {

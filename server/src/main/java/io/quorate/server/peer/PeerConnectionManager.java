@@ -56,7 +56,7 @@ public final class PeerConnectionManager
           0,
           TimeUnit.SECONDS,
           new LinkedBlockingQueue<>(),
-          NodeThreads.platform().name("quorate-links").factory(),
+          NodeThreads.platform().name("quorate-peer-connections").factory(),
           (task, executor) -> task.run());
 
   private final Ticker.Registration sweepTask;

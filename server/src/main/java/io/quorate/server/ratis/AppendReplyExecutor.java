@@ -30,7 +30,7 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
  * before the appender has registered the call, and Ratis would wait for replies indefinitely.
  */
 final class AppendReplyExecutor implements ClientInterceptor {
-  private static final Executor POOL = AppendRequestExecutor.newPool("quorate-acknowledgement-");
+  private static final Executor POOL = AppendRequestExecutor.newPool("quorate-append-reply-");
 
   @GuardedBy("AppendReplyExecutor.class")
   private static boolean installed;

@@ -25,7 +25,7 @@ public final class AsyncCalls {
    * disk or for this node to catch up with the log, not for CPU-bound work.
    */
   public static final Executor VIRTUAL_THREADS =
-      task -> NodeThreads.virtual().name("kv-request").start(task);
+      task -> NodeThreads.virtual().name("quorate-request").start(task);
 
   /**
    * The pool that reads scan pages. It uses platform threads, because a virtual thread inside
@@ -42,7 +42,7 @@ public final class AsyncCalls {
    * and stall virtual threads. Its tasks must not block.
    */
   public static final Executor REPLIES =
-      pool(1, Thread.ofPlatform().daemon().name("quorate-answers").factory());
+      pool(1, Thread.ofPlatform().daemon().name("quorate-replies").factory());
 
   /**
    * The pool that completes HTTP writes and sends the responses of non-blocking routes. All writes

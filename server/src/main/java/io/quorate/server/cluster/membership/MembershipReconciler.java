@@ -72,7 +72,7 @@ public final class MembershipReconciler implements AutoCloseable {
 
   private final CoalescingSignal wakeup = new CoalescingSignal();
   private final Thread thread =
-      NodeThreads.virtual().name("membership-reconciler").unstarted(this::run);
+      NodeThreads.virtual().name("quorate-membership").unstarted(this::run);
 
   public MembershipReconciler(
       Replicator replicator,

@@ -41,7 +41,8 @@ public final class OwnMembershipMonitor implements AutoCloseable {
   private final PeerHealth health;
   private final DiscoveryClient client;
   private final Supplier<Identity> self;
-  private final Thread thread = NodeThreads.virtual().name("admission").unstarted(this::run);
+  private final Thread thread =
+      NodeThreads.virtual().name("quorate-own-membership").unstarted(this::run);
   private final LogMessageDeduplicator logDeduplicator = new LogMessageDeduplicator();
   private final Consumer<String> removalListener;
   // This flag need not be volatile, because only the monitor thread accesses it.

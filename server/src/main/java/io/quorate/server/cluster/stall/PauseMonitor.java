@@ -40,7 +40,7 @@ public final class PauseMonitor implements AutoCloseable {
    */
   public PauseMonitor(Duration threshold) {
     this(threshold, System.nanoTime(), PauseMonitor::totalGcMillis);
-    NodeThreads.platform().name("quorate-pauses").start(this::run);
+    NodeThreads.platform().name("quorate-pause-monitor").start(this::run);
   }
 
   /** Creates a pause monitor without a background thread, so that tests can poll it directly. */

@@ -97,7 +97,7 @@ final class ClusterManager implements AutoCloseable {
             core.failover,
             core.peerConnections,
             core.resources.add(new VirtualThreadExecutor("quorate-election-")));
-    this.threads = new VirtualThreadExecutor("topology-");
+    this.threads = new VirtualThreadExecutor("quorate-topology-");
     NodeProfile profile = core.node.profile();
     PeerHealth health = leadership.health;
     ClusterRegistry registry = new StateMachineClusterRegistry(core.state::view);
@@ -221,7 +221,7 @@ final class ClusterManager implements AutoCloseable {
             () -> replicator.fenceReason().isEmpty(),
             this::report,
             System::nanoTime);
-    core.resources.add(new PeriodicTask("quorate-report", REPORT_INTERVAL, report::poll));
+    core.resources.add(new PeriodicTask("quorate-leadership-loss", REPORT_INTERVAL, report::poll));
     core.resources.add(
         new PeriodicTask("quorate-activity", ActivityHistory.POLL_INTERVAL, activity::poll));
   }

@@ -131,7 +131,7 @@ public final class Group implements AutoCloseable {
     shipping.start();
     PeriodicTask registryRefresh =
         core.resources.add(
-            new PeriodicTask("quorate-registry", REGISTRY_INTERVAL, core.memberCache::refresh));
+            new PeriodicTask("quorate-member-cache", REGISTRY_INTERVAL, core.memberCache::refresh));
     core.replicator.onLeadershipChange(registryRefresh::wake);
     startLeaderTasks();
   }
@@ -176,7 +176,8 @@ public final class Group implements AutoCloseable {
             "quorate-setting-warnings",
             OverriddenSettingWarnings.LOG_INTERVAL,
             settingWarnings::logChanges));
-    resources.add(new PeriodicTask("quorate-full-disks", FULL_DISKS_INTERVAL, this::checkDisks));
+    resources.add(
+        new PeriodicTask("quorate-disk-full-policy", FULL_DISKS_INTERVAL, this::checkDisks));
   }
 
   private void checkDisks() {

@@ -116,7 +116,7 @@ final class GroupCoreComponents {
     this.resources = resources;
     String nodeId = node.directory().nodeId();
     this.metrics = resources.add(new Metrics(config.cluster(), node.profile().name(), nodeId));
-    this.state = new LocalState(newSingleThreadExecutor("quorate-applied"));
+    this.state = new LocalState(newSingleThreadExecutor("quorate-apply-notifier"));
     resources.add(state.keyCounter().start());
     state.observeWith(engine -> node.policies().onApplied(engine.applied(), engine.authPolicy()));
     this.witness = directory.isWitness(config.get(NodeSettings.ROLE) == IntendedRole.WITNESS);
@@ -126,7 +126,7 @@ final class GroupCoreComponents {
         resources.add(
             new SnapshotFetcher(
                 directory.root(), client, node.transfer(), node.snapshotBytesReceived()));
-    this.tracker = new ReplicationTracker(newSingleThreadExecutor("quorate-concerns"));
+    this.tracker = new ReplicationTracker(newSingleThreadExecutor("quorate-write-concern"));
     this.registry =
         new PeerAddressRegistry(group.peers().stream().map(GroupSpec.Member::address).toList());
     registry.onAnnouncement(node.profile().address(nodeId));

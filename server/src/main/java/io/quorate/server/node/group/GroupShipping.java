@@ -66,7 +66,8 @@ final class GroupShipping implements Upstream {
   }
 
   void start() {
-    core.resources.add(new PeriodicTask("quorate-mirrors", DISCOVERY_INTERVAL, this::discover));
+    core.resources.add(
+        new PeriodicTask("quorate-mirror-discovery", DISCOVERY_INTERVAL, this::discover));
   }
 
   /**

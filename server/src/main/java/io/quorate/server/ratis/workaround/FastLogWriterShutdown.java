@@ -22,7 +22,7 @@ public final class FastLogWriterShutdown {
    * writer to stop. Call before the group is closed. Does not block.
    */
   public static void interruptOnClose(RaftServer.Division division) {
-    NodeThreads.platform().name("quorate-end-log").start(() -> interruptWhenIdle(division));
+    NodeThreads.platform().name("quorate-log-shutdown").start(() -> interruptWhenIdle(division));
   }
 
   private static boolean isRunning(RaftLog log) {

@@ -112,7 +112,7 @@ public final class ConsistencyChecker implements AutoCloseable {
   }
 
   public void start() {
-    thread = new PeriodicTask("quorate-digests", POLL_INTERVAL, this::poll);
+    thread = new PeriodicTask("quorate-consistency-check", POLL_INTERVAL, this::poll);
   }
 
   /**

@@ -52,7 +52,8 @@ public final class ScrubParticipant implements PeriodicTask.Task, AutoCloseable 
   private final LocalState state;
   private final Predicate<String> halt;
   private final ExecutorService thread =
-      Executors.newSingleThreadExecutor(NodeThreads.platform().name("quorate-compare").factory());
+      Executors.newSingleThreadExecutor(
+          NodeThreads.platform().name("quorate-scrub-reader").factory());
 
   /**
    * The snapshots of the state that are held open for comparison with the other members, keyed by

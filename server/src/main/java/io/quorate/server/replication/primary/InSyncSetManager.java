@@ -75,7 +75,7 @@ public final class InSyncSetManager implements AutoCloseable {
     this.flushExecutor = flushExecutor;
     this.replicator = replicator;
     this.proposer = proposer;
-    this.thread = new PeriodicTask("quorate-replicas", POLL_INTERVAL, this::poll);
+    this.thread = new PeriodicTask("quorate-in-sync-set", POLL_INTERVAL, this::poll);
     replicator.onLeadershipChange(thread::wake);
   }
 

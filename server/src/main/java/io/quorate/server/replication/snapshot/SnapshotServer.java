@@ -83,7 +83,7 @@ public final class SnapshotServer implements AutoCloseable {
    */
   private final Map<String, RetainedSnapshot> retained = new ConcurrentHashMap<>();
 
-  private final ScheduledExecutorService expiry = NodeThreads.scheduler("snapshot-expiry");
+  private final ScheduledExecutorService expiry = NodeThreads.scheduler("quorate-snapshot-expiry");
 
   /** Whether the server has been closed. No snapshot is created afterward. */
   private volatile boolean closed;

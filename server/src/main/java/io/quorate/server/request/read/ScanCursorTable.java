@@ -55,7 +55,7 @@ final class ScanCursorTable implements AutoCloseable {
   private final LongSupplier nanoTime;
   private final SecureRandom random = new SecureRandom();
   private final Map<Long, Pin> pins = new HashMap<>(); // guarded by this
-  private final ScheduledExecutorService timer = NodeThreads.scheduler("quorate-pages");
+  private final ScheduledExecutorService timer = NodeThreads.scheduler("quorate-scan-expiry");
 
   ScanCursorTable(StateAccess state, String self, CursorLimits limits, LongSupplier nanoTime) {
     this.state = state;

@@ -51,7 +51,7 @@ public final class ExpiryProposer implements AutoCloseable {
     this.proposer = proposer;
     this.clusterNowMs = clusterNowMs;
     this.disksFull = disksFull;
-    this.thread = new PeriodicTask("quorate-expirer", POLL_INTERVAL, this::poll);
+    this.thread = new PeriodicTask("quorate-expiry", POLL_INTERVAL, this::poll);
   }
 
   private void poll() throws Exception {

@@ -47,7 +47,7 @@ public final class KeyExpiryProposer implements AutoCloseable {
     this.consensus = consensus;
     this.state = state;
     this.proposer = proposer;
-    this.thread = new PeriodicTask("quorate-key-expirer", Duration.ofMillis(POLL_MS), this::poll);
+    this.thread = new PeriodicTask("quorate-key-expiry", Duration.ofMillis(POLL_MS), this::poll);
     state.observeWith(this::onApplied);
   }
 

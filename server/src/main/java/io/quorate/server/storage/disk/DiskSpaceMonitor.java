@@ -50,7 +50,7 @@ public final class DiskSpaceMonitor implements AutoCloseable {
   private final UsableSpace usableSpace;
   private final Listener listener;
 
-  private final ScheduledExecutorService scheduler = NodeThreads.scheduler("disk-guard");
+  private final ScheduledExecutorService scheduler = NodeThreads.scheduler("quorate-disk-space");
 
   private volatile DiskSpace space = DiskSpace.OK;
   private volatile long usableBytes;

@@ -104,8 +104,8 @@ public final class DiskWatchdog implements AutoCloseable {
     this.interval = interval;
     this.threshold = threshold;
     this.listener = listener;
-    this.prober = NodeThreads.platform().name("disk-probe").start(this::probe);
-    this.watcher = NodeThreads.platform().name("disk-watch").start(this::watch);
+    this.prober = NodeThreads.platform().name("quorate-disk-probe").start(this::probe);
+    this.watcher = NodeThreads.platform().name("quorate-disk-watchdog").start(this::watch);
   }
 
   public DiskHealth health() {

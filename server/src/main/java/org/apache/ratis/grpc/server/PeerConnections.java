@@ -183,7 +183,7 @@ public final class PeerConnections {
     }
     // Close the connections to the old address on another thread, because closing them takes
     // seconds and this method must not block.
-    Thread.ofVirtual().name("quorate-moved-peer").start(() -> connections.resetProxy(id));
+    Thread.ofVirtual().name("quorate-peer-reconnect").start(() -> connections.resetProxy(id));
     return true;
   }
 

@@ -723,6 +723,6 @@ class ReadServiceTest {
         .until(
             () ->
                 Thread.getAllStackTraces().keySet().stream()
-                    .noneMatch(thread -> thread.getName().equals("quorate-pages")));
+                    .noneMatch(thread -> thread.getName().equals("quorate-scan-expiry")));
   }
 }
