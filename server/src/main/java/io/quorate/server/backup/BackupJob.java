@@ -200,7 +200,7 @@ public final class BackupJob {
 
   private Result store(Source from, StagedSnapshot staged) throws IOException {
     Manifest manifest = staged.manifest();
-    Path copy = store.repository().scratch().resolve("proof");
+    Path copy = store.repository().scratch().resolve("verify");
     DurableFiles.deleteTree(copy);
     Files.createDirectories(copy);
     List<BackupManifest.Content> files = new ArrayList<>();

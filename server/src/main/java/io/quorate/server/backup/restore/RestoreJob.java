@@ -294,7 +294,7 @@ public final class RestoreJob {
     Files.createDirectories(downloaded);
     readAll(downloaded);
     String digest = replay(downloaded, 0);
-    Checkpoint initial = begin(downloaded, downloaded.resolveSibling("first"));
+    Checkpoint initial = begin(downloaded, downloaded.resolveSibling("initial"));
     DurableFiles.deleteTree(downloaded);
     BackupStore.requireSpace(initial.directory(), initial.sizeBytes() * (targets.size() - 1));
     try (ExecutorService threads = Executors.newFixedThreadPool(targets.size())) {

@@ -196,7 +196,7 @@ public final class EpochMigration {
       GroupSpec next,
       TermIndex split)
       throws IOException {
-    Path copy = groupDirectory.root().resolve("given-up");
+    Path copy = groupDirectory.root().resolve("rolled-back");
     DurableFiles.deleteTree(copy);
     new StateDirectory(groupDirectory.state()).copyTo(copy);
     boolean witness = groupDirectory.isWitness(false);

@@ -100,7 +100,7 @@ public record GroupDirectory(Path root) {
    * cluster.
    */
   public Path restored() {
-    return root.resolve("restored").resolve("whole");
+    return root.resolve("restored").resolve("snapshot");
   }
 
   /**
