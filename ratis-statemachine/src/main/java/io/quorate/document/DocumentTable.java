@@ -51,7 +51,7 @@ public final class DocumentTable {
     String name = create.collection().getName();
     if (StoredCollection.find(batch, name) != null) {
       return new Result.Rejected(
-          Result.Reason.ALREADY_EXISTS, "collection " + name + " exists already", 0);
+          Result.Reason.ALREADY_EXISTS, "collection " + name + " already exists", 0);
     }
     Collection options =
         create.collection().toBuilder().setCreateRevision(batch.revision()).build();
@@ -370,6 +370,7 @@ public final class DocumentTable {
   }
 
   private static Result collectionNotFound(String collection) {
-    return new Result.Rejected(Result.Reason.NOT_FOUND, "there is no collection " + collection, 0);
+    return new Result.Rejected(
+        Result.Reason.NOT_FOUND, "collection " + collection + " does not exist", 0);
   }
 }

@@ -7,6 +7,6 @@ public final class NoSuchCollectionException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;
 
   NoSuchCollectionException(String name) {
-    super("there is no collection " + name);
+    super("collection " + name + " does not exist");
   }
 }

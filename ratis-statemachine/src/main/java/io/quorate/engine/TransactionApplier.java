@@ -134,9 +134,9 @@ final class TransactionApplier {
         ? result
         : new Result.Rejected(
             Result.Reason.INVALID,
-            "the values that the transaction reads are over "
+            "the values that the transaction reads exceed the limit of "
                 + Limits.TRANSACTION_BYTES
-                + " bytes in all",
+                + " bytes",
             0);
   }
 

@@ -44,7 +44,7 @@ public final class LeaseTable {
     long id = grant.leaseId() == 0 ? derivedId : grant.leaseId();
     if (Lease.read(batch, id) != null) {
       return new Result.Rejected(
-          Result.Reason.ALREADY_EXISTS, "lease " + id + " exists already", 0);
+          Result.Reason.ALREADY_EXISTS, "lease " + id + " already exists", 0);
     }
     var lease =
         new Lease(
@@ -249,6 +249,8 @@ public final class LeaseTable {
 
   private static Result.Rejected notFound(long leaseId) {
     return new Result.Rejected(
-        Result.Reason.NOT_FOUND, "lease " + leaseId + " does not exist or has ended", 0);
+        Result.Reason.NOT_FOUND,
+        "lease " + leaseId + " does not exist, has expired or was revoked",
+        0);
   }
 }

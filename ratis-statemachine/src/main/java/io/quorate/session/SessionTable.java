@@ -132,7 +132,7 @@ public final class SessionTable {
                   Result.Reason.OVERLOADED,
                   "session "
                       + session.id
-                      + " holds "
+                      + " has "
                       + session.results()
                       + " results of "
                       + session.bytes
@@ -251,7 +251,9 @@ public final class SessionTable {
     if (find(sessionId, batch) != null) {
       // Report the ID collision as a retryable error, because a retry gets a different session ID.
       return new Result.Rejected(
-          Result.Reason.OVERLOADED, "session " + sessionId + " exists already; open another", 0);
+          Result.Reason.OVERLOADED,
+          "session " + sessionId + " already exists; open a new session",
+          0);
     }
     var header =
         new SessionHeader(expiry(batch, limits), batch.timeMs(), 0, false, owner, open.client());
@@ -306,7 +308,11 @@ public final class SessionTable {
     if (session.results() >= 2L * limits.maxResults()) {
       return new Result.Rejected(
           Result.Reason.OVERLOADED,
-          "session " + session.id + " holds " + session.results() + " results and tombstones",
+          "session "
+              + session.id
+              + " has "
+              + session.results()
+              + " results and tombstones, which is the limit; retry later",
           0);
     }
     addResult(session, resolve.sequence(), null, batch);

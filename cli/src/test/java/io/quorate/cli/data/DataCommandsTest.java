@@ -190,7 +190,7 @@ class DataCommandsTest {
     runOk("lease", "grant", "30s", "--id", "5");
     var rejected = cluster.run("lease", "grant", "30s", "--id", "5");
     assertEquals(ExitCode.FAILED, rejected.code());
-    assertEquals("quorate: lease 5 exists already\n", rejected.err());
+    assertEquals("quorate: lease 5 already exists\n", rejected.err());
   }
 
   @Test

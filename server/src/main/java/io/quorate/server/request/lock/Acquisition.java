@@ -251,7 +251,8 @@ final class Acquisition {
   private void requireLease() {
     var get = ReadRequest.newBuilder().setLeaseGet(LeaseGet.newBuilder().setLeaseId(lease));
     if (!read(get).getLease().getFound()) {
-      throw RequestException.notFound("lease " + lease + " does not exist or has ended");
+      throw RequestException.notFound(
+          "lease " + lease + " does not exist, has expired or was revoked");
     }
   }
 
