@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 /** Tests how the cluster behaves when disks fill up, and that it recovers when space is freed. */
@@ -83,24 +84,29 @@ class FullDiskIT {
     // Some puts may be rejected, or may fail because the leader has no space for the next entry.
     puts.forEach(put -> put.handle((_, _) -> null).join());
     var count = new AtomicInteger(CONCURRENT_PUTS);
-    Await.until(
-        "a put is rejected with outcome NOT_APPLIED",
-        Cluster.TIMEOUT,
+    BooleanSupplier putIsRejected =
         () -> {
           random.nextBytes(value);
           try {
             kv.put("full/" + count.getAndIncrement(), value);
             return false;
           } catch (DiskFullException e) {
-            TestLog.line("%s after %d puts", e, count.get());
             return e.outcome() == Outcome.NOT_APPLIED;
           }
-        },
+        };
+    Await.until(
+        "a put is rejected with outcome NOT_APPLIED",
+        Cluster.TIMEOUT,
+        putIsRejected::getAsBoolean,
         cluster::describe);
     Await.until(
-        "the change log is trimmed without any writes",
+        "the change log is trimmed while puts are rejected",
         Cluster.TIMEOUT,
         () -> {
+          // Purging the Raft log frees space, so the disks may have to be filled again.
+          if (!putIsRejected.getAsBoolean()) {
+            return false;
+          }
           try {
             kv.watchPrefix("config/").startAtRevision(1).open().close();
             return false;
