@@ -13,7 +13,7 @@ import java.util.List;
  * @param message a human-readable summary
  */
 public record MembershipChange(
-    String node, List<String> voters, List<String> learners, Duration took, String message) {
+    String node, List<String> voters, List<String> learners, Duration duration, String message) {
   /** Creates a result, copying the lists. */
   public MembershipChange {
     voters = List.copyOf(voters);
