@@ -103,6 +103,22 @@ public interface DocumentCollection {
   }
 
   /**
+   * Adds the indexes that the collection lacks, atomically. If it lacks none, this method only
+   * reads. See {@link #alter} for details.
+   *
+   * @param fields the field names or dotted paths
+   */
+  default CollectionInfo addIndexes(List<String> fields) {
+    var changes =
+        CollectionChanges.NONE.withAddedIndexes(fields.stream().distinct().toArray(String[]::new));
+    // A weaker read could miss a collection that was just created.
+    return withConsistency(Consistency.LINEARIZABLE)
+        .describe()
+        .filter(info -> info.options().indexes().containsAll(fields))
+        .orElseGet(() -> alter(changes));
+  }
+
+  /**
    * Drops an index. Its disk space is reclaimed in the background.
    *
    * @param field the field name or dotted path

@@ -13,8 +13,6 @@ import dev.langchain4j.store.embedding.EmbeddingSearchResult;
 import dev.langchain4j.store.embedding.EmbeddingStore;
 import dev.langchain4j.store.embedding.RelevanceScore;
 import dev.langchain4j.store.embedding.filter.Filter;
-import io.quorate.client.CollectionChanges;
-import io.quorate.client.CollectionInfo;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
@@ -171,20 +169,6 @@ public final class QuorateEmbeddingStore implements EmbeddingStore<TextSegment> 
     return TextSegment.from(text, Metadata.from(metadata));
   }
 
-  /** Adds the indexes that the collection lacks. Filters work without them, so this may fail. */
-  private static void addIndexes(
-      DocumentCollection collection, CollectionInfo info, List<String> keys) {
-    var missing =
-        keys.stream().distinct().filter(key -> !info.options().indexes().contains(key)).toList();
-    try {
-      if (!missing.isEmpty()) {
-        collection.alter(CollectionChanges.NONE.withAddedIndexes(missing.toArray(String[]::new)));
-      }
-    } catch (QuorateException e) {
-      log.warn("cannot index {} in collection {}: {}", missing, collection.name(), e.getMessage());
-    }
-  }
-
   /** Replaces unpaired surrogates, which a splitter leaves if it cuts a character in two. */
   private static String wellFormed(String text) {
     var result = new StringBuilder(text.length());
@@ -239,7 +223,17 @@ public final class QuorateEmbeddingStore implements EmbeddingStore<TextSegment> 
      */
     public QuorateEmbeddingStore build() {
       if (options != null) {
-        addIndexes(collection, collection.createIfAbsent(options.withIndexes()), options.indexes());
+        collection.createIfAbsent(options.withIndexes());
+        try {
+          collection.addIndexes(options.indexes());
+        } catch (QuorateException e) {
+          // Filters also work without indexes.
+          log.warn(
+              "cannot index {} in collection {}: {}",
+              options.indexes(),
+              collection.name(),
+              e.getMessage());
+        }
       } else if (collection
           .describe()
           .filter(

@@ -1,7 +1,5 @@
 package io.quorate.spring.ai;
 
-import io.quorate.client.CollectionChanges;
-import io.quorate.client.CollectionInfo;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.DocumentCollection;
@@ -73,7 +71,14 @@ public final class QuorateVectorStore extends AbstractObservationVectorStore
   public void afterPropertiesSet() {
     if (initializeSchema) {
       var options = CollectionOptions.vectors(embeddingModel.dimensions(), DistanceMetric.COSINE);
-      addIndexes(collection, collection.createIfAbsent(options), indexedKeys);
+      collection.createIfAbsent(options);
+      try {
+        collection.addIndexes(indexedKeys);
+      } catch (QuorateException e) {
+        // Filters also work without indexes.
+        log.warn(
+            "cannot index {} in collection {}: {}", indexedKeys, collection.name(), e.getMessage());
+      }
     } else if (collection
         .describe()
         .filter(
@@ -175,20 +180,6 @@ public final class QuorateVectorStore extends AbstractObservationVectorStore
   @SuppressWarnings("unchecked") // The interface leaves the type to the caller.
   public <T> Optional<T> getNativeClient() {
     return Optional.of((T) collection);
-  }
-
-  /** Adds the indexes that the collection lacks. Filters work without them, so this may fail. */
-  private static void addIndexes(
-      DocumentCollection collection, CollectionInfo info, List<String> keys) {
-    var missing =
-        keys.stream().distinct().filter(key -> !info.options().indexes().contains(key)).toList();
-    try {
-      if (!missing.isEmpty()) {
-        collection.alter(CollectionChanges.NONE.withAddedIndexes(missing.toArray(String[]::new)));
-      }
-    } catch (QuorateException e) {
-      log.warn("cannot index {} in collection {}: {}", missing, collection.name(), e.getMessage());
-    }
   }
 
   /** Replaces unpaired surrogates, which a splitter leaves if it cuts a character in two. */
