@@ -6,7 +6,6 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
 
 /**
  * Translates the setting names of other products (Needle, Nexus, Synap and Vectorizer) to Quorate's
@@ -15,26 +14,28 @@ import java.util.function.Function;
  * with the {@code QUORATE_} prefix.
  */
 final class CompatibilityAliases {
-  /**
-   * An alternative name for one or more settings.
-   *
-   * @param translate a function from the alias's value to values by Quorate key; it throws {@link
-   *     IllegalArgumentException} with the expected format if the value is invalid
-   */
-  private record Alias(Function<String, Map<String, String>> translate) {}
+  /** An alternative name for one or more settings. */
+  private interface Alias {
+    /**
+     * Returns the values by Quorate key.
+     *
+     * @throws IllegalArgumentException with the expected format, if the value is invalid
+     */
+    Map<String, String> translate(String text);
+  }
 
-  private static final Alias LISTEN_ADDRESS = new Alias(CompatibilityAliases::listenAddress);
+  private static final Alias LISTEN_ADDRESS = CompatibilityAliases::listenAddress;
   private static final Alias PRIMARY_ADDRESS = aliasOf("replication.primary_address");
   private static final Alias HEARTBEAT_MS = number("replication.heartbeat_interval", "ms");
   private static final Alias ALWAYS_DURABLE =
       alwaysEnabled("every write is synced to disk before it is acknowledged");
 
   private static final Map<String, Alias> ALL =
-      Map.ofEntries(
+      Map.<String, Alias>ofEntries(
           entry("server.host", aliasOf("listen.host")),
           entry("server.port", aliasOf("listen.http_port")),
           entry("replication.enabled", alwaysEnabled("a node always accepts replicas that join")),
-          entry("replication.role", new Alias(CompatibilityAliases::role)),
+          entry("replication.role", CompatibilityAliases::role),
           entry("replication.bind_addr", LISTEN_ADDRESS),
           entry("replication.bind_address", LISTEN_ADDRESS),
           entry("replication.replica_listen_address", LISTEN_ADDRESS),
@@ -50,7 +51,7 @@ final class CompatibilityAliases {
           entry("replication.auto_reconnect", alwaysEnabled("nodes reconnect automatically")),
           entry("replication.reconnect_delay_ms", number("replication.reconnect_delay", "ms")),
           entry("replication.reconnect_interval_secs", number("replication.reconnect_delay", "s")),
-          entry("replication.tls.enabled", new Alias(CompatibilityAliases::tlsMode)),
+          entry("replication.tls.enabled", CompatibilityAliases::tlsMode),
           entry("replication.tls.cert_path", aliasOf("tls.cert_path")),
           entry("replication.tls.key_path", aliasOf("tls.key_path")),
           entry("replication.tls.ca_path", aliasOf("tls.ca_path")),
@@ -109,7 +110,7 @@ final class CompatibilityAliases {
       return Map.of(given.name(), given.text());
     }
     try {
-      return alias.translate.apply(given.text().strip());
+      return alias.translate(given.text().strip());
     } catch (IllegalArgumentException e) {
       problems.add(
           "%s: %s; found \"%s\" (%s)"
@@ -123,27 +124,25 @@ final class CompatibilityAliases {
   }
 
   private static Alias aliasOf(String key) {
-    return new Alias(text -> Map.of(key, text));
+    return text -> Map.of(key, text);
   }
 
   private static Alias number(String key, String unit) {
-    return new Alias(
-        text -> {
-          if (!text.matches("\\d{1,15}")) {
-            throw new IllegalArgumentException("expected an integer in the unit " + unit);
-          }
-          return Map.of(key, text + unit);
-        });
+    return text -> {
+      if (!text.matches("\\d{1,15}")) {
+        throw new IllegalArgumentException("expected an integer in the unit " + unit);
+      }
+      return Map.of(key, text + unit);
+    };
   }
 
   private static Alias alwaysEnabled(String reason) {
-    return new Alias(
-        text -> {
-          if (!text.equals("true")) {
-            throw new IllegalArgumentException("cannot be disabled: " + reason + ". Remove it");
-          }
-          return Map.of();
-        });
+    return text -> {
+      if (!text.equals("true")) {
+        throw new IllegalArgumentException("cannot be disabled: " + reason + ". Remove it");
+      }
+      return Map.of();
+    };
   }
 
   private static Map<String, String> role(String text) {

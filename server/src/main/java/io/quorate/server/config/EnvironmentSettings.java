@@ -61,7 +61,7 @@ final class EnvironmentSettings {
                   && !NOT_SETTINGS.contains(name)) {
                 problems.add(
                     "%s: unknown environment variable%s"
-                        .formatted(name, SettingNameSuggestions.advice(name, keys)));
+                        .formatted(name, SettingCatalog.advice(name, keys)));
               }
             });
     return given;

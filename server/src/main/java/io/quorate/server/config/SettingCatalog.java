@@ -1,6 +1,9 @@
 package io.quorate.server.config;
 
+import io.quorate.text.SpellingSuggestions;
+import java.util.Collection;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Lists the settings of all features, in the order in which they are displayed. */
@@ -22,5 +25,20 @@ final class SettingCatalog {
           .flatMap(group -> group.settings().stream())
           .toList();
 
+  private static final Pattern TLS = Pattern.compile("(?i)(^|[._])(m?tls|ssl)([._]|$)");
+
   private SettingCatalog() {}
+
+  /**
+   * Returns a hint to append to an "unknown setting" error, such as the closest known name, or an
+   * empty string if there is no hint.
+   */
+  static String advice(String name, Collection<String> known) {
+    return SpellingSuggestions.closest(name, known)
+        .map(near -> "; did you mean " + near + "?")
+        .orElse(
+            TLS.matcher(name).find()
+                ? "; TLS is configured with tls.cert_path, tls.key_path and tls.ca_path"
+                : "");
+  }
 }

@@ -139,7 +139,7 @@ final class SettingResolver {
             if (!keys.contains(name)) {
               problems.add(
                   "%s: unknown key%s (%s)"
-                      .formatted(name, SettingNameSuggestions.advice(name, keys), given.source()));
+                      .formatted(name, SettingCatalog.advice(name, keys), given.source()));
             }
           });
     }
@@ -186,7 +186,9 @@ final class SettingResolver {
             "%s: expected %s, found \"%s\" (%s)"
                 .formatted(
                     key.name(),
-                    e instanceof SettingSyntaxException ? e.getMessage() : key.type().expected(),
+                    e instanceof SettingType.SyntaxException
+                        ? e.getMessage()
+                        : key.type().expected(),
                     SettingTypes.mayContainSecrets(key.type()) ? SettingTypes.HIDDEN : given.text(),
                     given.source()));
       }

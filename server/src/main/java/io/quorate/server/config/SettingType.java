@@ -1,6 +1,7 @@
 package io.quorate.server.config;
 
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Converts the values of a setting from and to text.
@@ -10,7 +11,7 @@ import java.util.function.Function;
  *     ArithmeticException} for invalid text
  */
 record SettingType<T>(String expected, Function<String, T> parse, Function<T, String> print) {
-  SettingType<T> where(String expected, java.util.function.Predicate<T> isValid) {
+  SettingType<T> where(String expected, Predicate<T> isValid) {
     return new SettingType<>(
         expected,
         text -> {
@@ -34,7 +35,7 @@ record SettingType<T>(String expected, Function<String, T> parse, Function<T, St
           try {
             return parse.apply(text);
           } catch (IllegalArgumentException e) {
-            throw new SettingSyntaxException(syntax, e);
+            throw new SyntaxException(syntax, e);
           }
         },
         print);
@@ -42,5 +43,17 @@ record SettingType<T>(String expected, Function<String, T> parse, Function<T, St
 
   SettingType<T> printedAs(Function<T, String> printer) {
     return new SettingType<>(expected, parse, printer);
+  }
+
+  /**
+   * Indicates that a value is malformed rather than out of range. The message describes the format,
+   * and follows "expected" in the error that is reported.
+   */
+  static final class SyntaxException extends IllegalArgumentException {
+    private static final long serialVersionUID = 1L;
+
+    SyntaxException(String expected, Throwable cause) {
+      super(expected, cause);
+    }
   }
 }

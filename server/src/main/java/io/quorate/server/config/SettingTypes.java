@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -18,25 +19,21 @@ final class SettingTypes {
   static final long GIB = 1L << 30;
 
   static final SettingType<String> NAME =
-      new SettingType<>("", Function.identity(), Function.identity())
-          .where(
-              "a name of 1 to 63 letters, digits, '.', '_' or '-'",
-              // "." and ".." cannot be a segment of a URL path.
-              text -> text.matches("(?!\\.\\.?$)[A-Za-z0-9._-]{1,63}"));
+      text(
+          "a name of 1 to 63 letters, digits, '.', '_' or '-'",
+          // "." and ".." cannot be a segment of a URL path.
+          text -> text.matches("(?!\\.\\.?$)[A-Za-z0-9._-]{1,63}"));
 
   static final SettingType<String> HOST =
-      new SettingType<>("", Function.identity(), Function.identity())
-          .where(
-              "a host name of letters, digits, '-' and '.', or an IP address, without port",
-              HostNames::isValidHost);
+      text(
+          "a host name of letters, digits, '-' and '.', or an IP address, without port",
+          HostNames::isValidHost);
 
   /**
    * The type of settings that hold a single line of text. An empty string means that the setting is
    * unset.
    */
-  static final SettingType<String> LINE =
-      new SettingType<>("", Function.identity(), Function.identity())
-          .where("one line", text -> text.lines().count() <= 1);
+  static final SettingType<String> LINE = text("one line", text -> text.lines().count() <= 1);
 
   /**
    * The type of settings that hold an HTTP or HTTPS URL. An empty string means that the setting is
@@ -70,10 +67,9 @@ final class SettingTypes {
    * unspecified.
    */
   static final SettingType<String> REGION =
-      new SettingType<>("", Function.identity(), Function.identity())
-          .where(
-              "a name of up to 63 letters, digits, '.', '_' or '-'",
-              text -> text.matches("[A-Za-z0-9._-]{0,63}"));
+      text(
+          "a name of up to 63 letters, digits, '.', '_' or '-'",
+          text -> text.matches("[A-Za-z0-9._-]{0,63}"));
 
   static final SettingType<Integer> PORT = integer(1, 65_535);
 
@@ -112,45 +108,16 @@ final class SettingTypes {
           text -> text.isEmpty() ? Optional.empty() : Optional.of(Address.parse(text)),
           address -> address.map(Address::toString).orElse(""));
 
-  /**
-   * A comma-separated list of members. A YAML list in the file is joined with commas before it is
-   * parsed.
-   */
   static final SettingType<List<InitialMember>> MEMBERS =
-      new SettingType<>(
-          "a comma-separated list of name=host:grpc_port with hosts of letters, digits, '-' and"
-              + " '.', such as n1=10.0.0.1:7400,n2=10.0.0.2:7400",
-          text ->
-              Stream.of(text.split(",", -1))
-                  .map(String::strip)
-                  .filter(member -> !text.isBlank() || !member.isEmpty())
-                  .map(InitialMember::parse)
-                  .toList(),
-          members ->
-              members.stream().map(InitialMember::toString).collect(Collectors.joining(",")));
+      listOf(
+          "name=host:grpc_port with hosts of letters, digits, '-' and '.', such as"
+              + " n1=10.0.0.1:7400,n2=10.0.0.2:7400",
+          InitialMember::parse);
 
-  /** A comma-separated list of addresses, which may also be given as a YAML list. */
   static final SettingType<List<Address>> ADDRESSES =
-      new SettingType<>(
-          "a comma-separated list of host:port, such as 10.0.0.1:7400,10.0.0.2:7400",
-          text ->
-              text.isBlank()
-                  ? List.of()
-                  : Stream.of(text.split(",", -1)).map(String::strip).map(Address::parse).toList(),
-          addresses -> addresses.stream().map(Address::toString).collect(Collectors.joining(",")));
+      listOf("host:port, such as 10.0.0.1:7400,10.0.0.2:7400", Address::parse);
 
-  /** A comma-separated list of hosts, which may also be given as a YAML list. */
-  static final SettingType<List<String>> HOSTS =
-      new SettingType<List<String>>(
-              "",
-              text ->
-                  text.isBlank()
-                      ? List.of()
-                      : Stream.of(text.split(",", -1)).map(String::strip).toList(),
-              hosts -> String.join(",", hosts))
-          .where(
-              "a comma-separated list of host names without ports",
-              hosts -> hosts.stream().allMatch(HostNames::isValidHost));
+  static final SettingType<List<String>> HOSTS = listOf("host names without ports", HOST.parse());
 
   private SettingTypes() {}
 
@@ -183,6 +150,22 @@ final class SettingTypes {
     }
     URI url = URI.create(text);
     return url.getHost() != null && url.getPort() <= 65_535;
+  }
+
+  private static SettingType<String> text(String expected, Predicate<String> isValid) {
+    return new SettingType<String>("", Function.identity(), Function.identity())
+        .where(expected, isValid);
+  }
+
+  /** Returns a type for comma-separated lists. A YAML list is joined with commas to be parsed. */
+  private static <T> SettingType<List<T>> listOf(String expected, Function<String, T> parse) {
+    return new SettingType<>(
+        "a comma-separated list of " + expected,
+        text ->
+            text.isBlank()
+                ? List.of()
+                : Stream.of(text.split(",", -1)).map(String::strip).map(parse).toList(),
+        list -> list.stream().map(String::valueOf).collect(Collectors.joining(",")));
   }
 
   static SettingType<Integer> integer(int min, int max) {
