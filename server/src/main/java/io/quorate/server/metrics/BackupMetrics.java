@@ -17,10 +17,10 @@ public final class BackupMetrics {
   /** Registers the meters for scheduled backups, or only their absence if there is no schedule. */
   public void schedule(Supplier<Optional<BackupStatus>> schedule) {
     boolean scheduled = schedule.get().isPresent();
-    meters.gauge(
+    meters.flag(
         "quorate.backup.scheduled",
         "1 if this node is configured to create scheduled backups",
-        () -> scheduled ? 1 : 0);
+        () -> scheduled);
     if (!scheduled) {
       return;
     }

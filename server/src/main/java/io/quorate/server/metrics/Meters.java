@@ -3,15 +3,16 @@ package io.quorate.server.metrics;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
 import java.util.Collection;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
-import java.util.function.ToDoubleFunction;
 
 /** Registers meters that read their values during a scrape. Thread-safe. */
 final class Meters {
-  final MeterRegistry registry;
+  private final MeterRegistry registry;
 
   /**
    * Strong references to the objects that the meters read. Micrometer holds only weak references to
@@ -25,21 +26,31 @@ final class Meters {
     this.registry = registry;
   }
 
-  <T> void gauge(String name, String description, T source, ToDoubleFunction<T> value) {
-    Gauge.builder(name, retain(source), value).description(description).register(registry);
-  }
-
-  void gauge(String name, String description, DoubleSupplier value) {
-    gauge(name, description, value, DoubleSupplier::getAsDouble);
-  }
-
-  void counter(String name, String description, LongSupplier value) {
-    FunctionCounter.builder(name, retain(value), it -> (double) it.getAsLong())
+  void gauge(String name, String description, DoubleSupplier value, String... tags) {
+    Gauge.builder(name, retain(value), DoubleSupplier::getAsDouble)
         .description(description)
+        .tags(tags)
         .register(registry);
   }
 
-  <T> T retain(T source) {
+  /** Registers a gauge that is 1 while the condition holds, and otherwise 0. */
+  void flag(String name, String description, BooleanSupplier condition, String... tags) {
+    gauge(name, description, () -> condition.getAsBoolean() ? 1 : 0, tags);
+  }
+
+  void counter(String name, String description, LongSupplier value, String... tags) {
+    FunctionCounter.builder(name, retain(value), it -> (double) it.getAsLong())
+        .description(description)
+        .tags(tags)
+        .register(registry);
+  }
+
+  /** Registers a gauge with a changing set of series; see {@link #beforeScrape}. */
+  MultiGauge multiGauge(String name, String description) {
+    return MultiGauge.builder(name).description(description).register(registry);
+  }
+
+  private <T> T retain(T source) {
     sources.add(source);
     return source;
   }

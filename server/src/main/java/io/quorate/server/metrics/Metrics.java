@@ -1,8 +1,6 @@
 package io.quorate.server.metrics;
 
 import io.micrometer.core.instrument.DistributionSummary;
-import io.micrometer.core.instrument.FunctionCounter;
-import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -86,42 +84,32 @@ public final class Metrics implements AutoCloseable {
     return Optional.ofNullable(NODES.get(member.replaceFirst("@.*", "")));
   }
 
-  /**
-   * Registers the gauge that shows whether this node is a witness, which votes but stores no data.
-   */
   public void witness(boolean witness) {
-    meters.gauge(
-        "quorate.witness",
-        "1 if this node is a witness, which stores no data",
-        () -> witness ? 1 : 0);
+    meters.flag(
+        "quorate.witness", "1 if this node is a witness, which stores no data", () -> witness);
   }
 
   /** Registers the gauges for the Raft term, role, voters and indexes. */
   public void raft(Consensus replicator, StateAccess state) {
-    meters.gauge(
-        "quorate.raft.term", "Current Raft term", replicator, it -> it.leadership().term());
-    Gauge.builder(
-            "quorate.raft.leader",
-            meters.retain(replicator),
-            it -> it.leadership().isLeader() ? 1 : 0)
-        .tag("node_id", node)
-        .description("1 if this node is the leader; `node_id` repeats the node's name")
-        .register(registry);
-    meters.gauge(
+    meters.gauge("quorate.raft.term", "Current Raft term", () -> replicator.leadership().term());
+    meters.flag(
+        "quorate.raft.leader",
+        "1 if this node is the leader; `node_id` repeats the node's name",
+        () -> replicator.leadership().isLeader(),
+        "node_id",
+        node);
+    meters.flag(
         "quorate.raft.leader.ready",
         "1 if this node is the leader and is ready to serve",
-        replicator,
-        it -> it.leadership().ready() ? 1 : 0);
+        () -> replicator.leadership().ready());
     meters.gauge(
         "quorate.raft.voters",
         "Number of voters in the current configuration",
-        replicator,
-        it -> it.membership().voters().size());
+        () -> replicator.membership().voters().size());
     meters.gauge(
         "quorate.raft.commit.index",
         "Highest log index known to be committed",
-        replicator,
-        it -> (double) it.commitIndex());
+        () -> (double) replicator.commitIndex());
     state(state);
   }
 
@@ -131,10 +119,10 @@ public final class Metrics implements AutoCloseable {
    * @param hasLeader whether this node is a ready leader, or has recently heard from a leader
    */
   public void leadership(Consensus replicator, BooleanSupplier hasLeader) {
-    meters.gauge(
+    meters.flag(
         "quorate.raft.has.leader",
         "1 if this node is a ready leader, or is in contact with a leader",
-        () -> hasLeader.getAsBoolean() ? 1 : 0);
+        hasLeader);
     var changes = new LeaderChangeCounter();
     replicator.onLeadershipChange(() -> changes.observe(replicator.leadership()));
     meters.counter(
@@ -143,7 +131,6 @@ public final class Metrics implements AutoCloseable {
         changes);
   }
 
-  /** Registers the gauge for the number of further failures that the cluster tolerates. */
   public void failureTolerance(IntSupplier tolerance) {
     meters.gauge(
         "quorate.failure.tolerance",
@@ -151,7 +138,6 @@ public final class Metrics implements AutoCloseable {
         tolerance::getAsInt);
   }
 
-  /** Registers the gauge for the size of the Raft log. */
   public void logSize(LongSupplier bytes) {
     meters.gauge(
         "quorate.raft.log.size.bytes",
@@ -192,13 +178,11 @@ public final class Metrics implements AutoCloseable {
     meters.gauge(
         "quorate.applied.index",
         "Highest log index applied to the state machine",
-        state,
-        it -> it.applied().index());
+        () -> state.applied().index());
     meters.gauge(
         "quorate.durable.index",
         "Highest applied log index that the state machine has flushed to disk",
-        state,
-        it -> it.durable().index());
+        () -> state.durable().index());
   }
 
   /**
@@ -207,8 +191,7 @@ public final class Metrics implements AutoCloseable {
    * @param writable whether this node is the leader and accepts all kinds of writes
    */
   public void proposals(IntSupplier queued, BooleanSupplier writable) {
-    meters.gauge(
-        "quorate.writable", "1 if this node accepts writes", () -> writable.getAsBoolean() ? 1 : 0);
+    meters.flag("quorate.writable", "1 if this node accepts writes", writable);
     meters.gauge(
         "quorate.proposal.queue.operations",
         "Writes waiting in the proposal queue",
@@ -260,14 +243,14 @@ public final class Metrics implements AutoCloseable {
     meters.counter("quorate.watch.events", "Events sent to watches", events);
     errors.forEach(
         (code, count) ->
-            FunctionCounter.builder(
-                    "quorate.watch.errors", meters.retain(count), it -> (double) it.getAsLong())
-                .tag("code", code)
-                .description("Watches that this node rejected or ended with an error")
-                .register(registry));
+            meters.counter(
+                "quorate.watch.errors",
+                "Watches that this node rejected or ended with an error",
+                count,
+                "code",
+                code));
   }
 
-  /** Registers the gauge for the number of open scan cursors. */
   public void cursors(IntSupplier open) {
     meters.gauge(
         "quorate.cursors.open",
@@ -294,11 +277,12 @@ public final class Metrics implements AutoCloseable {
   public void accessControl(Map<String, LongSupplier> denials, LongSupplier auditRecordsDropped) {
     denials.forEach(
         (reason, count) ->
-            FunctionCounter.builder(
-                    "quorate.auth.denials", meters.retain(count), it -> (double) it.getAsLong())
-                .tag("reason", reason)
-                .description("Requests rejected for their credentials, permissions or user limits")
-                .register(registry));
+            meters.counter(
+                "quorate.auth.denials",
+                "Requests rejected for their credentials, permissions or user limits",
+                count,
+                "reason",
+                reason));
     meters.counter(
         "quorate.audit.dropped",
         "Audit records lost because the audit log could not be written",

@@ -23,10 +23,10 @@ public final class MirrorMetrics {
    * @param hasUpstream false for a file-based replica
    */
   public void mirror(Supplier<MirrorStatus> status, boolean hasUpstream) {
-    meters.gauge(
+    meters.flag(
         "quorate.mirror.serving",
         "1 if this mirror is ready to serve reads",
-        () -> status.get().getServesReads() ? 1 : 0);
+        () -> status.get().getServesReads());
     meters.counter(
         "quorate.mirror.full.syncs",
         "Times that this mirror has replaced its data with a snapshot",
@@ -41,10 +41,10 @@ public final class MirrorMetrics {
           MirrorStatus now = status.get();
           return now.hasStalenessMs() ? now.getStalenessMs() / 1e3 : Double.POSITIVE_INFINITY;
         });
-    meters.gauge(
+    meters.flag(
         "quorate.mirror.connected",
         "1 if this mirror receives the log of an upstream",
-        () -> status.get().getState().equals(MirrorReports.FOLLOWING) ? 1 : 0);
+        () -> status.get().getState().equals(MirrorReports.FOLLOWING));
     meters.counter(
         "quorate.mirror.received.bytes",
         "Log and snapshot bytes that this mirror has received",
@@ -59,9 +59,9 @@ public final class MirrorMetrics {
   public void logShipping(
       LongSupplier bytesSent, IntSupplier connected, Supplier<List<MirrorStatus>> below) {
     MultiGauge lag =
-        MultiGauge.builder("quorate.shipping.lag.seconds")
-            .description("Time by which a mirror below this node trails its own upstream")
-            .register(meters.registry);
+        meters.multiGauge(
+            "quorate.shipping.lag.seconds",
+            "Time by which a mirror below this node trails its own upstream");
     meters.beforeScrape(
         () ->
             lag.register(

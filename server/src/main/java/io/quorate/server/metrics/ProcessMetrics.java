@@ -68,10 +68,10 @@ final class ProcessMetrics implements AutoCloseable {
         "quorate.memory.resident.bytes",
         "Resident memory of the process, excluding mapped files; 0 except on Linux",
         MemoryMonitor::residentBytes);
-    meters.gauge(
+    meters.flag(
         "quorate.memory.pressure",
         "1 while the node limits large requests because it is low on memory",
-        () -> monitor.isUnderPressure() ? 1 : 0);
+        monitor::isUnderPressure);
     meters.gauge(
         "quorate.memory.requests.bytes",
         "Memory reserved by requests and replies in progress",

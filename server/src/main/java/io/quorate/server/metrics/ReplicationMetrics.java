@@ -32,9 +32,9 @@ public final class ReplicationMetrics {
   public void peerConnections(
       Consensus replicator, Function<String, Optional<Duration>> roundTrip) {
     MultiGauge seconds =
-        MultiGauge.builder("quorate.peer.round.trip.seconds")
-            .description("Minimum round-trip time to the peer during the last minute")
-            .register(meters.registry);
+        meters.multiGauge(
+            "quorate.peer.round.trip.seconds",
+            "Minimum round-trip time to the peer during the last minute");
     meters.beforeScrape(
         () ->
             seconds.register(
@@ -131,18 +131,13 @@ public final class ReplicationMetrics {
         () -> writes.get().map(it -> it.getAgeMs() < 0 ? -1 : it.getAgeMs() / 1e3).orElse(0.0));
   }
 
-  /**
-   * Registers the gauge that shows whether this node's data is known to differ from that of other
-   * members.
-   */
   public void divergence(BooleanSupplier divergent) {
-    meters.gauge(
+    meters.flag(
         "quorate.data.divergent",
         "1 if this node's data is known to differ from that of other members",
-        () -> divergent.getAsBoolean() ? 1 : 0);
+        divergent);
   }
 
-  /** Registers the counter of heartbeats that this node has sent to the leader. */
   public void heartbeats(LongSupplier sent) {
     meters.counter(
         "quorate.replication.heartbeats",
@@ -166,9 +161,7 @@ public final class ReplicationMetrics {
   }
 
   private MultiGauge replicaGauge(String name, String description) {
-    return MultiGauge.builder("quorate.replication." + name)
-        .description(description)
-        .register(meters.registry);
+    return meters.multiGauge("quorate.replication." + name, description);
   }
 
   /**
