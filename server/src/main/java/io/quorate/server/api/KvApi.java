@@ -2,12 +2,10 @@ package io.quorate.server.api;
 
 /** The entry points for client reads, writes and watches on this node. */
 public record KvApi(WriteApi writes, ReadApi reads, WatchApi watches) {
-  /** Returns a copy of this API with a different write path. */
   public KvApi withWrites(WriteApi other) {
     return new KvApi(other, reads, watches);
   }
 
-  /** Returns a copy of this API with a different read path. */
   public KvApi withReads(ReadApi other) {
     return new KvApi(writes, other, watches);
   }

@@ -37,17 +37,14 @@ public record RequestContext(
     return new RequestContext(Deadline.after(timeout), Caller.SELF);
   }
 
-  /** Returns a copy of this context with a different deadline. */
   public RequestContext withDeadline(Deadline other) {
     return new RequestContext(other, caller, memory, linger, traceParent, trace);
   }
 
-  /** Returns a copy of this context with a different caller. */
   public RequestContext withCaller(Caller other) {
     return new RequestContext(deadline, other, memory, linger, traceParent, trace);
   }
 
-  /** Returns a copy of this context with a different linger time. */
   public RequestContext withLinger(Duration other) {
     return new RequestContext(deadline, caller, memory, other, traceParent, trace);
   }
@@ -57,7 +54,6 @@ public record RequestContext(
     return new RequestContext(deadline, caller, memory, linger, other, trace);
   }
 
-  /** Returns a copy of this context with a different trace. */
   public RequestContext withTrace(@Nullable RequestTrace other) {
     return new RequestContext(deadline, caller, memory, linger, traceParent, other);
   }

@@ -85,6 +85,14 @@ public class RequestException extends RuntimeException {
     return of(ErrorCode.REFUSED, Outcome.NOT_APPLIED, message);
   }
 
+  public static RequestException unauthenticated(String message) {
+    return of(ErrorCode.UNAUTHENTICATED, Outcome.NOT_APPLIED, message);
+  }
+
+  public static RequestException permissionDenied(String message) {
+    return of(ErrorCode.PERMISSION_DENIED, Outcome.NOT_APPLIED, message);
+  }
+
   public static RequestException corrupt(String message) {
     return of(ErrorCode.DATA_CORRUPT, Outcome.NOT_APPLIED, message);
   }

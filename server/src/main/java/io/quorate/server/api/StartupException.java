@@ -1,5 +1,7 @@
 package io.quorate.server.api;
 
+import com.google.common.base.Throwables;
+
 /**
  * Thrown when a node cannot start. The message tells the operator what was expected, what was found
  * and what to do. The process exits with status 1, or with status 2 if the configuration is
@@ -63,11 +65,7 @@ public final class StartupException extends RuntimeException {
    */
   public static StartupException port(
       String protocol, String host, int port, String key, Throwable failure) {
-    Throwable root = failure;
-    while (root.getCause() != null) {
-      root = root.getCause();
-    }
-    String reason = String.valueOf(root.getMessage());
+    String reason = String.valueOf(Throwables.getRootCause(failure).getMessage());
     String advice =
         reason.contains("in use")
             ? "another process is using the port; stop it, or choose another port with " + key

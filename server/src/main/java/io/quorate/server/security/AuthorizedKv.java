@@ -120,7 +120,8 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
               }
               if ((reply.hasLease() || reply.hasLeases())
                   && !now.principal().equals(access.identity.principal())) {
-                // The read path has filtered the leases for the caller's earlier identity.
+                // A reply has only the leases that its caller may see. The caller's identity has
+                // changed since the read started, so repeat the read.
                 return read(request, access(access.context));
               }
               if (reply.hasLease() && !reply.getLease().getFound()) {

@@ -2,7 +2,6 @@ package io.quorate.server.security;
 
 import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.ErrorCode;
-import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.WhoAmIReply;
 import io.quorate.server.api.AuthPolicySource;
 import io.quorate.server.api.Caller;
@@ -291,10 +290,7 @@ public final class Authorizer {
    */
   public void deniedAsNonOwner(Caller caller, Enum<?> kind, String resource) {
     String reason = resource + " does not belong to the caller";
-    denied(
-        caller,
-        AuthorizedKv.action(kind),
-        RequestException.of(ErrorCode.PERMISSION_DENIED, Outcome.NOT_APPLIED, reason));
+    denied(caller, AuthorizedKv.action(kind), RequestException.permissionDenied(reason));
   }
 
   /** Counts and audits a refused node-to-node call. */

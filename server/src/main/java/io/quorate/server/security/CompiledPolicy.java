@@ -4,8 +4,6 @@ import io.quorate.proto.internal.v1.DelegatedCaller;
 import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.AuthToken;
 import io.quorate.proto.v1.AuthUser;
-import io.quorate.proto.v1.ErrorCode;
-import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Credentials;
 import io.quorate.server.api.Principal;
 import io.quorate.server.api.RequestException;
@@ -154,7 +152,7 @@ final class CompiledPolicy {
 
   private Identity reject(String reason) {
     if (enforced) {
-      throw RequestException.of(ErrorCode.UNAUTHENTICATED, Outcome.NOT_APPLIED, reason);
+      throw RequestException.unauthenticated(reason);
     }
     return Identity.UNIDENTIFIED;
   }

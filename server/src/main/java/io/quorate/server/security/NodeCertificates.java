@@ -1,9 +1,16 @@
 package io.quorate.server.security;
 
+import static io.quorate.server.config.SecuritySettings.TLS_CA;
+import static io.quorate.server.config.SecuritySettings.TLS_CERT;
+import static io.quorate.server.config.SecuritySettings.TLS_KEY;
+import static io.quorate.server.config.SecuritySettings.TLS_PEER_CA;
+import static io.quorate.server.config.SecuritySettings.TLS_PEER_CERT;
+import static io.quorate.server.config.SecuritySettings.TLS_PEER_KEY;
+
+import com.google.common.base.Throwables;
 import io.quorate.server.api.Credentials;
 import io.quorate.server.config.InitialMember;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.config.SecuritySettings;
 import io.quorate.tls.Certificates;
 import io.quorate.tls.CertifiedKey;
 import io.quorate.tls.TlsConfigException;
@@ -57,25 +64,18 @@ public final class NodeCertificates {
    * @throws TlsConfigException if a check fails; the message names the check and the file
    */
   static NodeCertificates load(NodeConfig config) {
-    Path serverFile = config.get(SecuritySettings.TLS_CERT).orElseThrow();
-    Path peerFile = config.get(SecuritySettings.TLS_PEER_CERT).orElse(serverFile);
-    CertifiedKey server =
-        CertifiedKey.load(serverFile, config.get(SecuritySettings.TLS_KEY).orElseThrow());
-    CertifiedKey peer =
-        CertifiedKey.load(
-            peerFile,
-            config
-                .get(SecuritySettings.TLS_PEER_KEY)
-                .or(() -> config.get(SecuritySettings.TLS_KEY))
-                .orElseThrow());
+    Path serverFile = config.get(TLS_CERT).orElseThrow();
+    Path peerFile = config.get(TLS_PEER_CERT).orElse(serverFile);
+    CertifiedKey server = CertifiedKey.load(serverFile, config.get(TLS_KEY).orElseThrow());
+    CertifiedKey peer = CertifiedKey.load(peerFile, peerKeyFile(config));
     TrustAnchors clientCa =
         config
-            .get(SecuritySettings.TLS_CA)
+            .get(TLS_CA)
             .map(TrustAnchors::load)
             .orElseGet(() -> root(server, serverFile, "tls.ca_path"));
     TrustAnchors peerCa =
         config
-            .get(SecuritySettings.TLS_PEER_CA)
+            .get(TLS_PEER_CA)
             .map(TrustAnchors::load)
             .orElseGet(() -> root(peer, peerFile, "tls.peer_ca_path"));
     checkServes(server.certificate(), serverFile, config.advertiseHost());
@@ -86,10 +86,14 @@ public final class NodeCertificates {
           rejection(loaded.dialAnchors().trustManager(), server.chain(), true),
           server,
           serverFile,
-          config.get(SecuritySettings.TLS_CA));
+          config.get(TLS_CA));
     }
-    loaded.checkPeer(config, peerFile);
+    loaded.checkPeer(peerFile);
     return loaded;
+  }
+
+  private static Path peerKeyFile(NodeConfig config) {
+    return config.get(TLS_PEER_KEY).or(() -> config.get(TLS_KEY)).orElseThrow();
   }
 
   /**
@@ -137,7 +141,7 @@ public final class NodeCertificates {
     }
   }
 
-  private void checkPeer(NodeConfig config, Path file) {
+  private void checkPeer(Path file) {
     X509Certificate certificate = peer.certificate();
     if (!Certificates.allowsClientAuth(certificate)) {
       throw invalid(
@@ -151,7 +155,7 @@ public final class NodeCertificates {
             .or(() -> rejection(peerTrust, peer.chain(), true)),
         peer,
         file,
-        config.get(SecuritySettings.TLS_PEER_CA));
+        config.get(TLS_PEER_CA));
     List<String> members = config.members().stream().map(InitialMember::name).toList();
     if (!isFor(certificate, config.nodeName(), config.advertiseHost(), members::contains)) {
       throw invalid(
@@ -193,11 +197,7 @@ public final class NodeCertificates {
       }
       return Optional.empty();
     } catch (CertificateException e) {
-      Throwable cause = e;
-      while (cause.getCause() != null) {
-        cause = cause.getCause();
-      }
-      return Optional.of(String.valueOf(cause.getMessage()));
+      return Optional.of(String.valueOf(Throwables.getRootCause(e).getMessage()));
     }
   }
 
@@ -218,21 +218,16 @@ public final class NodeCertificates {
 
   /** Returns the options with which the CLI trusts this node, and presents its certificate. */
   String cliOptions() {
-    Path serverFile = config.get(SecuritySettings.TLS_CERT).orElseThrow();
-    Path peerFile = config.get(SecuritySettings.TLS_PEER_CERT).orElse(serverFile);
+    Path serverFile = config.get(TLS_CERT).orElseThrow();
+    Path peerFile = config.get(TLS_PEER_CERT).orElse(serverFile);
     Path ca =
         rejection(clientTrust, server.chain(), true).isEmpty()
-            ? config.get(SecuritySettings.TLS_CA).orElse(serverFile)
-            : config.get(SecuritySettings.TLS_PEER_CA).orElse(peerFile);
+            ? config.get(TLS_CA).orElse(serverFile)
+            : config.get(TLS_PEER_CA).orElse(peerFile);
     return (publiclyIssued ? "" : option("--cacert", ca) + " ")
         + option("--tls-cert", peerFile)
         + " "
-        + option(
-            "--tls-key",
-            config
-                .get(SecuritySettings.TLS_PEER_KEY)
-                .or(() -> config.get(SecuritySettings.TLS_KEY))
-                .orElseThrow());
+        + option("--tls-key", peerKeyFile(config));
   }
 
   private static String option(String name, Path file) {

@@ -7,14 +7,11 @@ import static io.quorate.proto.v1.Permission.WRITE;
 import com.google.common.base.Ascii;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
-import io.quorate.command.Bytes;
 import io.quorate.proto.v1.Compare;
 import io.quorate.proto.v1.Delete;
 import io.quorate.proto.v1.DeleteDocuments;
 import io.quorate.proto.v1.DeleteRange;
-import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Operation;
-import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.Permission;
 import io.quorate.proto.v1.Precondition;
 import io.quorate.proto.v1.Put;
@@ -103,10 +100,7 @@ record PermissionCheck(Identity caller) {
   boolean watch(WatchRequest watch) {
     return switch (watch.getTargetCase()) {
       case KEY -> key(READ, watch.getKey());
-      case PREFIX -> {
-        Bytes end = Bytes.wrap(watch.getPrefix().toByteArray()).prefixEnd();
-        yield range(READ, watch.getPrefix(), ByteString.copyFrom(end.array()));
-      }
+      case PREFIX -> range(READ, watch.getPrefix(), PrefixSet.end(watch.getPrefix()));
       case COLLECTION -> collection(READ, watch.getCollection());
       case TARGET_NOT_SET -> throw unsupported();
     };
@@ -203,9 +197,7 @@ record PermissionCheck(Identity caller) {
   }
 
   private boolean deny(Permission needed, String resource) {
-    throw RequestException.of(
-        ErrorCode.PERMISSION_DENIED,
-        Outcome.NOT_APPLIED,
+    throw RequestException.permissionDenied(
         "user %s does not have the %s permission on %s"
             .formatted(caller.principal().user(), Ascii.toLowerCase(needed.name()), resource));
   }

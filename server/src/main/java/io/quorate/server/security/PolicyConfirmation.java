@@ -2,7 +2,6 @@ package io.quorate.server.security;
 
 import io.quorate.cluster.TermHistory;
 import io.quorate.proto.v1.ClusterStatus;
-import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.StatusRequest;
@@ -43,9 +42,7 @@ public record PolicyConfirmation(NodeConfig config, TransportSecurity security, 
         || isCurrent()) {
       return;
     }
-    throw RequestException.of(
-        ErrorCode.PERMISSION_DENIED,
-        Outcome.NOT_APPLIED,
+    throw RequestException.permissionDenied(
         "%1$s cannot confirm with a majority of the members that its users and roles are current, so it accepts this request only with its own certificate. On the machine of %1$s, run `quorate %2$s --endpoints %3$s %4$s`"
             .formatted(
                 config.nodeName(),

@@ -4,8 +4,6 @@ import com.google.common.hash.HashCode;
 import com.google.common.hash.Hashing;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.proto.v1.CertificateStatus;
-import io.quorate.proto.v1.ErrorCode;
-import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.SecurityStatus;
 import io.quorate.server.api.Credentials;
 import io.quorate.server.api.RequestException;
@@ -165,12 +163,13 @@ public final class TransportSecurity {
   /** Hashes contents, because modification times miss symbolic link swaps and quick rewrites. */
   private static List<HashCode> hashFiles(NodeConfig config) {
     return Stream.of(
-            config.get(SecuritySettings.TLS_CERT),
-            config.get(SecuritySettings.TLS_KEY),
-            config.get(SecuritySettings.TLS_CA),
-            config.get(SecuritySettings.TLS_PEER_CERT),
-            config.get(SecuritySettings.TLS_PEER_KEY),
-            config.get(SecuritySettings.TLS_PEER_CA))
+            SecuritySettings.TLS_CERT,
+            SecuritySettings.TLS_KEY,
+            SecuritySettings.TLS_CA,
+            SecuritySettings.TLS_PEER_CERT,
+            SecuritySettings.TLS_PEER_KEY,
+            SecuritySettings.TLS_PEER_CA)
+        .map(config::get)
         .flatMap(Optional::stream)
         .distinct()
         .map(TransportSecurity::hash)
@@ -247,22 +246,15 @@ public final class TransportSecurity {
       return;
     }
     if (connection instanceof Credentials.MirrorCertificate(String name)) {
-      throw RequestException.of(
-          ErrorCode.PERMISSION_DENIED,
-          Outcome.NOT_APPLIED,
+      throw RequestException.permissionDenied(
           "this call requires a node certificate, but the certificate of %s is a mirror certificate, which can only read the log"
               .formatted(name));
     }
     throw connection instanceof Credentials.ClientCertificate(String user)
-        ? RequestException.of(
-            ErrorCode.PERMISSION_DENIED,
-            Outcome.NOT_APPLIED,
+        ? RequestException.permissionDenied(
             "this call requires a node certificate, but the certificate of %s is a client certificate. A node certificate comes from the peer CA, names a host, allows serverAuth, and has the same O and OU as the other nodes' certificates"
                 .formatted(user.isEmpty() ? "the caller" : user))
-        : RequestException.of(
-            ErrorCode.UNAUTHENTICATED,
-            Outcome.NOT_APPLIED,
-            "this call requires a node certificate");
+        : RequestException.unauthenticated("this call requires a node certificate");
   }
 
   /**
@@ -277,9 +269,7 @@ public final class TransportSecurity {
     requirePeer(connection);
     if (connection instanceof Credentials.NodeCertificate node
         && !NodeCertificates.isFor(node.certificate(), name, host, isMemberName)) {
-      throw RequestException.of(
-          ErrorCode.PERMISSION_DENIED,
-          Outcome.NOT_APPLIED,
+      throw RequestException.permissionDenied(
           "the certificate of %s is not valid for node %s at %s; each node must use its own certificate"
               .formatted(node.name(), name, host));
     }
