@@ -27,15 +27,12 @@ import io.quorate.proto.v1.PromoteMirrorRequest;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.proto.v1.ResyncRequest;
 import io.quorate.proto.v1.ScrubRequest;
-import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.StepDownRequest;
 import io.quorate.proto.v1.TransferRequest;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Implements {@link Admin} with blocking calls to the gRPC Cluster service. Thread-safe. */
@@ -53,9 +50,7 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout, String clientName) impl
 
   @Override
   public ClusterStatus status() {
-    var request =
-        StatusRequest.newBuilder().setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout)).build();
-    return StatusDecoder.cluster(unary.query(ClusterGrpc.getStatusMethod(), request, timeout));
+    return StatusDecoder.cluster(unary.status(timeout));
   }
 
   @Override
@@ -65,8 +60,7 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout, String clientName) impl
 
   @Override
   public NodeStatus localStatus(String endpoint) {
-    var request =
-        StatusRequest.newBuilder().setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout)).build();
+    var request = UnaryRpcClient.statusRequest(timeout);
     return StatusDecoder.node(
         unary.queryNode(endpoint, ClusterGrpc.getLocalStatusMethod(), request, timeout));
   }
@@ -213,9 +207,9 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout, String clientName) impl
     return new MirrorPromotion(
         mirror.getName(),
         mirror.getAppliedIndex(),
-        Optional.of(mirror.getLastEntryMs()).filter(ms -> ms > 0).map(Instant::ofEpochMilli),
-        Optional.of(reply.getCompleteUntilMs()).filter(ms -> ms > 0).map(Instant::ofEpochMilli),
-        Optional.of(reply.getGroupId()).filter(id -> !id.isEmpty()),
+        ProtoDecoder.instant(mirror.getLastEntryMs()),
+        ProtoDecoder.instant(reply.getCompleteUntilMs()),
+        ProtoDecoder.nonEmpty(reply.getGroupId()),
         reply.getSourceAvailable(),
         reply.getWarningsList());
   }

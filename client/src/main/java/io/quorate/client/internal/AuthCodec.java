@@ -7,9 +7,7 @@ import io.quorate.client.AuthUser;
 import io.quorate.client.Bytes;
 import io.quorate.client.CallerIdentity;
 import io.quorate.client.ErrorCode;
-import io.quorate.client.ErrorDetails;
 import io.quorate.client.Grant;
-import io.quorate.client.Outcome;
 import io.quorate.client.Permission;
 import io.quorate.client.QuorateException;
 import io.quorate.client.TokenInfo;
@@ -115,10 +113,8 @@ final class AuthCodec {
 
   /** Omitting such a grant instead would hide a permission from someone who reviews the roles. */
   private static QuorateException unknownGrant() {
-    return ErrorMapper.exception(
-        ErrorDetails.of(
-            ErrorCode.INTERNAL,
-            Outcome.NOT_APPLIED,
-            "the cluster has a kind of grant that this client does not know; upgrade the client"));
+    return ErrorMapper.notApplied(
+        ErrorCode.INTERNAL,
+        "the cluster has a kind of grant that this client does not know; upgrade the client");
   }
 }

@@ -142,7 +142,7 @@ final class CallDispatcher implements Connection.Events {
             () -> {
               var call = scope.cancel();
               if (call != null && outstanding.contains(call)) {
-                finish(call, CallFailure.cancelled(call));
+                fail(call, CallFailure.cancelled(call));
               }
             });
   }
@@ -159,7 +159,7 @@ final class CallDispatcher implements Connection.Events {
     try {
       step.accept(call);
     } catch (Throwable e) {
-      finish(call, new CallFailure(ClientContext.internalError(e)));
+      fail(call, ClientContext.internalError(e));
     }
   }
 
@@ -171,23 +171,23 @@ final class CallDispatcher implements Connection.Events {
     drainScheduled.set(false);
     for (var call = inbox.poll(); call != null; call = inbox.poll()) {
       call.done = true;
-      call.fail(CallFailure.closed(call).exception());
+      call.fail(CallFailure.closed(call));
     }
   }
 
   private void begin(Call call) {
     if (closed) {
       call.done = true;
-      call.fail(CallFailure.closed(call).exception());
+      call.fail(CallFailure.closed(call));
       return;
     }
     outstanding.add(call);
     retries.onCall();
     members.start();
     if (call.scope.isCancelled()) {
-      finish(call, CallFailure.cancelled(call));
+      fail(call, CallFailure.cancelled(call));
     } else if (RequestEncoder.size(call.request) > RequestEncoder.MAX_REQUEST_BYTES) {
-      finish(call, CallFailure.tooLarge(call));
+      fail(call, CallFailure.tooLarge(call));
     } else {
       attempt(call);
     }
@@ -205,7 +205,7 @@ final class CallDispatcher implements Connection.Events {
     call.retryAt = Call.NEVER;
     var now = System.nanoTime();
     if (now - call.started >= call.deadline()) {
-      finish(call, CallFailure.timedOut(call));
+      fail(call, CallFailure.timedOut(call));
       return;
     }
     var node = router.pick(call);
@@ -214,17 +214,17 @@ final class CallDispatcher implements Connection.Events {
       var wrongCluster = members.wrongClusterError();
       var refusal = members.refusal(call.started);
       if (wrongCluster != null) {
-        finish(call, CallFailure.rejected(call, wrongCluster, false));
+        fail(call, CallFailure.rejected(call, wrongCluster, false));
       } else if (refusal != null) {
         members.downReasons().forEach(call::addHistory);
-        finish(call, CallFailure.rejected(call, refusal, false));
+        fail(call, CallFailure.rejected(call, refusal, false));
       } else {
         park(call, retries.delayWithoutNode(call), true);
       }
       return;
     }
     if (connection.wouldIgnoreFields(call.request)) {
-      finish(call, CallFailure.rejected(call, NODE_TOO_OLD, false));
+      fail(call, CallFailure.rejected(call, NODE_TOO_OLD, false));
       return;
     }
     if (lostWrites.holdIfUnverified(call)
@@ -320,7 +320,7 @@ final class CallDispatcher implements Connection.Events {
         members.downReasons().forEach(call::addHistory);
         call.lastError = members.rejection();
       }
-      finish(call, CallFailure.timedOut(call));
+      fail(call, CallFailure.timedOut(call));
     } else if (now - call.started >= call.retryAt) {
       attempt(call);
     } else if (!call.pendingAttempts.isEmpty()) {
@@ -456,7 +456,7 @@ final class CallDispatcher implements Connection.Events {
       attempt.connection.close(ErrorMapper.text(error));
       retryLater(call);
     } else if (!RetryPolicy.shouldRetry(call, error.getCode())) {
-      finish(call, CallFailure.rejected(call, error, replicated));
+      fail(call, CallFailure.rejected(call, error, replicated));
     } else if (error.getCode() == ErrorCode.OVERLOADED) {
       if (replicated && call.session != null) {
         // The server keeps each write's result for deduplication, and this session has reached the
@@ -485,7 +485,7 @@ final class CallDispatcher implements Connection.Events {
   private void onOverloaded(Call call, Error error) {
     var retryAfterNanos = TimeUnit.MILLISECONDS.toNanos(error.getRetryAfterMs());
     if (call.elapsed() + retryAfterNanos >= call.deadline()) {
-      finish(call, CallFailure.rejected(call, error, false));
+      fail(call, CallFailure.rejected(call, error, false));
       return;
     }
     if (call.isWrite()) {
@@ -518,13 +518,8 @@ final class CallDispatcher implements Connection.Events {
     if (cause.retryable()) {
       retryLater(call);
     } else {
-      finish(call, CallFailure.withoutSession(call, cause));
+      fail(call, CallFailure.withoutSession(call, cause));
     }
-  }
-
-  /** Fails a call that was never sent. */
-  void fail(Call call, QuorateException cause) {
-    finish(call, new CallFailure(cause));
   }
 
   private void complete(Call call, Response response) {
@@ -534,10 +529,10 @@ final class CallDispatcher implements Connection.Events {
     }
   }
 
-  private void finish(Call call, CallFailure failure) {
+  void fail(Call call, QuorateException failure) {
     if (markDone(call)) {
-      sessions.onCallDone(call, failure.isUnknown());
-      call.fail(failure.exception());
+      sessions.onCallDone(call, failure.outcome() == io.quorate.client.Outcome.UNKNOWN);
+      call.fail(failure);
     }
   }
 
@@ -557,7 +552,7 @@ final class CallDispatcher implements Connection.Events {
   void close() {
     closed = true;
     for (var call : List.copyOf(outstanding)) {
-      finish(call, CallFailure.closed(call));
+      fail(call, CallFailure.closed(call));
     }
     members.close();
     drain();

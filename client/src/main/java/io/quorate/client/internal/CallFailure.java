@@ -14,14 +14,11 @@ import org.jspecify.annotations.Nullable;
  * Builds the exception for a failed call, including its outcome: whether the write was applied, was
  * not applied, or may have been applied.
  */
-record CallFailure(QuorateException exception) {
-
-  boolean isUnknown() {
-    return exception.outcome() == Outcome.UNKNOWN;
-  }
+final class CallFailure {
+  private CallFailure() {}
 
   /** Returns the failure for an error response that will not be retried. */
-  static CallFailure rejected(Call call, Error error, boolean replicated) {
+  static QuorateException rejected(Call call, Error error, boolean replicated) {
     var code = ErrorMapper.code(error.getCode());
     var outcome = outcome(call, code, ErrorMapper.outcome(error), replicated);
     return of(call, code, outcome, error.getMessage(), error);
@@ -57,7 +54,7 @@ record CallFailure(QuorateException exception) {
    * the client knows whether the call took effect, the failure uses the error code of the last
    * response.
    */
-  static CallFailure timedOut(Call call) {
+  static QuorateException timedOut(Call call) {
     var timeoutText =
         "timed out after " + TimeUnit.NANOSECONDS.toMillis(call.scope.timeout()) + " ms";
     if (outcome(call) == Outcome.UNKNOWN || !call.pendingAttempts.isEmpty()) {
@@ -80,23 +77,23 @@ record CallFailure(QuorateException exception) {
         null);
   }
 
-  static CallFailure tooLarge(Call call) {
+  static QuorateException tooLarge(Call call) {
     var message =
         "request of %d bytes exceeds the limit of %d bytes; split it into smaller requests (each value is limited to 1 MiB)"
             .formatted(RequestEncoder.size(call.request), RequestEncoder.MAX_REQUEST_BYTES);
     return of(call, ErrorCode.TOO_LARGE, Outcome.NOT_APPLIED, message, null);
   }
 
-  static CallFailure withoutSession(Call call, QuorateException cause) {
+  static QuorateException withoutSession(Call call, QuorateException cause) {
     return of(
         call, cause.code(), outcome(call), "could not open a session: " + cause.getMessage(), null);
   }
 
-  static CallFailure cancelled(Call call) {
+  static QuorateException cancelled(Call call) {
     return of(call, ErrorCode.CANCELLED, outcome(call), "interrupted", null);
   }
 
-  static CallFailure closed(Call call) {
+  static QuorateException closed(Call call) {
     return of(call, ErrorCode.UNAVAILABLE, outcome(call), "the client is closed", null, false);
   }
 
@@ -104,12 +101,12 @@ record CallFailure(QuorateException exception) {
     return call.mayHaveBeenSent() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
   }
 
-  private static CallFailure of(
+  private static QuorateException of(
       Call call, ErrorCode code, Outcome outcome, String summary, @Nullable Error error) {
     return of(call, code, outcome, summary, error, isRetryable(code));
   }
 
-  private static CallFailure of(
+  private static QuorateException of(
       Call call,
       ErrorCode code,
       Outcome outcome,
@@ -148,8 +145,7 @@ record CallFailure(QuorateException exception) {
             history,
             operation,
             null);
-    return new CallFailure(
-        ErrorMapper.exception(failure, error == null ? Error.getDefaultInstance() : error));
+    return ErrorMapper.exception(failure, error == null ? Error.getDefaultInstance() : error);
   }
 
   private static String lastNode(Call call) {

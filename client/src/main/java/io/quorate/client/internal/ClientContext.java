@@ -195,8 +195,7 @@ final class ClientContext {
       limiter.acquire(bytes, scope);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
-      throw error(
-          ErrorCode.CANCELLED, Outcome.NOT_APPLIED, "interrupted before the request was sent");
+      throw ErrorMapper.notApplied(ErrorCode.CANCELLED, "interrupted before the request was sent");
     }
     return new Pending<>(this, scope, begin(bytes, scope, body, (value, failure) -> {}));
   }
@@ -269,9 +268,5 @@ final class ClientContext {
             List.of(),
             Optional.empty(),
             cause));
-  }
-
-  private static QuorateException error(ErrorCode code, Outcome outcome, String message) {
-    return ErrorMapper.exception(ErrorDetails.of(code, outcome, message));
   }
 }

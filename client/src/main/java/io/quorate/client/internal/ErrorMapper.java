@@ -117,6 +117,15 @@ final class ErrorMapper {
     return exception(failure, NO_ERROR);
   }
 
+  static QuorateException exception(
+      ErrorCode code, io.quorate.client.Outcome outcome, String message) {
+    return exception(ErrorDetails.of(code, outcome, message));
+  }
+
+  static QuorateException notApplied(ErrorCode code, String message) {
+    return exception(code, io.quorate.client.Outcome.NOT_APPLIED, message);
+  }
+
   /** Converts a protocol error code. Codes that this client does not recognize become INTERNAL. */
   static ErrorCode code(io.quorate.proto.v1.ErrorCode code) {
     return switch (code) {

@@ -1,7 +1,6 @@
 package io.quorate.client.internal;
 
 import io.quorate.client.ErrorCode;
-import io.quorate.client.ErrorDetails;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.Outcome;
 import io.quorate.client.PromotionResult;
@@ -63,11 +62,7 @@ record InPlaceRestore(UnaryRpcClient unary, Duration timeout, RestorePoint backu
     while (copies.values().stream().anyMatch(InPlaceRestore::isRunning)) {
       LockSupport.parkNanos(POLL_NANOS);
       if (Thread.currentThread().isInterrupted()) {
-        throw ErrorMapper.exception(
-            ErrorDetails.of(
-                ErrorCode.CANCELLED,
-                Outcome.NOT_APPLIED,
-                "interrupted before the restore started"));
+        throw ErrorMapper.notApplied(ErrorCode.CANCELLED, "interrupted before the restore started");
       }
       // Keep polling the nodes that have finished downloading the backup, because a node discards
       // its download when the client stops polling it.

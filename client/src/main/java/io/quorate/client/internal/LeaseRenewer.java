@@ -1,7 +1,6 @@
 package io.quorate.client.internal;
 
 import io.quorate.client.ErrorCode;
-import io.quorate.client.ErrorDetails;
 import io.quorate.client.Lease;
 import io.quorate.client.LeaseKeepAlive;
 import io.quorate.client.NotFoundException;
@@ -94,8 +93,8 @@ final class LeaseRenewer implements LeaseKeepAlive {
     }
     var message =
         "lease %d was not renewed in time and may have expired%s".formatted(lease.id(), lastError);
-    var failure = ErrorDetails.of(ErrorCode.TIMEOUT, Outcome.UNKNOWN, message);
-    callbacks.execute(() -> ended.completeExceptionally(ErrorMapper.exception(failure)));
+    var failure = ErrorMapper.exception(ErrorCode.TIMEOUT, Outcome.UNKNOWN, message);
+    callbacks.execute(() -> ended.completeExceptionally(failure));
   }
 
   /**

@@ -2,7 +2,6 @@ package io.quorate.client.internal;
 
 import com.google.protobuf.ByteString;
 import io.quorate.client.ErrorCode;
-import io.quorate.client.ErrorDetails;
 import io.quorate.client.Lease;
 import io.quorate.client.NotFoundException;
 import io.quorate.client.Outcome;
@@ -105,10 +104,9 @@ final class LockAcquisition {
   private void checkRetryable(QuorateException failure) {
     if (Thread.currentThread().isInterrupted()) {
       throw ErrorMapper.exception(
-          ErrorDetails.of(
-              ErrorCode.CANCELLED,
-              abandonLease() ? Outcome.NOT_APPLIED : Outcome.UNKNOWN,
-              "interrupted while waiting for lock " + name));
+          ErrorCode.CANCELLED,
+          abandonLease() ? Outcome.NOT_APPLIED : Outcome.UNKNOWN,
+          "interrupted while waiting for lock " + name);
     }
     if (isOverdue() || !isTransient(failure) || calls.context().calls.isClosed()) {
       throw failure;

@@ -119,7 +119,7 @@ final class OperationRecorder implements AutoCloseable {
     var delete = range(start, end);
     return (result, failure) -> {
       if (result == null) {
-        failed(delete, failure);
+        failed(delete, failure, 1);
       } else {
         delete.ok(written(null, result.write()));
       }
@@ -293,10 +293,6 @@ final class OperationRecorder implements AutoCloseable {
     } else {
       write.info();
     }
-  }
-
-  private static void failed(RecordedOperation write, @Nullable Throwable failure) {
-    failed(write, failure, 1);
   }
 
   private static void failed(RecordedOperation write, @Nullable Throwable failure, long attempts) {

@@ -96,9 +96,9 @@ record PromotionRequestSender(
   private <A> Optional<A> query(
       String address, MethodDescriptor<StatusRequest, A> method, long deadline) {
     var limit = Duration.ofNanos(Math.min(STATUS_TIMEOUT.toNanos(), remaining(deadline).toNanos()));
-    var request = StatusRequest.newBuilder().setTimeoutMs(UnaryRpcClient.serverTimeoutMs(limit));
+    var request = UnaryRpcClient.statusRequest(limit);
     try {
-      return Optional.of(unary.queryNode(address, method, request.build(), limit));
+      return Optional.of(unary.queryNode(address, method, request, limit));
     } catch (QuorateException e) {
       return Optional.empty();
     }

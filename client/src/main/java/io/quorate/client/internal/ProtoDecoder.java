@@ -18,6 +18,7 @@ import io.quorate.proto.v1.LeaseResult;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.WriteReply;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -182,6 +183,11 @@ final class ProtoDecoder {
   /** Converts a protobuf string in which the empty string means absent. */
   static Optional<String> nonEmpty(String text) {
     return text.isEmpty() ? Optional.empty() : Optional.of(text);
+  }
+
+  /** Converts a time in milliseconds since 1970, in which zero means absent. */
+  static Optional<Instant> instant(long epochMs) {
+    return epochMs > 0 ? Optional.of(Instant.ofEpochMilli(epochMs)) : Optional.empty();
   }
 
   /** Converts a protobuf number in which zero means absent. */

@@ -14,7 +14,6 @@ import io.quorate.client.RolledBackRecord;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.LeaderSelection;
 import io.quorate.proto.v1.PromotionRequest;
-import io.quorate.proto.v1.StatusRequest;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -44,10 +43,7 @@ record ReplicationImpl(UnaryRpcClient unary, KvImpl kv, Duration timeout) implem
 
   @Override
   public ReplicationStatus status() {
-    var request =
-        StatusRequest.newBuilder().setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout)).build();
-    return StatusDecoder.cluster(unary.query(ClusterGrpc.getStatusMethod(), request, timeout))
-        .replication();
+    return StatusDecoder.cluster(unary.status(timeout)).replication();
   }
 
   @Override

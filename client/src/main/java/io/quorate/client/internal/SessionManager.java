@@ -2,7 +2,6 @@ package io.quorate.client.internal;
 
 import io.quorate.client.ClientSettings;
 import io.quorate.client.ErrorCode;
-import io.quorate.client.ErrorDetails;
 import io.quorate.client.OperationId;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
@@ -79,8 +78,7 @@ final class SessionManager {
         // Without a session ID, the server could not deduplicate retries.
         failure =
             ErrorMapper.exception(
-                ErrorDetails.of(
-                    ErrorCode.INTERNAL, Outcome.UNKNOWN, "the node's response has no session ID"));
+                ErrorCode.INTERNAL, Outcome.UNKNOWN, "the node's response has no session ID");
       } else {
         current =
             new Session(

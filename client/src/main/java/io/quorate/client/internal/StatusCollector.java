@@ -5,7 +5,6 @@ import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.proto.v1.StatusRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -42,7 +41,7 @@ record StatusCollector(UnaryRpcClient unary, Duration timeout) {
 
   ClusterStatus run() {
     var start = System.nanoTime();
-    var first = unary.query(ClusterGrpc.getStatusMethod(), request(timeout), timeout);
+    var first = unary.status(timeout);
     var remaining = timeout.minusNanos(System.nanoTime() - start);
     var limit = remaining.compareTo(RESPONSE_TIMEOUT) < 0 ? remaining : RESPONSE_TIMEOUT;
     if (limit.toMillis() < 1) return first;
@@ -68,15 +67,13 @@ record StatusCollector(UnaryRpcClient unary, Duration timeout) {
     thread.start();
   }
 
-  private static StatusRequest request(Duration limit) {
-    return StatusRequest.newBuilder().setTimeoutMs(UnaryRpcClient.serverTimeoutMs(limit)).build();
-  }
-
   private Optional<ClusterStatus> query(String address, Duration limit) {
     ClusterStatus view;
     try {
       var method = ClusterGrpc.getStatusMethod();
-      view = unary.callNode(address, method, request(limit), CONNECT_TIMEOUT, limit, true);
+      view =
+          unary.callNode(
+              address, method, UnaryRpcClient.statusRequest(limit), CONNECT_TIMEOUT, limit, true);
     } catch (QuorateException e) {
       // Skip this node. The other nodes report whether it is reachable.
       return Optional.empty();

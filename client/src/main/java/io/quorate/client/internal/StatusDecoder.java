@@ -1,5 +1,8 @@
 package io.quorate.client.internal;
 
+import static io.quorate.client.internal.ProtoDecoder.instant;
+import static io.quorate.client.internal.ProtoDecoder.nonEmpty;
+
 import io.quorate.client.ArchiveStatus;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.Election;
@@ -42,12 +45,12 @@ public final class StatusDecoder {
         constant(status.getMode(), ClusterStatus.Mode.UNKNOWN),
         status.getEpoch(),
         status.getTerm(),
-        text(status.getLeader()),
+        nonEmpty(status.getLeader()),
         status.getCommitIndex(),
         new ClusterStatus.Health(
             status.getWritable(),
             status.getHealthy(),
-            text(status.getReason()),
+            nonEmpty(status.getReason()),
             status.getFailureTolerance(),
             status.hasUnreplicated()
                 ? Optional.of(unreplicated(status.getUnreplicated()))
@@ -69,17 +72,17 @@ public final class StatusDecoder {
         mirror.getName(),
         mirror.getNodeId(),
         mirror.getAddress(),
-        text(mirror.getHttp()),
-        text(mirror.getRegion()),
-        text(mirror.getUpstream())
+        nonEmpty(mirror.getHttp()),
+        nonEmpty(mirror.getRegion()),
+        nonEmpty(mirror.getUpstream())
             .map(name -> new MirrorStatus.Upstream(name, mirror.getUpstreamId())),
-        text(mirror.getRepository()),
+        nonEmpty(mirror.getRepository()),
         constant(mirror.getState(), MirrorStatus.State.UNKNOWN),
-        text(mirror.getReason()),
+        nonEmpty(mirror.getReason()),
         new MirrorStatus.Position(
             mirror.getTerm(),
             mirror.getAppliedIndex(),
-            text(mirror.getDigest()),
+            nonEmpty(mirror.getDigest()),
             instant(mirror.getLastEntryMs())),
         new ReplicationLag(
             count(mirror.hasLagEntries(), mirror.getLagEntries()),
@@ -91,7 +94,7 @@ public final class StatusDecoder {
         mirror.getReadWeight(),
         mirror.getBytesReceived(),
         mirror.getFullSyncs(),
-        text(mirror.getVersion()));
+        nonEmpty(mirror.getVersion()));
   }
 
   private static ClusterStatus.Unreplicated unreplicated(UnreplicatedWrites risk) {
@@ -105,14 +108,14 @@ public final class StatusDecoder {
         quorum.getSyncQuorum(),
         quorum.getMembers(),
         quorum.getDesiredMembers(),
-        text(quorum.getPrimary()),
+        nonEmpty(quorum.getPrimary()),
         quorum.getAutoFailover());
   }
 
   private static ArchiveStatus archive(io.quorate.proto.v1.ArchiveStatus archive) {
     return new ArchiveStatus(
         archive.getRepository(),
-        text(archive.getWriter()),
+        nonEmpty(archive.getWriter()),
         archive.hasRecoveryPointMs()
             ? Optional.of(
                 new ArchiveStatus.RecoveryPoint(
@@ -120,10 +123,10 @@ public final class StatusDecoder {
                     Instant.ofEpochMilli(archive.getRecoveryPointMs()),
                     Duration.ofMillis(archive.getRecoveryPointAgeMs())))
             : Optional.empty(),
-        text(archive.getError()),
+        nonEmpty(archive.getError()),
         archive.getFailures(),
         archive.getGaps(),
-        text(archive.getLastGap()),
+        nonEmpty(archive.getLastGap()),
         archive.getBytes());
   }
 
@@ -131,7 +134,7 @@ public final class StatusDecoder {
     return new ClusterStatus.Backup(
         backup.getRepository(),
         Duration.ofMillis(backup.getIntervalMs()),
-        text(backup.getLatestId()),
+        nonEmpty(backup.getLatestId()),
         duration(backup.hasAgeMs(), backup.getAgeMs()),
         backup.getFailures());
   }
@@ -163,19 +166,20 @@ public final class StatusDecoder {
     return new NodeStatus(
         node.getId(),
         node.getNodeId(),
-        new NodeStatus.Addresses(node.getAddress(), text(node.getRaft()), text(node.getHttp())),
-        text(node.getRegion()),
+        new NodeStatus.Addresses(
+            node.getAddress(), nonEmpty(node.getRaft()), nonEmpty(node.getHttp())),
+        nonEmpty(node.getRegion()),
         node.hasReadWeight() ? node.getReadWeight() : 1,
-        text(node.getVersion()),
+        nonEmpty(node.getVersion()),
         constant(node.getRole(), NodeStatus.Role.UNKNOWN),
-        text(node.getStandby()).map(kind -> constant(kind, NodeStatus.Standby.UNKNOWN)),
+        nonEmpty(node.getStandby()).map(kind -> constant(kind, NodeStatus.Standby.UNKNOWN)),
         node.getVoter(),
         constant(node.getState(), NodeStatus.State.UNKNOWN),
         node.getReachable(),
-        text(node.getReason()),
+        nonEmpty(node.getReason()),
         new NodeStatus.Raft(
             node.getTerm(),
-            text(node.getLeader()),
+            nonEmpty(node.getLeader()),
             node.getLeaderReady(),
             node.getCommitIndex(),
             node.getAppliedIndex(),
@@ -186,7 +190,8 @@ public final class StatusDecoder {
             node.getOperations(),
             node.getKeys(),
             count(node.hasDataBytes(), node.getDataBytes()),
-            text(node.getDigest()).map(root -> new NodeStatus.Digest(root, node.getDigestIndex())),
+            nonEmpty(node.getDigest())
+                .map(root -> new NodeStatus.Digest(root, node.getDigestIndex())),
             instant(node.getTimeMs())),
         new NodeStatus.Progress(
             constant(node.getReplicaState(), ReplicaState.UNKNOWN),
@@ -220,16 +225,10 @@ public final class StatusDecoder {
                         certificate.getSerial(),
                         Instant.ofEpochMilli(certificate.getExpiresMs())))
             .toList(),
-        text(security.getReloadError()));
+        nonEmpty(security.getReloadError()));
   }
 
-  /**
-   * Extracts the replication lag from a node's status message. This method is public so that an
-   * embedded node can decode its own status.
-   *
-   * @param node the status message
-   * @return the replication lag
-   */
+  /** Extracts the replication lag. Public so that an embedded node can decode its own status. */
   public static ReplicationLag lag(io.quorate.proto.v1.NodeStatus node) {
     return new ReplicationLag(
         count(node.hasLagEntries(), node.getLagEntries()),
@@ -242,11 +241,11 @@ public final class StatusDecoder {
     return new Election(
         Instant.ofEpochMilli(election.getTimeMs()),
         election.getTerm(),
-        text(election.getFrom()),
+        nonEmpty(election.getFrom()),
         election.getTo(),
         election.getTrigger(),
         election.getCause(),
-        text(election.getKind()).map(kind -> constant(kind, Election.Kind.UNKNOWN)),
+        nonEmpty(election.getKind()).map(kind -> constant(kind, Election.Kind.UNKNOWN)),
         election.getReported(),
         election.getVotes() > 0 ? OptionalInt.of(election.getVotes()) : OptionalInt.empty(),
         new Election.Timing(
@@ -266,20 +265,12 @@ public final class StatusDecoder {
         .orElse(fallback);
   }
 
-  private static Optional<String> text(String value) {
-    return value.isEmpty() ? Optional.empty() : Optional.of(value);
-  }
-
   private static OptionalLong count(boolean present, long value) {
     return present && value >= 0 ? OptionalLong.of(value) : OptionalLong.empty();
   }
 
   private static Optional<Duration> duration(boolean present, long ms) {
     return present && ms >= 0 ? Optional.of(Duration.ofMillis(ms)) : Optional.empty();
-  }
-
-  private static Optional<Instant> instant(long epochMs) {
-    return epochMs > 0 ? Optional.of(Instant.ofEpochMilli(epochMs)) : Optional.empty();
   }
 
   static ResyncStatus resync(io.quorate.proto.v1.ResyncReply reply) {

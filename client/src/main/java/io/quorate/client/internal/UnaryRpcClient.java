@@ -16,7 +16,10 @@ import io.quorate.client.ErrorDetails;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
 import io.quorate.proto.v1.AuthGrpc;
+import io.quorate.proto.v1.ClusterGrpc;
+import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Error;
+import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.WhoAmIRequest;
 import io.quorate.retry.Backoff;
 import java.net.UnknownHostException;
@@ -70,6 +73,15 @@ final class UnaryRpcClient {
   static int serverTimeoutMs(Duration timeout) {
     var millis = Math.min(Integer.MAX_VALUE, timeout.toMillis());
     return (int) Math.max(1, millis - Math.min(100, millis / 10));
+  }
+
+  static StatusRequest statusRequest(Duration timeout) {
+    return StatusRequest.newBuilder().setTimeoutMs(serverTimeoutMs(timeout)).build();
+  }
+
+  /** Returns the cluster's status as any reachable node reports it. */
+  ClusterStatus status(Duration timeout) {
+    return query(ClusterGrpc.getStatusMethod(), statusRequest(timeout), timeout);
   }
 
   /** Sends an idempotent request, retrying on other nodes until the deadline. */
@@ -231,8 +243,7 @@ final class UnaryRpcClient {
   }
 
   private static QuorateException notSent(ErrorCode code, String address, String reason) {
-    return ErrorMapper.exception(
-        ErrorDetails.of(code, Outcome.NOT_APPLIED, address + ": " + reason));
+    return ErrorMapper.notApplied(code, address + ": " + reason);
   }
 
   private void resolve(String address, Duration timeout) {
@@ -240,8 +251,7 @@ final class UnaryRpcClient {
     try {
       context.loop.dnsExecutor().execute(resolution);
     } catch (RejectedExecutionException e) {
-      throw ErrorMapper.exception(
-          ErrorDetails.of(ErrorCode.CANCELLED, Outcome.NOT_APPLIED, "the client is closed"));
+      throw ErrorMapper.notApplied(ErrorCode.CANCELLED, "the client is closed");
     }
     ErrorCode code;
     String reason;

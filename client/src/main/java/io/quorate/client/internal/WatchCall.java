@@ -5,8 +5,6 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.quorate.client.ConsistencyToken;
 import io.quorate.client.ErrorCode;
-import io.quorate.client.ErrorDetails;
-import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
 import io.quorate.client.WatchHandle;
 import io.quorate.proto.v1.Consistency;
@@ -82,7 +80,7 @@ final class WatchCall implements WatchHandle {
   void start() {
     context.watches.add(this);
     if (!context.loop.tryExecute(this::connect)) {
-      fail(CallFailure.closed(attempts).exception());
+      fail(CallFailure.closed(attempts));
     }
   }
 
@@ -102,9 +100,7 @@ final class WatchCall implements WatchHandle {
   /** Restores the thread's interrupt status, and returns the exception that reports it. */
   static QuorateException interrupted() {
     Thread.currentThread().interrupt();
-    return ErrorMapper.exception(
-        ErrorDetails.of(
-            ErrorCode.CANCELLED, Outcome.NOT_APPLIED, "interrupted while waiting for a watch"));
+    return ErrorMapper.notApplied(ErrorCode.CANCELLED, "interrupted while waiting for a watch");
   }
 
   /** Sets the callback that runs when the buffer has received a response or an error, or closed. */
@@ -123,8 +119,7 @@ final class WatchCall implements WatchHandle {
     context.watches.remove(this);
     if (!established.isDone()) {
       established.completeExceptionally(
-          ErrorMapper.exception(
-              ErrorDetails.of(ErrorCode.UNAVAILABLE, Outcome.NOT_APPLIED, "the client is closed")));
+          ErrorMapper.notApplied(ErrorCode.UNAVAILABLE, "the client is closed"));
     }
     context.loop.tryExecute(this::endStream);
     onChange.run();
@@ -155,7 +150,7 @@ final class WatchCall implements WatchHandle {
     }
     var resuming = established.isDone();
     if (remainingNanos() <= 0 && !resuming) {
-      fail(CallFailure.timedOut(attempts).exception());
+      fail(CallFailure.timedOut(attempts));
       return;
     }
     if (remainingNanos() <= 0 && !warned) {
@@ -232,7 +227,7 @@ final class WatchCall implements WatchHandle {
       failed.connection.close(reason);
       reconnectLater(0);
     } else if (isFinal(code) || (code == ErrorCode.OVERLOADED && failedBefore && !resuming)) {
-      var exception = CallFailure.rejected(attempts, error, false).exception();
+      var exception = CallFailure.rejected(attempts, error, false);
       KvCalls.resetTokenIfLost(context, session, request.getOptions(), exception);
       fail(exception);
     } else {

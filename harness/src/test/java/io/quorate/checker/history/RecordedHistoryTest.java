@@ -11,7 +11,6 @@ import io.quorate.history.OperationCompletion;
 import io.quorate.history.OperationKind;
 import io.quorate.history.Recorder;
 import io.quorate.history.RecorderOptions;
-import io.quorate.history.RecorderStatistics;
 import io.quorate.history.Version;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -116,7 +115,7 @@ class RecordedHistoryTest {
 
   @Test
   void marksAKeyAsDroppedWhenTheRecorderIsFull() throws IOException {
-    RecorderStatistics statistics;
+    Recorder.Statistics statistics;
     try (var recorder = Recorder.open(file(), "", RecorderOptions.DEFAULTS.withCapacity(1))) {
       for (var i = 0; i < 100_000 && recorder.statistics().dropped() == 0; i++) {
         recorder.invoke(OperationKind.WRITE, "a", "v" + i).ok(OperationCompletion.NONE);
