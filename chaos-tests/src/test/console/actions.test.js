@@ -83,8 +83,9 @@ test("creates a backup", async (open) => {
   const page = await open(cluster, "n1", { route });
   await run(page, "Back up now", "The backup was started");
   await page.getByText("The last requested backup succeeded").waitFor();
-  const { current } = await cluster.api("GET", "/v1/backups", undefined, "n1");
+  const { current, backups } = await cluster.api("GET", "/v1/backups", undefined, "n1");
   await page.getByRole("cell", { name: current.id }).waitFor();
+  await page.getByRole("cell", { name: backups[0].group_id.slice(0, 8) }).waitFor();
   await assertAccessible(page);
 });
 

@@ -67,6 +67,7 @@ function condition({ problem, abandoned }) {
 const COLUMNS = [
   { header: "Created", cell: (it) => (it.time_ms ? formatDateTime(it.time_ms) : it.id) },
   { header: "ID", optional: true, cell: (it) => html`<code>${it.id}</code>` },
+  { header: "Cluster", cell: (it) => it.group_id?.split("-")[0] ?? UNKNOWN },
   { header: "Node", optional: true, cell: (it) => it.node ?? UNKNOWN },
   { header: "Type", optional: true, cell: (it) => (it.scheduled ? "Scheduled" : "Manual") },
   { header: "Size", numeric: true, cell: (it) => formatBytes(it.bytes) },

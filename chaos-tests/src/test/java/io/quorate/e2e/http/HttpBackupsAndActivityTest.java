@@ -8,6 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.e2e.ReplicatedNodes;
+import io.quorate.server.backup.BackupStore;
+import io.quorate.server.backup.ProgressListener;
+import io.quorate.server.backup.restore.BackupFinder;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -86,6 +89,11 @@ class HttpBackupsAndActivityTest {
     String id = first.at("/current/id").asText();
     assertEquals(List.of(id), first.get("backups").findValuesAsText("id"));
     assertEquals("n2", first.at("/backups/0/node").asText());
+    assertEquals(
+        new BackupFinder(BackupStore.open(repository.toString(), null, ProgressListener.NONE))
+            .newest()
+            .groupId(),
+        first.at("/backups/0/group_id").asText());
     soon()
         .until(
             () -> call("n1", 200, "GET /v1/cluster").at("/backup/latest_id").asText(), id::equals);

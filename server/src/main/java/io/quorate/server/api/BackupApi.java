@@ -53,6 +53,7 @@ public interface BackupApi {
   /** A backup in the repository. Its details are absent if its manifest cannot be read. */
   record StoredBackup(
       String id,
+      @JsonPropertyDescription("the ID of the cluster that was backed up") @Nullable String groupId,
       @JsonPropertyDescription("the creation time in milliseconds since 1970")
           @Nullable Long timeMs,
       @JsonPropertyDescription("the size of its files, which other backups may share")

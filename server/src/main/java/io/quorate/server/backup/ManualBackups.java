@@ -202,6 +202,7 @@ public final class ManualBackups implements BackupApi {
     CatalogEntry entry = listed.entry();
     return new StoredBackup(
         listed.id(),
+        entry == null ? null : entry.groupId(),
         entry == null ? null : entry.time().toEpochMilli(),
         backup == null ? null : backup.sizeBytes(),
         backup == null ? null : backup.node(),
