@@ -11,6 +11,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.cli.FakeCluster.CliResult;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import io.quorate.harness.local.CertificateDirectory;
+import io.quorate.harness.local.ClusterFile;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.Node;
 import java.io.IOException;
@@ -18,6 +20,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
@@ -100,6 +103,54 @@ class RestoreMessagesTest {
       var name = json("rollback", "list", "-o=json", endpoints).findValue("name");
       var second = json("rollback", "replay", name.asText(), "-o=json", endpoints);
       assertEquals(0, second.get("written").asInt(), second::toString);
+    }
+  }
+
+  @Test
+  void upRefusesToRestoreAccessControlWithoutTls() throws Exception {
+    var tls = new CertificateDirectory(directory.resolve("tls"));
+    tls.createMissing("quorate", Map.of("n1", List.of("127.0.0.1")));
+    var settings =
+        Map.of(
+            "tls.cert_path",
+            tls.certificate("n1").toString(),
+            "tls.key_path",
+            tls.key("n1").toString(),
+            "tls.ca_path",
+            tls.ca().toString(),
+            "auth.required",
+            "true");
+    var config = NodeConfig.load(writeConfig(), Map.of(), settings);
+    var repository = directory.resolve("backups").toString();
+    try (var _ = start(config)) {
+      var created =
+          CliResult.of(
+              "backup",
+              "create",
+              repository,
+              "--endpoints=" + config.grpcAddress(),
+              "--cacert=" + tls.ca(),
+              "--tls-cert=" + tls.certificate("admin"),
+              "--tls-key=" + tls.key("admin"));
+      assertEquals(ExitCode.OK, created.code(), created::toString);
+    }
+
+    var data = directory.resolve("copy");
+    try {
+      var refused =
+          CliResult.of(
+              "up",
+              "--nodes=1",
+              "--base-port=27950",
+              "--restore",
+              repository,
+              "--data=" + data,
+              "--timeout=1s");
+      assertEquals(ExitCode.USAGE, refused.code(), refused::toString);
+      assertTrue(refused.err().contains("add --tls"), refused::toString);
+      assertTrue(ClusterFile.load(data).isEmpty());
+    } finally {
+      CliResult.of("down", "--data=" + data);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.quorate.engine;
 
+import io.quorate.auth.AuthTable;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.Bytes;
 import io.quorate.command.TermIndex;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param timeMs the cluster time of the last applied entry
  * @param entryVersion the highest version among the applied log entries
  * @param digest the digest root that the nodes had at this position, in hexadecimal
+ * @param accessControl whether the state has access control enabled
  * @param history the ranges of log entries that produced the state
  * @param origin the value passed to {@link ClusterStateReset#begin}, or empty if the cluster was
  *     not restored from a backup
@@ -36,6 +38,7 @@ public record StateVerification(
     String digest,
     long keys,
     long documents,
+    boolean accessControl,
     List<TermHistory.Span> history,
     Bytes origin) {
   private static final int METERED_BYTES = 256 << 10;
@@ -74,6 +77,7 @@ public record StateVerification(
           root.toString(),
           reader.keys,
           reader.documents,
+          new AuthTable(store).policy().getEnabled(),
           TermHistory.load(store).spans(position.applied()),
           Objects.requireNonNullElse(
               store.get(ColumnFamily.META, Keyspace.ORIGIN_KEY), Bytes.EMPTY));

@@ -282,6 +282,7 @@ public final class BackupJob {
             verification.digest(),
             verification.keys(),
             verification.documents(),
+            verification.accessControl(),
             manifest.format(),
             verification.entryVersion(),
             files);

@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param timeMs the cluster time of that entry
  * @param digest the state digest at that index, which every node had there and which was recomputed
  *     from the backup's records
+ * @param accessControl whether the cluster had access control enabled
  * @param stateFormat the on-disk format version of the files
  * @param entryVersion the highest format version among the log entries applied to the state
  */
@@ -51,6 +52,7 @@ public record BackupManifest(
     String digest,
     long keys,
     long documents,
+    boolean accessControl,
     int stateFormat,
     int entryVersion,
     List<Content> files) {

@@ -23,7 +23,7 @@ class BackupFormatTest {
           "format": 1, "id": "20261226-180537-30", "created": "2026-12-26T18:05:37Z",
           "cluster": "shop", "group_id": "group", "node": "n1", "user": "ada",
           "term": 7, "index": 30, "time_ms": 1798308337000, "digest": "71c3", "keys": 2,
-          "documents": 3, "state_format": 4, "entry_version": 5,
+          "documents": 3, "access_control": true, "state_format": 4, "entry_version": 5,
           "files": [{"name": "CURRENT", "size_bytes": 16, "crc32c": -6, "sha256": "%s"}]
         }
         """

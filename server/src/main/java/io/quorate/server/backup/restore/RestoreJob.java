@@ -33,6 +33,7 @@ import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,11 +54,12 @@ public final class RestoreJob {
   private final RestorePlan plan;
   private final BackupManifest backup;
   private @Nullable Contents contents;
+  private Consumer<Contents> check = _ -> {};
   private boolean detached;
   private @Nullable String name;
 
-  /** The size and the digest of a restored state. */
-  public record Contents(long keys, long documents, String digest) {}
+  /** The size and the digest of a restored state, and whether it has access control enabled. */
+  public record Contents(long keys, long documents, String digest, boolean accessControl) {}
 
   /** Prepares the restore of exactly one backup. */
   public RestoreJob(BackupStore store, BackupManifest backup) {
@@ -69,8 +71,18 @@ public final class RestoreJob {
     this.plan = plan;
     this.backup = plan.backup();
     if (plan.entries() == 0) {
-      contents = new Contents(backup.keys(), backup.documents(), backup.digest());
+      contents =
+          new Contents(backup.keys(), backup.documents(), backup.digest(), backup.accessControl());
     }
+  }
+
+  /**
+   * Runs a check that can abort the restore by throwing. It runs at once, unless the contents are
+   * known only after the archived entries have been replayed.
+   */
+  public void checkContents(Consumer<Contents> check) {
+    this.check = check;
+    contents().ifPresent(check);
   }
 
   /** Makes the new cluster a copy, which does not continue the repository. */
@@ -254,7 +266,8 @@ public final class RestoreJob {
           "the restored state has digest %s at index %d, but the replay ended with %s at %d"
               .formatted(found.digest(), found.applied().index(), digest, plan.target().index()));
     }
-    contents = new Contents(found.keys(), found.documents(), found.digest());
+    contents = new Contents(found.keys(), found.documents(), found.digest(), found.accessControl());
+    check.accept(contents);
   }
 
   private String begin(List<NodeConfig> voters, List<DataDirectoryBuilder> directories)
