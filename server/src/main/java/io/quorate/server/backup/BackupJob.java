@@ -1,10 +1,11 @@
 package io.quorate.server.backup;
 
+import com.google.common.hash.Hashing;
+import com.google.common.io.MoreFiles;
 import io.quorate.engine.StateVerification;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.repository.Repository;
 import io.quorate.server.backup.repository.RepositoryFormat;
-import io.quorate.server.backup.repository.Sha256;
 import io.quorate.server.peer.Manifest;
 import io.quorate.server.peer.ManifestFile;
 import io.quorate.server.peer.SnapshotDownloadClient;
@@ -12,7 +13,6 @@ import io.quorate.server.replication.snapshot.SnapshotFetcher;
 import io.quorate.server.replication.snapshot.StagedSnapshot;
 import io.quorate.server.replication.snapshot.Throttle;
 import io.quorate.server.replication.snapshot.TransferConfig;
-import io.quorate.server.replication.snapshot.TransferStats;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.DurableFiles;
 import java.io.Closeable;
@@ -157,7 +157,7 @@ public final class BackupJob {
         try {
           return fetched.get(100, TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
-          TransferStats stats = fetcher.stats();
+          var stats = fetcher.stats();
           store
               .progress()
               .onProgress("copying from " + from.node(), stats.bytesReceived(), stats.bytesTotal());
@@ -214,7 +214,10 @@ public final class BackupJob {
           Files.isSymbolicLink(received)
               ? Objects.requireNonNull(storedFiles.get(file))
               : new BackupManifest.Content(
-                  file.name(), file.sizeBytes(), file.crc32c(), Sha256.of(received));
+                  file.name(),
+                  file.sizeBytes(),
+                  file.crc32c(),
+                  MoreFiles.asByteSource(received).hash(Hashing.sha256()).toString());
       // Check for the object immediately before uploading. A concurrent backup may have stored it
       // in the meantime, and some S3 servers delete an object as soon as another upload to the
       // same name begins.

@@ -1,5 +1,7 @@
 package io.quorate.server.backup;
 
+import static com.google.common.collect.Comparators.min;
+
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.TermIndex;
@@ -9,6 +11,10 @@ import io.quorate.server.backup.repository.RepositoryLockedException;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.BackupSettings;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.server.peer.ChunkStream;
+import io.quorate.server.peer.Manifest;
+import io.quorate.server.peer.SnapshotDownloadClient;
+import io.quorate.server.peer.SnapshotRequester;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.replication.snapshot.SnapshotServer;
@@ -18,7 +24,6 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -124,12 +129,11 @@ public final class BackupScheduler implements AutoCloseable {
   private record Production(NodeConfig config, SnapshotServer snapshots) implements Environment {
     @Override
     public BackupStore open() throws IOException {
-      @Nullable Path keyFile =
-          config.get(BackupSettings.KEY_FILE).isEmpty()
-              ? null
-              : Path.of(config.get(BackupSettings.KEY_FILE));
+
       return BackupStore.open(
-          config.get(BackupSettings.REPOSITORY), keyFile, ProgressListener.NONE);
+          config.get(BackupSettings.REPOSITORY),
+          BackupStore.keyFile(config),
+          ProgressListener.NONE);
     }
 
     @Override
@@ -489,10 +493,6 @@ public final class BackupScheduler implements AutoCloseable {
     }
   }
 
-  private static Duration min(Duration one, Duration other) {
-    return one.compareTo(other) < 0 ? one : other;
-  }
-
   /**
    * Requests {@code backup.ping_url} to tell an external monitor that a backup succeeded. A failed
    * request is only logged.
@@ -523,6 +523,44 @@ public final class BackupScheduler implements AutoCloseable {
     thread.interrupt();
     if (thread.isAlive()) {
       Uninterruptibles.joinUninterruptibly(thread, CLOSE_TIMEOUT);
+    }
+  }
+
+  /**
+   * Reads a snapshot of this node's own data for one scheduled backup. It opens no connection, so
+   * it needs no credentials and ignores addresses. Thread-safe.
+   */
+  private static final class LocalSnapshotSource implements SnapshotDownloadClient, AutoCloseable {
+    private final SnapshotServer snapshots;
+    private final SnapshotRequester requester = SnapshotRequester.newBackup();
+    private volatile String lastSnapshot = "";
+
+    LocalSnapshotSource(SnapshotServer snapshots) {
+      this.snapshots = snapshots;
+    }
+
+    @Override
+    public Manifest open(String address, String groupId) throws IOException {
+      Manifest manifest = snapshots.open(groupId, requester);
+      lastSnapshot = manifest.id();
+      return manifest;
+    }
+
+    @Override
+    public ChunkStream read(String address, String snapshotId, String file, long offset)
+        throws IOException {
+      return snapshots.read(snapshotId, file, offset);
+    }
+
+    @Override
+    public void close(String address, String snapshotId) {
+      snapshots.close(snapshotId);
+    }
+
+    /** Releases the last snapshot, even if the backup did not finish. */
+    @Override
+    public void close() {
+      snapshots.close(lastSnapshot);
     }
   }
 }

@@ -11,7 +11,8 @@ import io.quorate.server.backup.repository.Repository;
 import io.quorate.server.backup.repository.RepositoryFormat;
 import io.quorate.server.backup.repository.S3Repository;
 import io.quorate.server.backup.repository.ScratchDirectory;
-import io.quorate.server.backup.repository.Sha256;
+import io.quorate.server.config.BackupSettings;
+import io.quorate.server.config.NodeConfig;
 import io.quorate.server.replication.snapshot.Throttle;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.CorruptStateException;
@@ -37,13 +38,9 @@ import org.jspecify.annotations.Nullable;
 public final class BackupStore {
   static final String MANIFESTS = "backups/";
 
-  /** The number of hexadecimal digits of a manifest's SHA-256 that appear in its object name. */
-  private static final int HASH_DIGITS = 16;
-
   private static final Pattern OTHER_SCHEME = Pattern.compile("^[A-Za-z][A-Za-z0-9+.-]+:/");
 
-  static final Pattern MANIFEST =
-      Pattern.compile(MANIFESTS + "([0-9-]+)\\.([0-9a-f]{" + HASH_DIGITS + "})\\.json");
+  static final Pattern MANIFEST = Pattern.compile(MANIFESTS + "([0-9-]+)\\.([0-9a-f]{16})\\.json");
 
   /** A placeholder key ID for an encrypted backup whose catalog entry is lost. */
   private static final String UNKNOWN_KEY = "?";
@@ -117,7 +114,7 @@ public final class BackupStore {
     this.repository = repository;
     this.progress = progress;
     this.keyId = repository.keyId();
-    this.catalogStore = new CatalogStore(repository, keyId);
+    this.catalogStore = new CatalogStore(repository);
   }
 
   /**
@@ -151,6 +148,12 @@ public final class BackupStore {
     }
     RepositoryFormat.check(repository);
     return new BackupStore(repository, progress);
+  }
+
+  /** Returns a node's {@code backup.key_file}, or null if it has none. */
+  public static @Nullable Path keyFile(NodeConfig config) {
+    String file = config.get(BackupSettings.KEY_FILE);
+    return file.isEmpty() ? null : Path.of(file);
   }
 
   /**
@@ -559,6 +562,6 @@ public final class BackupStore {
   }
 
   private static String manifestSuffix(byte[] json) {
-    return "." + Sha256.of(json).substring(0, HASH_DIGITS) + ".json";
+    return "." + Repository.hash(json) + ".json";
   }
 }

@@ -5,7 +5,6 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.repository.BackupCipher;
 import io.quorate.server.backup.repository.Repository;
 import io.quorate.server.backup.repository.ScratchDirectory;
-import io.quorate.server.backup.repository.Sha256;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -50,9 +49,9 @@ public final class CatalogStore {
 
   private final Map<String, BackupCatalog.Unknown> unreadable = new HashMap<>();
 
-  CatalogStore(Repository repository, String keyId) {
+  CatalogStore(Repository repository) {
     this.repository = repository;
-    this.keyId = keyId;
+    this.keyId = repository.keyId();
   }
 
   /** Reads the catalog. If a group ID is given, that cluster's timeline counts as current. */
@@ -99,7 +98,7 @@ public final class CatalogStore {
     CatalogEntry entry = cache.get(name);
     if (entry == null) {
       byte[] json = repository.withoutKey().read(name);
-      if (!Sha256.of(json).startsWith(hash)) {
+      if (!Repository.hash(json).equals(hash)) {
         throw new IllegalArgumentException("its content does not match the checksum in its name");
       }
       entry = BackupManifest.parse(json, CatalogEntry.FORMAT, CatalogEntry.class);
@@ -147,7 +146,8 @@ public final class CatalogStore {
   public void add(CatalogEntry entry) throws IOException {
     byte[] json = BackupManifest.toJson(entry);
     String name =
-        String.format(Locale.ROOT, "%s%010d.%.16s.json", PREFIX, entry.sequence(), Sha256.of(json));
+        String.format(
+            Locale.ROOT, "%s%010d.%s.json", PREFIX, entry.sequence(), Repository.hash(json));
     try (var scratch = new ScratchDirectory()) {
       Path file = Files.write(scratch.directory().resolve("entry.json"), json);
       repository.withoutKey().put(name, file);

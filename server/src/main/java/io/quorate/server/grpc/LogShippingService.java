@@ -16,7 +16,6 @@ import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.security.PeerVerifier;
 import io.quorate.server.shipping.LogShipper;
-import io.quorate.server.shipping.TailSink;
 import io.quorate.server.shipping.TailStream;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -90,7 +89,7 @@ public final class LogShippingService extends LogShippingGrpc.LogShippingImplBas
     }
   }
 
-  private record Sink(ServerCallStreamObserver<TailResponse> call) implements TailSink {
+  private record Sink(ServerCallStreamObserver<TailResponse> call) implements TailStream.Sink {
     @Override
     public boolean isReady() {
       return call.isReady();

@@ -12,7 +12,6 @@ import io.quorate.server.peer.LogShippingClient;
 import io.quorate.server.peer.SnapshotClient;
 import io.quorate.server.peer.SnapshotRequester;
 import io.quorate.server.replication.snapshot.SnapshotFetcher;
-import io.quorate.server.replication.snapshot.SnapshotInstaller;
 import io.quorate.server.replication.snapshot.StagedSnapshot;
 import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.store.Checkpoint;
@@ -91,7 +90,7 @@ final class FullSync implements AutoCloseable {
     try {
       state.replace(groupId, Checkpoint.read(staged.directory()), this::clearLog);
     } finally {
-      SnapshotInstaller.delete(staged);
+      staged.delete();
     }
     completed.incrementAndGet();
     LOG.info("full sync done: the state is now at {}", state.applied());

@@ -13,7 +13,6 @@ import io.quorate.server.backup.repository.ArchiveChain;
 import io.quorate.server.backup.restore.CompleteCopyFinder;
 import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.backup.restore.RestorePlan;
-import io.quorate.server.config.BackupSettings;
 import io.quorate.server.config.MirrorSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.StorageSettings;
@@ -69,11 +68,11 @@ final class RepositoryLoader {
     if (openFailed || state.local().diskFullReason().isPresent()) {
       state.reopen();
     }
-    String keyFile = config.get(BackupSettings.KEY_FILE);
+
     BackupStore all =
         BackupStore.open(
                 config.get(MirrorSettings.REPOSITORY),
-                keyFile.isEmpty() ? null : Path.of(keyFile),
+                BackupStore.keyFile(config),
                 (_, _, _) -> requireRunning())
             .onNode(config.nodeName());
     String clusterId = config.get(MirrorSettings.CLUSTER_ID);

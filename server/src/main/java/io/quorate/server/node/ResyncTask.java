@@ -14,7 +14,6 @@ import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.backup.restore.RestorePlan;
 import io.quorate.server.backup.restore.RestorePlanner;
 import io.quorate.server.concurrent.NodeThreads;
-import io.quorate.server.config.BackupSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.StorageSettings;
 import io.quorate.server.node.group.Group;
@@ -22,7 +21,6 @@ import io.quorate.server.replication.promotion.PromotionAcceptor;
 import io.quorate.server.storage.datadir.DataDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -136,11 +134,11 @@ final class ResyncTask implements AutoCloseable {
 
   private String copy(ResyncRequest request, String groupId) throws IOException {
     String id = request.getBackup();
-    String keyFile = config.get(BackupSettings.KEY_FILE);
+
     BackupStore backups =
         BackupStore.open(
             request.getRepository(),
-            keyFile.isEmpty() ? null : Path.of(keyFile),
+            BackupStore.keyFile(config),
             (phase, done, total) ->
                 state = state.toBuilder().setBytesReceived(done).setBytesTotal(total).build());
     BackupManifest backup =

@@ -63,7 +63,7 @@ public final class LogShipper implements AutoCloseable {
    *
    * @throws RequestException if this node is stopping, or already has {@link #MAX_STREAMS} streams
    */
-  public synchronized TailStream open(TailSink sink) {
+  public synchronized TailStream open(TailStream.Sink sink) {
     if (closed) {
       throw RequestException.unavailable("this node is stopping");
     }

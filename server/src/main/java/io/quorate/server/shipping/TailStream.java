@@ -19,7 +19,10 @@ import io.quorate.status.MirrorReports;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
@@ -54,9 +57,21 @@ public final class TailStream {
 
   private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(30);
 
+  /** The sending side of the stream to a mirror. Only the stream's own thread calls it. */
+  public interface Sink {
+    /** Returns whether a message can be sent without queueing behind earlier ones. */
+    boolean isReady();
+
+    /** Sends a message without blocking. Does nothing if the mirror has disconnected. */
+    void send(TailResponse response);
+
+    /** Ends the stream. */
+    void close();
+  }
+
   private final LogShipper shipper;
   private final Upstream upstream;
-  private final TailSink sink;
+  private final Sink sink;
   private final CoalescingSignal signal = new CoalescingSignal();
   private final PendingReadIndexes readIndexes;
   private final AppliedTimes appliedTimes;
@@ -72,7 +87,7 @@ public final class TailStream {
   private UpstreamInfo sentInfo = UpstreamInfo.getDefaultInstance();
   private CompletableFuture<Void> nextEntry = CompletableFuture.completedFuture(null);
 
-  TailStream(LogShipper shipper, TailSink sink) {
+  TailStream(LogShipper shipper, Sink sink) {
     this.shipper = shipper;
     this.upstream = shipper.upstream();
     this.sink = sink;
@@ -360,5 +375,49 @@ public final class TailStream {
 
   private static ShippingException unavailable(String message) {
     return new ShippingException(Reason.UNAVAILABLE, message);
+  }
+
+  /**
+   * Remembers when this node applied the entries that one mirror has not confirmed yet, to measure
+   * the mirror's lag on this node's clock. Thread-safe.
+   */
+  static final class AppliedTimes {
+    private static final int MAX_SAMPLES = 1024;
+
+    /** The time at which each index was first seen to be applied. */
+    private final TreeMap<Long, Long> samples = new TreeMap<>();
+
+    /** The last index that was applied before sampling began. */
+    private final long firstIndex;
+
+    private long lastIndex;
+
+    AppliedTimes(long appliedIndex) {
+      this.firstIndex = appliedIndex;
+      this.lastIndex = appliedIndex;
+    }
+
+    synchronized void onApplied(long index, long nowNanos) {
+      if (index > lastIndex) {
+        lastIndex = index;
+        // At the limit, extend the newest sample. This can only overstate the lag.
+        samples.put(
+            index, samples.size() < MAX_SAMPLES ? nowNanos : samples.pollLastEntry().getValue());
+      }
+    }
+
+    /**
+     * Returns the age of the oldest entry after {@code mirrorIndex} in milliseconds, 0 if there is
+     * none, or empty if it is unknown. Forgets the earlier entries.
+     */
+    synchronized OptionalLong lagMs(long mirrorIndex, long nowNanos) {
+      if (mirrorIndex < firstIndex) {
+        return OptionalLong.empty();
+      }
+      samples.headMap(mirrorIndex, true).clear();
+      Map.Entry<Long, Long> oldest = samples.firstEntry();
+      return OptionalLong.of(
+          oldest == null ? 0 : Math.max(0, nowNanos - oldest.getValue()) / 1_000_000);
+    }
   }
 }

@@ -40,7 +40,7 @@ class LogShipperTest {
   private final RetentionHolds holds = new RetentionHolds(System::nanoTime);
   private final LogShipper shipper;
 
-  private final class Mirror implements TailSink {
+  private final class Mirror implements TailStream.Sink {
     final BlockingQueue<TailResponse> received = new LinkedBlockingQueue<>();
     final AtomicInteger readyChecks = new AtomicInteger();
     final TailStream stream = shipper.open(this);

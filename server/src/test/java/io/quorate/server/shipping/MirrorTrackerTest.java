@@ -103,7 +103,7 @@ class MirrorTrackerTest {
 
   @Test
   void lagIsTheAgeOfTheOldestUnconfirmedEntry() {
-    var times = new AppliedTimes(10);
+    var times = new TailStream.AppliedTimes(10);
     times.onApplied(12, 1_000_000);
     times.onApplied(15, 4_000_000);
     assertEquals(OptionalLong.empty(), times.lagMs(9, 10_000_000));

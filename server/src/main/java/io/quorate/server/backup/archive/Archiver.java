@@ -197,9 +197,7 @@ public final class Archiver implements AutoCloseable {
     BackupStore store =
         BackupStore.open(
             config.get(BackupSettings.REPOSITORY),
-            config.get(BackupSettings.KEY_FILE).isEmpty()
-                ? null
-                : Path.of(config.get(BackupSettings.KEY_FILE)),
+            BackupStore.keyFile(config),
             ProgressListener.NONE,
             S3Repository::withShortTimeouts);
     if (!store.repository().isInitialized() && !isMarkedUsed(source)) {

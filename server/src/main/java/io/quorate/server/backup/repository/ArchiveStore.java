@@ -193,7 +193,7 @@ public final class ArchiveStore {
     }
     try {
       byte[] content = repository.read(info.name());
-      if (!SegmentInfo.hash(content).equals(info.hash())) {
+      if (!Repository.hash(content).equals(info.hash())) {
         throw RequestException.corrupt(
             describe(info) + " is damaged: its content does not match the checksum in its name");
       }

@@ -1,5 +1,6 @@
 package io.quorate.server.backup.repository;
 
+import com.google.common.hash.Hashing;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,6 +20,13 @@ public interface Repository {
   enum Operation {
     BACKUP,
     PRUNE
+  }
+
+  /**
+   * Returns the checksum in the name of an object: the first 16 hexadecimal digits of a SHA-256.
+   */
+  static String hash(byte[] content) {
+    return Hashing.sha256().hashBytes(content).toString().substring(0, 16);
   }
 
   /**

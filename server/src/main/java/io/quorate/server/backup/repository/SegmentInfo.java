@@ -44,7 +44,6 @@ public record SegmentInfo(
     String hash,
     String keyId,
     long sizeBytes) {
-  private static final int HASH_DIGITS = 16;
   private static final Pattern NAME =
       Pattern.compile(
           "(.*/)"
@@ -64,7 +63,7 @@ public record SegmentInfo(
         LogReplayer.last(segment.getBatch()),
         maxWallMs,
         segment.getCompleteUntilMs(),
-        hash(content),
+        Repository.hash(content),
         keyId,
         content.length);
   }
@@ -85,10 +84,6 @@ public record SegmentInfo(
             parts.group(8),
             parts.group(9) == null ? "" : parts.group(9).intern(),
             sizeBytes));
-  }
-
-  static String hash(byte[] content) {
-    return Sha256.of(content).substring(0, HASH_DIGITS);
   }
 
   /**

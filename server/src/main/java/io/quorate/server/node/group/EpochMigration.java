@@ -273,7 +273,7 @@ public final class EpochMigration {
       TermIndex position = staged.manifest().position();
       groupDirectory.markInstalled(position.index());
       SearchIndexes.receive(staged.directory(), groupDirectory.root());
-      new SnapshotInstaller(new StateDirectory(groupDirectory.state())).install(staged);
+      SnapshotInstaller.install(new StateDirectory(groupDirectory.state()), staged);
       return position;
     } catch (ExecutionException e) {
       throw new IOException("the new state could not be fetched: " + e.getCause(), e);

@@ -13,7 +13,6 @@ import io.quorate.server.ratis.log.RaftLogDiskUsage;
 import io.quorate.server.replication.monitor.MinMatchIndexTracker;
 import io.quorate.server.replication.snapshot.EngineSnapshotFactory;
 import io.quorate.server.replication.snapshot.FullSyncRetention;
-import io.quorate.server.replication.snapshot.SnapshotInstaller;
 import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.replication.snapshot.StagedSnapshot;
 import io.quorate.server.storage.index.SearchIndexes;
@@ -140,12 +139,12 @@ final class GroupStorage {
     // If this node became the leader during the download, it must keep its own data, because the
     // downloaded snapshot lacks the writes acknowledged since the snapshot was taken.
     if (core.isLeader()) {
-      SnapshotInstaller.delete(fetched);
+      fetched.delete();
       throw new IOException("this node has become the leader and keeps its data");
     }
     long copied = fetched.manifest().position().index();
     if (copied < core.replicator.log().startIndex() - 1) {
-      SnapshotInstaller.delete(fetched);
+      fetched.delete();
       throw new IOException(
           "the log entries that follow the downloaded snapshot were purged because of heavy writes"
               + " during the resync; retry when the write load is lower");

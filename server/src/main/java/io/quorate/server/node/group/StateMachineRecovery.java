@@ -320,7 +320,7 @@ public final class StateMachineRecovery
     }
     groupDirectory.markInstalled(position.index());
     SearchIndexes.receive(staged.get().directory(), groupDirectory.root());
-    new SnapshotInstaller(new StateDirectory(groupDirectory.state())).install(staged.get());
+    SnapshotInstaller.install(new StateDirectory(groupDirectory.state()), staged.get());
     LOG.info("full sync done: the state is now at {}", position);
   }
 
@@ -330,7 +330,7 @@ public final class StateMachineRecovery
     try {
       Optional<StagedSnapshot> staged = fetcher.staged();
       if (staged.isPresent() && staged.get().manifest().position().index() == index) {
-        SnapshotInstaller.delete(staged.get());
+        staged.get().delete();
       }
     } catch (IOException e) {
       LOG.warn(

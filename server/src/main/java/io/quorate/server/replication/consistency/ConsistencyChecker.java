@@ -68,7 +68,7 @@ public final class ConsistencyChecker implements AutoCloseable {
    */
   private volatile ConsistencyVerdict digestMismatch = ConsistencyVerdict.getDefaultInstance();
 
-  /** Whether a resync has replaced a member's data since the last scrub (full data comparison). */
+  /** Whether a resync has replaced a member's data since the last scrub. */
   private volatile boolean replaced;
 
   private @Nullable PeriodicTask thread;
@@ -159,7 +159,7 @@ public final class ConsistencyChecker implements AutoCloseable {
   }
 
   /**
-   * Records the result of the leader's latest scrub (full data comparison).
+   * Records the result of the leader's latest scrub.
    *
    * @param dispute a description of a mismatch that needs an operator because no member will halt,
    *     or an empty string if there is none
@@ -174,16 +174,16 @@ public final class ConsistencyChecker implements AutoCloseable {
   }
 
   /**
-   * Returns whether a member has been resynced since the last scrub (full data comparison), so that
-   * the mismatch found by that scrub may be repaired. Thread-safe.
+   * Returns whether a member has been resynced since the last scrub, so that the mismatch found by
+   * that scrub may be repaired. Thread-safe.
    */
   boolean isScrubOutdated() {
     return replaced && !scrubResult.getDispute().isEmpty();
   }
 
   /**
-   * Records that a scrub (full data comparison) is starting if the argument is true. If the
-   * argument is false, records that the scrub was inconclusive and must be repeated.
+   * Records that a scrub is starting if the argument is true. If the argument is false, records
+   * that the scrub was inconclusive and must be repeated.
    */
   void onScrub(boolean starting) {
     replaced = !starting;

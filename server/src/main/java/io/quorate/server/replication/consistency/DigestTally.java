@@ -1,5 +1,7 @@
 package io.quorate.server.replication.consistency;
 
+import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -26,26 +28,14 @@ record DigestTally<T>(Map<String, T> digests, int members) {
    * that reports any other checksum has wrong data.
    */
   Optional<T> majority() {
-    return digests.values().stream()
-        .collect(Collectors.groupingBy(item -> item, Collectors.counting()))
-        .entrySet()
-        .stream()
-        .filter(item -> item.getValue() * 2 > members)
-        .map(Map.Entry::getKey)
-        .findFirst();
+    return digests.values().stream().filter(it -> reporting(it).size() * 2 > members).findFirst();
   }
 
   /**
    * Returns the members that report the majority's digest, or an empty set if there is no majority.
    */
   Set<String> agreed() {
-    return majority().stream()
-        .flatMap(
-            winner ->
-                digests.entrySet().stream()
-                    .filter(item -> item.getValue().equals(winner))
-                    .map(Map.Entry::getKey))
-        .collect(Collectors.toSet());
+    return majority().map(this::reporting).orElse(Set.of());
   }
 
   /**
@@ -53,13 +43,11 @@ record DigestTally<T>(Map<String, T> digests, int members) {
    * majority.
    */
   Set<String> outvoted() {
-    return majority().stream()
-        .flatMap(
-            winner ->
-                digests.entrySet().stream()
-                    .filter(item -> !item.getValue().equals(winner))
-                    .map(Map.Entry::getKey))
-        .collect(Collectors.toSet());
+    return majority().isEmpty() ? Set.of() : Sets.difference(digests.keySet(), agreed());
+  }
+
+  private Set<String> reporting(T digest) {
+    return Maps.filterValues(digests, digest::equals).keySet();
   }
 
   /** Formats the member names grouped by equal digest, for example {@code a, b | c}. */
@@ -67,12 +55,7 @@ record DigestTally<T>(Map<String, T> digests, int members) {
     return digests.values().stream()
         .distinct()
         .map(
-            item ->
-                digests.entrySet().stream()
-                    .filter(vote -> vote.getValue().equals(item))
-                    .map(vote -> nameOf.apply(vote.getKey()))
-                    .sorted()
-                    .collect(Collectors.joining(", ")))
+            item -> reporting(item).stream().map(nameOf).sorted().collect(Collectors.joining(", ")))
         .sorted()
         .collect(Collectors.joining(" | "));
   }

@@ -34,8 +34,8 @@ public final class ScrubCoordinator implements AutoCloseable {
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(10);
 
   /**
-   * The minimum time between the scrubs (full data comparisons) that run automatically after a
-   * member's data has been replaced by a resync.
+   * The minimum time between the scrubs that run automatically after a member's data has been
+   * replaced by a resync.
    */
   private static final Duration MIN_RESCRUB_INTERVAL = Duration.ofSeconds(30);
 
@@ -90,8 +90,8 @@ public final class ScrubCoordinator implements AutoCloseable {
   }
 
   /**
-   * Starts a scrub (full data comparison) if the request asks for one and none is running. Returns
-   * the report of the running scrub, or of the last one if none is running. Thread-safe.
+   * Starts a scrub if the request asks for one and none is running. Returns the report of the
+   * running scrub, or of the last one if none is running. Thread-safe.
    */
   public synchronized ScrubReport handle(ScrubRequest request, Set<String> ids) {
     ScrubReport running = progress;

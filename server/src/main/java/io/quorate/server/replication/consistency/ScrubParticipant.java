@@ -62,7 +62,7 @@ public final class ScrubParticipant implements PeriodicTask.Task, AutoCloseable 
   @GuardedBy("this")
   private final SortedMap<Long, StateView> views = new TreeMap<>();
 
-  /** Whether a scrub (a comparison of the members' data) is in progress. */
+  /** Whether a scrub is in progress. */
   @GuardedBy("this")
   private boolean active;
 
@@ -99,10 +99,7 @@ public final class ScrubParticipant implements PeriodicTask.Task, AutoCloseable 
     this.halt = halt;
   }
 
-  /**
-   * Executes one request of the leader's scrub (full data comparison) on a background thread.
-   * Thread-safe.
-   */
+  /** Executes one request of the leader's scrub on a background thread. Thread-safe. */
   public CompletableFuture<CompareReply> handle(CompareRequest request) {
     lastRequestNanos = System.nanoTime();
     return CompletableFuture.supplyAsync(
@@ -264,16 +261,16 @@ public final class ScrubParticipant implements PeriodicTask.Task, AutoCloseable 
   }
 
   /**
-   * Returns the {@link System#nanoTime} at which the last scrub (full data comparison) ended, or
-   * the node's startup time if there has been none. Thread-safe.
+   * Returns the {@link System#nanoTime} at which the last scrub ended, or the node's startup time
+   * if there has been none. Thread-safe.
    */
   public long releasedNanos() {
     return releasedNanos;
   }
 
   /**
-   * Returns the report of the last scrub (full data comparison), even if a previous leader ran it.
-   * While a scrub is in progress, the result is "running". Thread-safe.
+   * Returns the report of the last scrub, even if a previous leader ran it. While a scrub is in
+   * progress, the result is "running". Thread-safe.
    */
   public ScrubReport report() {
     return isActive() ? RUNNING : report;

@@ -12,6 +12,7 @@ import io.quorate.proto.internal.v1.Release;
 import io.quorate.proto.internal.v1.VerifyFile;
 import io.quorate.proto.v1.Difference;
 import io.quorate.proto.v1.Error;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.ScrubReport;
 import io.quorate.proto.v1.ScrubbedNode;
 import io.quorate.server.api.RequestException;
@@ -353,12 +354,7 @@ final class StateComparison {
         failure instanceof RequestException e
             ? e.error()
             : RequestException.unavailable("the node cannot be reached").error();
-    switch (error.getCode()) {
-      case DATA_CORRUPT -> damaged.put(id, error.getMessage());
-      case INVALID_ARGUMENT ->
-          unchecked.put(id, "the node's Quorate version does not support scrubs");
-      default -> unchecked.put(id, error.getMessage());
-    }
+    (error.getCode() == ErrorCode.DATA_CORRUPT ? damaged : unchecked).put(id, error.getMessage());
   }
 
   private static void throttle(long startNanos) throws InterruptedException {

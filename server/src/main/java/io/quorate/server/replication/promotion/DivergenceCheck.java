@@ -22,8 +22,7 @@ final class DivergenceCheck {
 
   /**
    * Returns whether two members of the same cluster have diverged histories. This is the case if
-   * their epochs (primary tenures) are on different branches, so that one is not an ancestor of the
-   * other.
+   * their epochs are on different branches, so that one is not an ancestor of the other.
    */
   static boolean haveDiverged(GroupSpec one, GroupSpec other) {
     return one.groupId().equals(other.groupId())

@@ -36,8 +36,8 @@ final class EpochPlanner {
   }
 
   /**
-   * Returns the Raft group definition for a new epoch (primary tenure) whose initial data is a
-   * restored backup. The write quorum is unchanged.
+   * Returns the Raft group definition for a new epoch whose initial data is a restored backup. The
+   * write quorum is unchanged.
    */
   static GroupSpec fromBackup(
       MemberStates states, Ballot ballot, String firstPrimary, TermIndex start) {

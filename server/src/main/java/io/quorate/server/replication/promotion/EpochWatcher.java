@@ -12,10 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps this node in the cluster's latest epoch (the tenure of a primary). A background thread
- * moves the node into any epoch that started while it was offline, and retries opening the Raft
- * group after a failure. If a promotion has frozen this node's log but never completes, the thread
- * starts a new promotion.
+ * Keeps this node in the cluster's latest epoch. A background thread moves the node into any epoch
+ * that started while it was offline, and retries opening the Raft group after a failure. If a
+ * promotion has frozen this node's log but never completes, the thread starts a new promotion.
  */
 public final class EpochWatcher implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EpochWatcher.class);
@@ -96,8 +95,8 @@ public final class EpochWatcher implements AutoCloseable {
   }
 
   /**
-   * Returns why this node last failed to follow the cluster into its latest epoch (primary tenure),
-   * or an empty string if no failure is known.
+   * Returns why this node last failed to follow the cluster into its latest epoch, or an empty
+   * string if no failure is known.
    */
   public String failureReason() {
     return lastFailure;

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Restores a running cluster from a backup that its members have already copied, by starting a new
- * epoch (primary tenure) from that backup.
+ * epoch from that backup.
  *
  * <p>Each member switches atomically. Before the switch it has its old log. Afterward it has the
  * complete backup, plus a log entry that is newer than every old log. Even if nodes crash during

@@ -116,10 +116,7 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
     return new TermIndex(reply.getLastTerm(), reply.getLastIndex());
   }
 
-  /**
-   * Returns whether the member's log contains entries from its current epoch (the tenure of a
-   * primary).
-   */
+  /** Returns whether the member's log contains entries from its current epoch. */
   static boolean hasEntries(PromotionStepReply reply) {
     return TermHistory.epochOf(reply.getLastTerm()) >= reply.getGroup().getEpoch();
   }
@@ -127,7 +124,7 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
   /**
    * Returns every in-sync replica set that may be in effect, since the latest changes may not have
    * committed. The sets from the most up-to-date log come first. They are followed by the sets of
-   * any later epochs (primary tenures) that other members have entered.
+   * any later epochs that other members have entered.
    */
   List<ReplicaSet> inDoubt() {
     List<ReplicaSet> known = new ArrayList<>(decoded(best()).toList());

@@ -119,8 +119,8 @@ public final class PromotionAcceptor {
   }
 
   /**
-   * Returns whether this node may enter the given epoch (primary tenure). As in Paxos, the node
-   * must refuse if it has promised a higher ballot.
+   * Returns whether this node may enter the given epoch. As in Paxos, the node must refuse if it
+   * has promised a higher ballot.
    */
   boolean accepts(GroupSpec next) {
     return directory
@@ -271,8 +271,8 @@ public final class PromotionAcceptor {
   }
 
   /**
-   * Moves this node into the epoch (primary tenure) that a promotion has started, either as the new
-   * primary or as a replica.
+   * Moves this node into the epoch that a promotion has started, either as the new primary or as a
+   * replica.
    */
   @GuardedBy("step")
   private void enter(GroupSpec described) throws IOException {

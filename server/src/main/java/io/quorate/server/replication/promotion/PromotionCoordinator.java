@@ -30,8 +30,8 @@ import java.util.function.UnaryOperator;
  */
 public final class PromotionCoordinator {
   /**
-   * The advice to give an operator when only a witness (a voter without data) has the newest log
-   * entries and no other member can fetch them.
+   * The advice to give an operator when only a witness has the newest log entries and no other
+   * member can fetch them.
    */
   public static final String WITNESS_ADVICE =
       "If no node with data can still fetch the witness's log, stop the witness and run `quorate"
@@ -211,8 +211,7 @@ public final class PromotionCoordinator {
   }
 
   /**
-   * Moves this node into the cluster's latest epoch (primary tenure) if the node has missed a
-   * promotion.
+   * Moves this node into the cluster's latest epoch if the node has missed a promotion.
    *
    * @return whether this node was in an earlier epoch
    * @throws RequestException if a member has a diverged history, or if the leader of the latest

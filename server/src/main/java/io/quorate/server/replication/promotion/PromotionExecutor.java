@@ -61,8 +61,8 @@ final class PromotionExecutor {
   private boolean begun;
 
   /**
-   * The number of the last epoch (primary tenure) that this promotion asked a member to start, or 0
-   * if there is none.
+   * The number of the last epoch that this promotion asked a member to start, or 0 if there is
+   * none.
    */
   private long startedEpoch;
 

@@ -95,9 +95,6 @@ public interface PromotionParticipant {
    */
   void stopCopying();
 
-  /**
-   * Starts serving requests in the given epoch (the tenure of a primary). Opens the Raft group
-   * first if it is closed.
-   */
+  /** Starts serving requests in the given epoch. Opens the Raft group first if it is closed. */
   void enter(GroupSpec group) throws IOException;
 }

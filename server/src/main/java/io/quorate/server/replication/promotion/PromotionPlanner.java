@@ -158,7 +158,7 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
     if (isComplete(states, target, elected)) {
       if (!elected
           && !states.name(target).equals(plan.requestedPrimary())
-          && !isAcceptableLeader(request, states, plan.formerLeader())) {
+          && !isAcceptableLeader(states, plan.formerLeader())) {
         throw RequestException.unavailable(last.lastRejection());
       }
       return new Finish("");
@@ -172,7 +172,7 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
       // The requested member cannot be promoted, but the member with the most up-to-date log is
       // already accepting writes. Do not start another attempt.
       if (states.acceptsWrites(states.leader())) {
-        if (!isAcceptableLeader(request, states, plan.formerLeader())) {
+        if (!isAcceptableLeader(states, plan.formerLeader())) {
           throw RequestException.unavailable(rejection.get());
         }
         return new Finish(". " + rejection.get());
@@ -201,7 +201,10 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
   }
 
   private boolean isComplete(MemberStates states, String target, boolean elected) {
-    return isDone(states, target, elected)
+    return states.latestInSyncSet().elected() == elected
+        && (elected
+            ? !states.leader().isEmpty()
+            : states.leader().equals(target) && states.acceptsWrites(target))
         && (modeChange == null || modeChange.isRecordedIn(states));
   }
 
@@ -221,19 +224,11 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
         .toList();
   }
 
-  private static boolean isDone(MemberStates states, String target, boolean elected) {
-    return states.latestInSyncSet().elected() == elected
-        && (elected
-            ? !states.leader().isEmpty()
-            : states.leader().equals(target) && states.acceptsWrites(target));
-  }
-
   /**
    * Returns whether the promotion can finish with the current leader, which is possible only if the
    * request did not name a member to promote.
    */
-  private static boolean isAcceptableLeader(
-      PromotionRequest request, MemberStates states, String formerLeader) {
+  private boolean isAcceptableLeader(MemberStates states, String formerLeader) {
     return request.getNode().isEmpty()
         && !states.latestInSyncSet().elected()
         && (request.getLeaderSelection() == LeaderSelection.APPOINTED

@@ -242,8 +242,8 @@ final class PromotionRpcClient {
   }
 
   /**
-   * Asks a member to enter the new epoch (primary tenure), which completes the promotion on that
-   * member. The future completes with the member's reply.
+   * Asks a member to enter the new epoch, which completes the promotion on that member. The future
+   * completes with the member's reply.
    */
   CompletableFuture<PromotionStepReply> enter(GroupSpec.Member member, GroupSpec next) {
     return send(member, request(next), ENTER_TIMEOUT);
@@ -291,25 +291,20 @@ final class PromotionRpcClient {
         entering.size());
   }
 
+  private PromotionStepRequest.Builder newRequest() {
+    return PromotionStepRequest.newBuilder().setClusterId(acceptor.group().groupId());
+  }
+
   PromotionStepRequest request(QueryState query) {
-    return PromotionStepRequest.newBuilder()
-        .setClusterId(acceptor.group().groupId())
-        .setQuery(query)
-        .build();
+    return newRequest().setQuery(query).build();
   }
 
   private PromotionStepRequest request(Seal seal) {
-    return PromotionStepRequest.newBuilder()
-        .setClusterId(acceptor.group().groupId())
-        .setSeal(seal)
-        .build();
+    return newRequest().setSeal(seal).build();
   }
 
   PromotionStepRequest request(GroupSpec enter) {
-    return PromotionStepRequest.newBuilder()
-        .setClusterId(acceptor.group().groupId())
-        .setEnter(enter.toProto())
-        .build();
+    return newRequest().setEnter(enter.toProto()).build();
   }
 
   /**

@@ -9,8 +9,6 @@ import io.quorate.command.TermIndex;
 import io.quorate.engine.StateView;
 import io.quorate.proto.internal.v1.Change;
 import io.quorate.proto.v1.ChangeHeader;
-import io.quorate.proto.v1.ErrorCode;
-import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.Rollback;
 import io.quorate.proto.v1.RollbackPart;
 import io.quorate.proto.v1.RollbackReply;
@@ -104,26 +102,13 @@ public final class RollbackStore {
       Files.delete(directory.resolve(name + CHANGES));
       return Optional.empty();
     }
-    changed.writeRecords(directory.resolve(name + RECORDS));
-    // If the first rolled-back change is also the oldest one left in the change log, earlier
-    // rolled-back changes may have been trimmed.
-    boolean isFirst = firstChange == 1 || firstChange > state.firstChange();
     Rollback rollback =
-        Rollback.newBuilder()
-            .setFormat(Keyspace.FORMAT)
-            .setName(name)
-            .setNode(node)
+        saveRecords(name, changed, state, firstChange)
             .setEpoch(former.epoch())
             .setNewEpoch(next.epoch())
             .setIndex(Math.max(0, end.index()))
             .setTerm(Math.max(0, end.term()))
-            .setFirstChange(isFirst ? firstChange : 0)
-            .setRevision(revisionBefore(state, firstChange))
-            .setWrittenMs(System.currentTimeMillis())
             .setOperations(operations)
-            .setKeys(changed.keys())
-            .setDocuments(changed.documents())
-            .setCollections(changed.collections())
             .setIncomplete(isIncomplete(log, state, end.index()))
             .build();
     writeDescription(rollback);
@@ -157,27 +142,43 @@ public final class RollbackStore {
       Files.delete(directory.resolve(name + CHANGES));
       return Optional.empty();
     }
-    changed.writeRecords(directory.resolve(name + RECORDS));
-    boolean isFirst = firstChange == 1 || firstChange > state.firstChange();
     Rollback rollback =
-        Rollback.newBuilder()
-            .setFormat(Keyspace.FORMAT)
-            .setName(name)
-            .setNode(node)
+        saveRecords(name, changed, state, firstChange)
             .setEpoch(state.epoch())
             .setNewEpoch(newEpoch)
             .setIndex(commonIndex)
             .setTerm(state.termAt(commonIndex))
-            .setFirstChange(isFirst ? firstChange : 0)
-            .setRevision(revisionBefore(state, firstChange))
-            .setWrittenMs(System.currentTimeMillis())
-            .setKeys(changed.keys())
-            .setDocuments(changed.documents())
-            .setCollections(changed.collections())
-            .setIncomplete(!isFirst)
+            .setIncomplete(!isKnownFirst(state, firstChange))
             .build();
     writeDescription(rollback);
     return Optional.of(rollback);
+  }
+
+  /**
+   * Writes the changed records, and returns a description with the fields that follow from them.
+   */
+  private Rollback.Builder saveRecords(
+      String name, RolledBackChanges changed, StateView state, long firstChange)
+      throws IOException {
+    changed.writeRecords(directory.resolve(name + RECORDS));
+    return Rollback.newBuilder()
+        .setFormat(Keyspace.FORMAT)
+        .setName(name)
+        .setNode(node)
+        .setFirstChange(isKnownFirst(state, firstChange) ? firstChange : 0)
+        .setRevision(revisionBefore(state, firstChange))
+        .setWrittenMs(System.currentTimeMillis())
+        .setKeys(changed.keys())
+        .setDocuments(changed.documents())
+        .setCollections(changed.collections());
+  }
+
+  /**
+   * Returns false if a change is the oldest one left in the change log, so that earlier rolled-back
+   * changes may have been trimmed.
+   */
+  private static boolean isKnownFirst(StateView state, long firstChange) {
+    return firstChange == 1 || firstChange > state.firstChange();
   }
 
   /**
@@ -229,9 +230,7 @@ public final class RollbackStore {
               .findFirst()
               .orElseThrow(
                   () ->
-                      RequestException.of(
-                          ErrorCode.NOT_FOUND,
-                          Outcome.NOT_APPLIED,
+                      RequestException.notFound(
                           "%s has no rollback %s".formatted(node, request.getName())));
       if (request.getReplayed()) {
         writeDescription(

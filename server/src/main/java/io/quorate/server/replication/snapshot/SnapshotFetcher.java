@@ -11,6 +11,7 @@ import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.peer.Manifest;
 import io.quorate.server.peer.ManifestFile;
 import io.quorate.server.peer.SnapshotDownloadClient;
+import io.quorate.server.replication.snapshot.FileDownload.CorruptFileException;
 import io.quorate.server.storage.disk.UsableSpace;
 import io.quorate.server.storage.index.SearchIndexes;
 import io.quorate.store.DurableFiles;
@@ -81,6 +82,24 @@ public final class SnapshotFetcher implements AutoCloseable {
 
   @GuardedBy("this")
   private @Nullable Thread thread;
+
+  /**
+   * This node's statistics of snapshot downloads.
+   *
+   * @param bytesReceived the bytes received of the current or last snapshot, including those
+   *     already on disk when it was resumed
+   * @param bytesTotal the size of the current or last snapshot, or 0 if there has been none since
+   *     startup
+   * @param fullSyncs the number of snapshots fully received since startup
+   * @param retries the number of failed attempts since startup
+   * @param lastError the error of the most recent failed attempt
+   */
+  public record TransferStats(
+      long bytesReceived,
+      long bytesTotal,
+      long fullSyncs,
+      long retries,
+      Optional<String> lastError) {}
 
   /** Supplies local copies of snapshot files, so that those files need not be downloaded. */
   @FunctionalInterface

@@ -3,10 +3,8 @@ package io.quorate.server.replication.snapshot;
 import io.quorate.command.TermIndex;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.CorruptStateException;
-import io.quorate.store.DurableFiles;
 import io.quorate.store.StateDirectory;
 import java.io.IOException;
-import java.nio.file.Path;
 
 /**
  * Replaces the node's state with a downloaded snapshot. Each copy of the state is in its own
@@ -26,11 +24,7 @@ import java.nio.file.Path;
  * the state directory must be reopened before the next attempt.
  */
 public final class SnapshotInstaller {
-  private final StateDirectory state;
-
-  public SnapshotInstaller(StateDirectory state) {
-    this.state = state;
-  }
+  private SnapshotInstaller() {}
 
   /**
    * Installs the snapshot and returns its log position. The new state takes effect when the state
@@ -40,7 +34,7 @@ public final class SnapshotInstaller {
    * @throws CorruptStateException if the staged files were corrupted after they were received; the
    *     staging directory is deleted and the state is unchanged
    */
-  public TermIndex install(StagedSnapshot staged) throws IOException {
+  public static TermIndex install(StateDirectory state, StagedSnapshot staged) throws IOException {
     try {
       Checkpoint snapshot = Checkpoint.read(staged.directory());
       if (!snapshot.applied().equals(staged.manifest().position())) {
@@ -50,10 +44,10 @@ public final class SnapshotInstaller {
       }
       state.install(snapshot);
     } catch (CorruptStateException e) {
-      delete(staged);
+      staged.delete();
       throw e;
     }
-    delete(staged);
+    staged.delete();
     return staged.manifest().position();
   }
 
@@ -65,15 +59,7 @@ public final class SnapshotInstaller {
       throws IOException {
     var staged = fetcher.staged();
     if (staged.isPresent() && staged.get().manifest().position().index() <= durable.index()) {
-      delete(staged.get());
-    }
-  }
-
-  /** Deletes a staged snapshot along with its staging directory. */
-  public static void delete(StagedSnapshot staged) throws IOException {
-    Path staging = staged.directory().getParent();
-    if (staging != null) {
-      DurableFiles.deleteTree(staging);
+      staged.get().delete();
     }
   }
 }

@@ -10,6 +10,7 @@ import io.quorate.proto.v1.ReplicaStatus;
 import io.quorate.proto.v1.UnreplicatedWrites;
 import io.quorate.server.cluster.FakeReplicator;
 import io.quorate.server.peer.FakePeerTransport;
+import io.quorate.server.replication.monitor.ReplicaLagMonitor.CatchUpEstimator;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;

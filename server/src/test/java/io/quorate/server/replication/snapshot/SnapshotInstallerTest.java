@@ -127,7 +127,7 @@ class SnapshotInstallerTest {
   @Test
   void installsTheNewStateAndDeletesTheStagingDirectory() throws IOException {
     assertEquals(NEW, staged.manifest().position());
-    assertEquals(NEW, new SnapshotInstaller(state).install(staged));
+    assertEquals(NEW, SnapshotInstaller.install(state, staged));
     assertTrue(fetcher.staged().isEmpty());
     assertEquals("new", recover());
     assertEquals("new", recover());
@@ -178,7 +178,7 @@ class SnapshotInstallerTest {
     assertEquals(switched, fetcher.staged().isEmpty());
     if (!switched) {
       // The snapshot is still staged, so it does not have to be downloaded again.
-      new SnapshotInstaller(state).install(fetcher.staged().orElseThrow());
+      SnapshotInstaller.install(state, fetcher.staged().orElseThrow());
       assertEquals("new", recover());
     }
   }
@@ -217,8 +217,7 @@ class SnapshotInstallerTest {
     content[content.length / 2] ^= 1;
     Files.write(file, content);
 
-    SnapshotInstaller installer = new SnapshotInstaller(state);
-    assertThrows(CorruptStateException.class, () -> installer.install(staged));
+    assertThrows(CorruptStateException.class, () -> SnapshotInstaller.install(state, staged));
 
     assertTrue(fetcher.staged().isEmpty());
     assertEquals("old", recover());
@@ -228,10 +227,11 @@ class SnapshotInstallerTest {
   void rejectsASnapshotWhosePositionDiffersFromItsManifest() throws IOException {
     Manifest other =
         new Manifest(staged.manifest().id(), 1, new TermIndex(2, 499), staged.manifest().files());
-    SnapshotInstaller installer = new SnapshotInstaller(state);
     assertThrows(
         CorruptStateException.class,
-        () -> installer.install(new StagedSnapshot(staged.directory(), SendingNode.GROUP, other)));
+        () ->
+            SnapshotInstaller.install(
+                state, new StagedSnapshot(staged.directory(), SendingNode.GROUP, other)));
     assertEquals("old", recover());
     assertFalse(Files.exists(staged.directory()));
   }

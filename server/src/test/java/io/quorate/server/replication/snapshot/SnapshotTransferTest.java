@@ -17,6 +17,8 @@ import io.quorate.server.peer.Manifest;
 import io.quorate.server.peer.ManifestFile;
 import io.quorate.server.peer.SnapshotDownloadClient;
 import io.quorate.server.peer.SnapshotRequester;
+import io.quorate.server.replication.snapshot.FileDownload.CorruptFileException;
+import io.quorate.server.replication.snapshot.SnapshotFetcher.TransferStats;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
