@@ -2,7 +2,6 @@ package io.quorate.server.raft;
 
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.ReplicationSettings;
-import java.util.function.Supplier;
 
 /**
  * Selects the {@link CommitPolicy} for the replication mode that is in effect. The mode is taken
@@ -10,7 +9,7 @@ import java.util.function.Supplier;
  * precedence. The policy objects are created once and reused, because the selection runs for every
  * write. Thread-safe; never blocks.
  */
-public final class CommitPolicySelector implements Supplier<CommitPolicy> {
+public final class CommitPolicySelector {
   private final PrimaryCommitPolicy primary;
   private final AutoFailoverCommitPolicy autoFailover;
   private final boolean hasAutoFailover;
@@ -27,7 +26,6 @@ public final class CommitPolicySelector implements Supplier<CommitPolicy> {
     this.configuredWithPrimary = config.hasPrimary();
   }
 
-  @Override
   public CommitPolicy get() {
     if (primary.hasRecordedPrimary()) {
       return primary;

@@ -10,8 +10,6 @@ import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.ratis.workaround.StalledSnapshotInstallFix;
-import io.quorate.server.storage.state.LocalState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,15 +34,6 @@ public final class EpochTransition {
   private static final Duration SEAL_TIMEOUT = Duration.ofSeconds(2);
 
   private final RatisGroup group;
-  private final LocalRaftMember division;
-  private final LocalState state;
-  private final StalledSnapshotInstallFix snapshot;
-  private final EpochFencingInterceptor epochGate;
-  private final HighWatermarkGate watermarkGate;
-  private final DamagedLogVoteGuard voteGuard;
-  private final LeaderReadiness readiness;
-  private final PendingEntries pending;
-  private final RaftEventExecutor events;
 
   /**
    * The Raft term in which this node, after its promotion to primary, appended the entry that
@@ -52,27 +41,8 @@ public final class EpochTransition {
    */
   private long epochStartTerm = -1;
 
-  EpochTransition(
-      RatisGroup group,
-      LocalRaftMember division,
-      LocalState state,
-      StalledSnapshotInstallFix snapshot,
-      EpochFencingInterceptor epochGate,
-      HighWatermarkGate watermarkGate,
-      DamagedLogVoteGuard voteGuard,
-      LeaderReadiness readiness,
-      PendingEntries pending,
-      RaftEventExecutor events) {
+  EpochTransition(RatisGroup group) {
     this.group = group;
-    this.division = division;
-    this.state = state;
-    this.snapshot = snapshot;
-    this.epochGate = epochGate;
-    this.watermarkGate = watermarkGate;
-    this.voteGuard = voteGuard;
-    this.readiness = readiness;
-    this.pending = pending;
-    this.events = events;
   }
 
   /**
@@ -80,8 +50,8 @@ public final class EpochTransition {
    * {@link #continueIn} completes the promotion on this node.
    */
   public void blockLocalAppends() {
-    epochGate.blockLocalAppends();
-    events.leadershipChanged();
+    group.epochGate.blockLocalAppends();
+    group.events.leadershipChanged();
   }
 
   /**
@@ -91,13 +61,13 @@ public final class EpochTransition {
    * @return true if the log was frozen; false if the caller must close the Raft group to freeze it
    */
   public boolean seal() {
-    epochGate.close();
-    events.leadershipChanged();
+    group.epochGate.close();
+    group.events.leadershipChanged();
     // Connect to the other members now, because this node may soon be their primary and have to
     // replicate to them.
     group.otherMemberIds().forEach(group.electionControl()::onPeerReachable);
     boolean sealed = isRunning() && group.log().flush(SEAL_TIMEOUT) && tryResign();
-    events.run(() -> pending.failAll("another node is being promoted to primary"));
+    group.events.run(() -> group.pending.failAll("another node is being promoted to primary"));
     return sealed;
   }
 
@@ -109,7 +79,7 @@ public final class EpochTransition {
   private boolean tryResign() {
     try {
       if (!isLearner()) {
-        RoleAssignment.resign(Objects.requireNonNull(division.current()));
+        RoleAssignment.resign(Objects.requireNonNull(group.division.current()));
       }
       return true;
     } catch (IOException e) {
@@ -119,7 +89,7 @@ public final class EpochTransition {
   }
 
   private boolean isRunning() {
-    RaftServer.Division current = division.current();
+    RaftServer.Division current = group.division.current();
     return current != null
         && current.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING
         && current.getRaftLog().isOpened();
@@ -136,7 +106,7 @@ public final class EpochTransition {
     if (history == null
         || next.isElected()
         || !isRunning()
-        || !epochGate.isClosed()
+        || !group.epochGate.isClosed()
         || isInFullSync()) {
       return false;
     }
@@ -146,9 +116,9 @@ public final class EpochTransition {
     // A learner's unapplied log entries may be truncated if the promotion was not forced, because
     // clients never saw those entries.
     boolean mayTruncate = isLearner() && !history.initialSet().forced();
-    TermIndex reached = mayTruncate ? state.applied() : group.log().end();
-    return watermarkGate.isIdle()
-        && state.applied().index() >= (isLearner() ? 0 : reached.index())
+    TermIndex reached = mayTruncate ? group.local.state().applied() : group.log().end();
+    return group.watermarkGate.isIdle()
+        && group.local.state().applied().index() >= (isLearner() ? 0 : reached.index())
         && history
             .forkPoint(group.origin())
             .filter(split -> reached.compareTo(split) <= 0)
@@ -161,13 +131,14 @@ public final class EpochTransition {
    * installation finished.
    */
   private boolean isInFullSync() {
-    RaftServer.Division current = division.current();
-    return snapshot.exists()
-        || (current != null && current.getRaftLog().getSnapshotIndex() > state.applied().index());
+    RaftServer.Division current = group.division.current();
+    return group.snapshot.exists()
+        || (current != null
+            && current.getRaftLog().getSnapshotIndex() > group.local.state().applied().index());
   }
 
   private boolean isLearner() {
-    RaftServer.Division current = division.current();
+    RaftServer.Division current = group.division.current();
     return current != null && current.getInfo().isListener();
   }
 
@@ -179,7 +150,7 @@ public final class EpochTransition {
    *     the epoch
    */
   public void continueIn(GroupSpec next) throws IOException {
-    RaftServer.Division current = Objects.requireNonNull(division.current());
+    RaftServer.Division current = Objects.requireNonNull(group.division.current());
     boolean isFirstPrimary =
         next.voters().stream().anyMatch(voter -> voter.id().equals(group.self()));
     List<RaftPeer> members = RaftPeerConverter.of(next.voters(), next.learners());
@@ -204,17 +175,17 @@ public final class EpochTransition {
       }
       enterEpoch(next);
     }
-    epochGate.open(next);
-    events.leadershipChanged();
+    group.epochGate.open(next);
+    group.events.leadershipChanged();
   }
 
   private void enterEpoch(GroupSpec next) {
-    watermarkGate.enterEpoch(Objects.requireNonNull(next.history()));
+    group.watermarkGate.enterEpoch(Objects.requireNonNull(next.history()));
     group.setOrigin(next);
     // Unlike a restarted primary, a newly promoted one need not wait for the replicas to confirm
     // its role. Either they agreed to the promotion, or the operator forced it.
-    readiness.confirm();
-    voteGuard.refresh();
+    group.readiness.confirm();
+    group.voteGuard.refresh();
   }
 
   /**
@@ -223,29 +194,30 @@ public final class EpochTransition {
    * starting or {@link EpochFencingInterceptor} still blocks appends.
    */
   void appendEpochStartEntry() {
-    if (watermarkGate.isStartingEpoch() && readiness.readyTerm() == group.currentTerm()) {
-      events.run(() -> appendEpochStartEntry(readiness.readyTerm()));
+    if (group.watermarkGate.isStartingEpoch()
+        && group.readiness.readyTerm() == group.currentTerm()) {
+      group.events.run(() -> appendEpochStartEntry(group.readiness.readyTerm()));
     }
   }
 
   private void appendEpochStartEntry(long term) {
     RaftServer.Division current = group.ratisDivision();
-    if (current == null || term == epochStartTerm || !watermarkGate.needsEpochStartEntry()) {
+    if (current == null || term == epochStartTerm || !group.watermarkGate.needsEpochStartEntry()) {
       return;
     }
     ReplicaSet initialSet = Objects.requireNonNull(group.origin().history()).initialSet();
     ProposedCommand first = ProposedCommand.of(new Command.SetReplicas(initialSet));
     // Nothing has been negotiated yet, so use the version that every release supports.
     Entry entry = new Entry(1, 0, 0, List.of(first), false, 0);
-    CompletableFuture<CommittedEntry> logged = pending.add();
+    CompletableFuture<CommittedEntry> logged = group.pending.add();
     NodeThreads.whenDone(
         logged,
         (done, failure) -> {
           if (failure != null) {
-            events.run(() -> epochStartTerm = -1);
+            group.events.run(() -> epochStartTerm = -1);
           }
         });
-    if (epochGate.tryAppend(() -> pending.submit(current, entry, logged))) {
+    if (group.epochGate.tryAppend(() -> group.pending.submit(current, entry, logged))) {
       epochStartTerm = term;
     } else {
       logged.completeExceptionally(

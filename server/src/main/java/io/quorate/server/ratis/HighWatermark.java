@@ -14,7 +14,6 @@ import org.apache.ratis.server.RaftServer;
  */
 final class HighWatermark {
   private final RatisGroup group;
-  private final HighWatermarkGate watermarkGate;
 
   /**
    * The last log index when this node became leader. It covers every write that a primary may have
@@ -22,9 +21,8 @@ final class HighWatermark {
    */
   private volatile long lastIndexAtElection = -1;
 
-  HighWatermark(RatisGroup group, HighWatermarkGate watermarkGate) {
+  HighWatermark(RatisGroup group) {
     this.group = group;
-    this.watermarkGate = watermarkGate;
   }
 
   /**
@@ -47,7 +45,7 @@ final class HighWatermark {
 
   /** Returns the index up to which other members may apply entries, given the Raft commit index. */
   long cappedCommitIndex(long committed) {
-    return delaysCommit() ? Math.min(committed, watermarkGate.lastAppliedIndex()) : committed;
+    return delaysCommit() ? Math.min(committed, group.watermarkGate.lastAppliedIndex()) : committed;
   }
 
   /**
@@ -55,10 +53,10 @@ final class HighWatermark {
    * quorum before this node applies them.
    */
   boolean delaysCommit() {
-    if (!watermarkGate.hasSyncQuorum()) {
+    if (!group.watermarkGate.hasSyncQuorum()) {
       return isPrimary();
     }
-    RaftServer.Division current = group.currentDivision();
+    RaftServer.Division current = group.division.current();
     return current != null && current.getInfo().isLeader();
   }
 
@@ -78,7 +76,7 @@ final class HighWatermark {
     if (history != null) {
       return history.initialSet().primary().equals(self);
     }
-    Optional<ReplicaSet> known = watermarkGate.replicas();
+    Optional<ReplicaSet> known = group.watermarkGate.replicas();
     return known.isPresent()
         ? known.get().primary().equals(self)
         : Set.of(self).containsAll(group.membership().voters());

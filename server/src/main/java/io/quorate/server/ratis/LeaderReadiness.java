@@ -27,10 +27,6 @@ final class LeaderReadiness {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderReadiness.class);
 
   private final RatisGroup group;
-  private final LocalRaftMember division;
-  private final EpochFencingInterceptor epochGate;
-  private final HighWatermarkGate watermarkGate;
-  private final DiskFence fence;
 
   private volatile long readyTerm = -1;
 
@@ -43,21 +39,12 @@ final class LeaderReadiness {
 
   private volatile Optional<String> unconfirmedReason = Optional.empty();
 
-  LeaderReadiness(
-      RatisGroup group,
-      LocalRaftMember division,
-      EpochFencingInterceptor epochGate,
-      HighWatermarkGate watermarkGate,
-      DiskFence fence) {
+  LeaderReadiness(RatisGroup group) {
     this.group = group;
-    this.division = division;
-    this.epochGate = epochGate;
-    this.watermarkGate = watermarkGate;
-    this.fence = fence;
   }
 
   Leadership leadership() {
-    RaftServer.Division current = division.current();
+    RaftServer.Division current = group.division.current();
     if (current == null) {
       return new Leadership(Role.NONE, 0, "", false);
     }
@@ -66,7 +53,7 @@ final class LeaderReadiness {
     // Report no role while the Raft member is not running or a promotion is in progress. A term
     // outside the current epoch means that this node has not heard from the new leader yet.
     if (info.getLifeCycleState() != LifeCycle.State.RUNNING
-        || epochGate.blocksLocalAppends()
+        || group.epochGate.blocksLocalAppends()
         || !group.origin().hasTerm(term)) {
       return new Leadership(Role.NONE, term, "", false);
     }
@@ -78,7 +65,7 @@ final class LeaderReadiness {
             && info.isLeaderReady()
             && readyTerm == term
             && confirmed
-            && !watermarkGate.isStartingEpoch()
+            && !group.watermarkGate.isStartingEpoch()
             && group.keepsData();
     return new Leadership(role, term, leader == null ? "" : leader.toString(), ready);
   }
@@ -102,10 +89,10 @@ final class LeaderReadiness {
     return (spec.history() == null
             || spec.history().initialSet().hasVote(group.self())
             || spec.isElected())
-        && !division.isLogFailed()
-        && division.applyFailure() == null
+        && !group.division.isLogFailed()
+        && group.division.applyFailure() == null
         && !group.elections().isIsolated(term)
-        && !fence.isRaised();
+        && !group.fence.isRaised();
   }
 
   String notReadyReason(long term) {
@@ -113,10 +100,11 @@ final class LeaderReadiness {
       return "this node is a witness and has the newest log; it will transfer leadership as soon as"
           + " a member with data has caught up";
     }
-    if (watermarkGate.isStartingEpoch()) {
+    if (group.watermarkGate.isStartingEpoch()) {
       return "this node has just become the primary and is waiting for enough members to follow it";
     }
-    return fence
+    return group
+        .fence
         .reason()
         .map(reason -> "this leader's disk does not accept writes: " + reason)
         .or(this::unconfirmedReason)
@@ -195,14 +183,14 @@ final class LeaderReadiness {
         group.otherMemberIds().stream()
             .filter(id -> group.sinceLastReply(id).isPresent())
             .collect(Collectors.toSet());
-    List<ReplicaSet> possibleInSyncSets = watermarkGate.possibleInSyncSets();
+    List<ReplicaSet> possibleInSyncSets = group.watermarkGate.possibleInSyncSets();
     Optional<String> waiting =
         EpochConfirmation.waitingFor(group.self(), group.membership(), possibleInSyncSets, replied);
     if (!waiting.equals(unconfirmedReason)) {
       LOG.info("{}", waiting.orElse("replicas have confirmed that this node is still the primary"));
     }
     unconfirmedReason = waiting;
-    if (waiting.isEmpty() && !watermarkGate.isStartingEpoch()) {
+    if (waiting.isEmpty() && !group.watermarkGate.isStartingEpoch()) {
       confirmed = true;
     }
     return confirmed;

@@ -17,7 +17,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftConfiguration;
@@ -44,7 +43,7 @@ final class LocalRaftMember implements RaftMemberLifecycle {
   private final RaftAdminRequestFactory requests;
   private final PendingEntries pending;
   private final RaftEventExecutor events;
-  private final Supplier<Map<String, PeerAddress>> registry;
+  private final PeerAddressRegistry registry;
 
   private volatile RaftServer.@Nullable Division current;
   private volatile @Nullable Throwable logFailure;
@@ -73,7 +72,7 @@ final class LocalRaftMember implements RaftMemberLifecycle {
       RaftAdminRequestFactory requests,
       PendingEntries pending,
       RaftEventExecutor events,
-      Supplier<Map<String, PeerAddress>> registry) {
+      PeerAddressRegistry registry) {
     this.host = host;
     this.spec = spec;
     this.group = RaftServerHost.id(spec);
@@ -109,7 +108,7 @@ final class LocalRaftMember implements RaftMemberLifecycle {
       return lastKnown;
     }
     RaftConfiguration configuration = division.getRaftConf();
-    Map<String, PeerAddress> names = registry.get();
+    Map<String, PeerAddress> names = registry.peers();
     CachedMembership last = cached;
     // Both objects are immutable, so comparing references is enough to detect a change.
     if (last == null || last.configuration != configuration || last.registry != names) {

@@ -5,7 +5,6 @@ import io.quorate.command.TermIndex;
 import io.quorate.ratis.EntrySubmission;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.CommittedEntry;
-import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.ratis.workaround.FollowerLog;
 import java.util.concurrent.CompletableFuture;
@@ -18,29 +17,13 @@ import org.jspecify.annotations.Nullable;
  * acknowledged before they committed. Thread-safe.
  */
 final class RaftEntrySubmitter {
-  private final Consensus group;
-  private final LocalRaftMember division;
-  private final LeaderReadiness readiness;
-  private final EpochFencingInterceptor epochGate;
-  private final DiskFence fence;
-  private final PendingEntries pending;
+  private final RatisGroup group;
 
   /** The position of the last entry that was acknowledged before it was committed. */
   private volatile TermIndex lastTentative = TermIndex.NONE;
 
-  RaftEntrySubmitter(
-      Consensus group,
-      LocalRaftMember division,
-      LeaderReadiness readiness,
-      EpochFencingInterceptor epochGate,
-      DiskFence fence,
-      PendingEntries pending) {
+  RaftEntrySubmitter(RatisGroup group) {
     this.group = group;
-    this.division = division;
-    this.readiness = readiness;
-    this.epochGate = epochGate;
-    this.fence = fence;
-    this.pending = pending;
   }
 
   /**
@@ -50,25 +33,25 @@ final class RaftEntrySubmitter {
    *     none
    */
   CompletableFuture<CommittedEntry> submit(Entry entry, @Nullable Consumer<TermIndex> onDisk) {
-    Leadership now = readiness.leadership();
+    Leadership now = group.readiness.leadership();
     if (!now.isLeader()) {
       return CompletableFuture.failedFuture(
           RequestException.notLeader(group.leaderAddress(), "this node is not the leader"));
     }
     if (!now.ready()) {
       return CompletableFuture.failedFuture(
-          RequestException.unavailable(readiness.notReadyReason(now.term())));
+          RequestException.unavailable(group.readiness.notReadyReason(now.term())));
     }
-    CompletableFuture<CommittedEntry> result = pending.add();
-    RaftServer.Division current = division.current();
+    CompletableFuture<CommittedEntry> result = group.pending.add();
+    RaftServer.Division current = group.division.current();
     if (current == null
-        || fence.isRaised()
-        || !epochGate.tryAppend(() -> append(current, entry, result, onDisk))) {
+        || group.fence.isRaised()
+        || !group.epochGate.tryAppend(() -> append(current, entry, result, onDisk))) {
       // This node's state changed after the leadership check above. That change fails all pending
       // entries, but may have happened just before this entry was registered, so fail this entry
       // explicitly.
       result.completeExceptionally(
-          RequestException.unavailable(readiness.notReadyReason(now.term())));
+          RequestException.unavailable(group.readiness.notReadyReason(now.term())));
     }
     return result;
   }
@@ -78,7 +61,7 @@ final class RaftEntrySubmitter {
       Entry entry,
       CompletableFuture<CommittedEntry> result,
       @Nullable Consumer<TermIndex> onDisk) {
-    EntrySubmission submission = pending.submit(current, entry, result);
+    EntrySubmission submission = group.pending.submit(current, entry, result);
     TermIndex position = onDisk == null ? null : submission.position();
     if (onDisk == null || position == null) {
       return;
@@ -91,8 +74,8 @@ final class RaftEntrySubmitter {
           if (!result.isDone()
               && current.getRaftLog().getFlushIndex() >= position.index()
               && current.getInfo().getCurrentTerm() == position.term()
-              && !epochGate.blocksLocalAppends()
-              && readiness.mayLead(position.term())) {
+              && !group.epochGate.blocksLocalAppends()
+              && group.readiness.mayLead(position.term())) {
             lastTentative = position;
             onDisk.accept(position);
           }
@@ -102,7 +85,7 @@ final class RaftEntrySubmitter {
 
   long acknowledgedIndex() {
     TermIndex last = lastTentative;
-    return last.term() == readiness.readyTerm()
+    return last.term() == group.readiness.readyTerm()
         ? Math.max(group.commitIndex(), last.index())
         : group.commitIndex();
   }

@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.LongUnaryOperator;
 import java.util.function.ObjLongConsumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
@@ -43,21 +42,16 @@ public final class RaftLogProgress implements RetainedLog {
   private final LocalRaftMember division;
   private final DurableAppendInterceptor appends;
   private final LocalState state;
-  private final LongUnaryOperator highWatermark;
+  private final HighWatermark highWatermark;
   private final CommitTimeHistory commits =
       new CommitTimeHistory(this::commitIndex, System::nanoTime);
   private volatile long lastIndexAtStart = -1;
 
-  /**
-   * Creates a view of the local Raft log.
-   *
-   * @param highWatermark a function that caps Ratis' commit index at the high watermark
-   */
   RaftLogProgress(
       LocalRaftMember division,
       DurableAppendInterceptor appends,
       LocalState state,
-      LongUnaryOperator highWatermark) {
+      HighWatermark highWatermark) {
     this.highWatermark = highWatermark;
     this.division = division;
     this.appends = appends;
@@ -84,7 +78,7 @@ public final class RaftLogProgress implements RetainedLog {
     RaftServer.Division current = division.current();
     return current == null
         ? -1
-        : highWatermark.applyAsLong(current.getRaftLog().getLastCommittedIndex());
+        : highWatermark.cappedCommitIndex(current.getRaftLog().getLastCommittedIndex());
   }
 
   /** Returns the first index of the local log, or -1 if the local Raft member is stopped. */

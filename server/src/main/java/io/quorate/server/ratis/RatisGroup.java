@@ -5,6 +5,7 @@ import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.CommitPolicy;
+import io.quorate.server.raft.CommitPolicySelector;
 import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.ElectionControl;
 import io.quorate.server.raft.GroupSpec;
@@ -24,11 +25,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.impl.LastLeaderContact;
@@ -46,36 +45,38 @@ import org.slf4j.LoggerFactory;
  * this node's steps in a promotion. Thread-safe.
  */
 public final class RatisGroup implements Replicator, AutoCloseable {
+  // The parts of the group reach each other through these fields.
+  final StateMachineResources local;
+  final LocalRaftMember division;
+  final HighWatermarkGate watermarkGate;
+  final HighWatermark highWatermark;
+  final EpochFencingInterceptor epochGate;
+  final LeaderReadiness readiness;
+  final DamagedLogVoteGuard voteGuard;
+  final FollowerAppendMonitor appendMonitor = new FollowerAppendMonitor(System::nanoTime);
+  final StalledSnapshotInstallFix snapshot;
+  final DiskFence fence = new DiskFence();
+  final PendingEntries pending;
+  final RaftEventExecutor events = new RaftEventExecutor();
+
   private final RaftSettings settings;
   private final String self;
   private final RaftGroupId group;
-  private final StateMachineResources local;
   private final ReplicationTracker tracker;
   private final DurableAppendInterceptor appends;
-  private final StalledSnapshotInstallFix snapshot;
-  private final DiskFence fence = new DiskFence();
-  private final EpochFencingInterceptor epochGate;
-  private final DamagedLogVoteGuard voteGuard;
-  private final FollowerAppendMonitor appendMonitor = new FollowerAppendMonitor(System::nanoTime);
   private final RaftServer server;
   private final RaftAdminRequestFactory requests;
-  private final RaftEventExecutor events = new RaftEventExecutor();
-  private final PendingEntries pending;
-  private final LocalRaftMember division;
   private final RaftAdminClient admin;
   private final RaftLogProgress log;
   private final ElectionMonitor elections;
   private final PeerChannels channels;
   private final RatisElectionControl electionControl;
-  private final HighWatermarkGate watermarkGate;
-  private final HighWatermark highWatermark;
-  private final LeaderReadiness readiness;
   private final RaftEntrySubmitter submitter;
   private final EpochTransition epochs;
   private final StateMachineCallbacks callbacks;
   private final Ticker.Registration pollTask;
   private volatile GroupSpec spec;
-  private volatile Supplier<CommitPolicy> policy = () -> MajorityCommitPolicy.INSTANCE;
+  private volatile @Nullable CommitPolicySelector policy;
 
   /**
    * The Raft membership seen at the previous poll, which is kept to detect changes. Accessed only
@@ -86,8 +87,6 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   /**
    * Creates the group without opening it. Call {@link #start} to open it.
    *
-   * @param registry a supplier of the replicated names and addresses by peer ID; it returns the
-   *     same map instance until an entry changes
    * @param ticker the ticker that polls for changes for which Ratis has no callback
    */
   public RatisGroup(
@@ -96,7 +95,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
       GroupSpec spec,
       StateMachineResources local,
       ReplicationTracker tracker,
-      Supplier<Map<String, PeerAddress>> registry,
+      PeerAddressRegistry registry,
       Ticker ticker) {
     this.settings = settings;
     this.spec = spec;
@@ -124,11 +123,10 @@ public final class RatisGroup implements Replicator, AutoCloseable {
             index -> tracker.membersWith(index, false),
             this::onEntryReleased,
             events::leadershipChanged);
-    this.highWatermark = new HighWatermark(this, watermarkGate);
-    this.readiness = new LeaderReadiness(this, division, epochGate, watermarkGate, fence);
-    this.submitter = new RaftEntrySubmitter(this, division, readiness, epochGate, fence, pending);
-    this.log =
-        new RaftLogProgress(division, appends, local.state(), highWatermark::cappedCommitIndex);
+    this.highWatermark = new HighWatermark(this);
+    this.readiness = new LeaderReadiness(this);
+    this.submitter = new RaftEntrySubmitter(this);
+    this.log = new RaftLogProgress(division, appends, local.state(), highWatermark);
     this.voteGuard = new DamagedLogVoteGuard(this::origin, log::end);
     this.elections = new ElectionMonitor(this, server, settings, events::leadershipChanged);
     this.channels = new PeerChannels(this, host.connections());
@@ -141,30 +139,8 @@ public final class RatisGroup implements Replicator, AutoCloseable {
             channels::reset,
             () -> !fence.isRaised() && voteGuard.damage().isEmpty(),
             LoggerFactory.getLogger(RatisElectionControl.class));
-    this.epochs =
-        new EpochTransition(
-            this,
-            division,
-            local.state(),
-            snapshot,
-            epochGate,
-            watermarkGate,
-            voteGuard,
-            readiness,
-            pending,
-            events);
-    this.callbacks =
-        new StateMachineCallbacks(
-            this,
-            division,
-            local,
-            watermarkGate,
-            highWatermark,
-            readiness,
-            voteGuard,
-            appendMonitor,
-            pending,
-            events);
+    this.epochs = new EpochTransition(this);
+    this.callbacks = new StateMachineCallbacks(this);
     tracker.onAdvance(watermarkGate::onReplicationProgress);
     host.register(
         group,
@@ -199,14 +175,15 @@ public final class RatisGroup implements Replicator, AutoCloseable {
    * Sets the source of the replication mode, which is consensus by default. Call before {@link
    * #start}.
    */
-  public void useCommitPolicy(Supplier<CommitPolicy> selector) {
+  public void useCommitPolicy(CommitPolicySelector selector) {
     policy = selector;
     watermarkGate.require(() -> selector.get().syncQuorum());
   }
 
   @Override
   public CommitPolicy commitPolicy() {
-    return policy.get();
+    CommitPolicySelector selector = policy;
+    return selector == null ? MajorityCommitPolicy.INSTANCE : selector.get();
   }
 
   /**
@@ -359,14 +336,6 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     return snapshot.exists()
         ? Optional.of("this node accepts no entries until its full sync has finished")
         : appendMonitor.blockedReason();
-  }
-
-  /**
-   * Returns the operations with which {@link RaftMemberSupervisor} inspects, stops and restarts the
-   * local Raft member.
-   */
-  RaftMemberLifecycle division() {
-    return division;
   }
 
   @Override

@@ -8,7 +8,6 @@ import io.quorate.server.concurrent.FatalErrorHandler;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.ratis.workaround.AdjustableElectionTimeouts;
 import io.quorate.server.storage.state.ApplyScheduler;
-import io.quorate.server.storage.state.StateMachineResources;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -28,63 +27,35 @@ final class StateMachineCallbacks implements StateMachineHost {
   private static final Logger LOG = LoggerFactory.getLogger(StateMachineCallbacks.class);
 
   private final RatisGroup group;
-  private final LocalRaftMember division;
-  private final StateMachineResources local;
-  private final HighWatermarkGate watermarkGate;
-  private final HighWatermark highWatermark;
-  private final LeaderReadiness readiness;
-  private final DamagedLogVoteGuard voteGuard;
-  private final FollowerAppendMonitor appendMonitor;
-  private final PendingEntries pending;
-  private final RaftEventExecutor events;
   private final ApplyScheduler applyScheduler;
   private final FatalErrorHandler fatalErrors = FatalErrorHandler.current();
 
-  StateMachineCallbacks(
-      RatisGroup group,
-      LocalRaftMember division,
-      StateMachineResources local,
-      HighWatermarkGate watermarkGate,
-      HighWatermark highWatermark,
-      LeaderReadiness readiness,
-      DamagedLogVoteGuard voteGuard,
-      FollowerAppendMonitor appendMonitor,
-      PendingEntries pending,
-      RaftEventExecutor events) {
+  StateMachineCallbacks(RatisGroup group) {
     this.group = group;
-    this.division = division;
-    this.local = local;
-    this.watermarkGate = watermarkGate;
-    this.highWatermark = highWatermark;
-    this.readiness = readiness;
-    this.voteGuard = voteGuard;
-    this.appendMonitor = appendMonitor;
-    this.pending = pending;
-    this.events = events;
     this.applyScheduler =
         new ApplyScheduler(
             group::commitIndex,
             () -> group.leadership().isFollowing(),
-            local.state()::pauseApply,
+            group.local.state()::pauseApply,
             System::nanoTime);
   }
 
   @Override
   public void starting(RaftServer.Division started) throws IOException {
     AdjustableElectionTimeouts.install(started);
-    division.onStarting(started);
+    group.division.onStarting(started);
     DurableStorage.install(started);
     TransientTransactions.install(started);
-    voteGuard.starting(started);
-    appendMonitor.reset(false);
+    group.voteGuard.starting(started);
+    group.appendMonitor.reset(false);
   }
 
   @Override
   public Engine open() throws IOException {
-    local.snapshots().installStaged();
-    Engine engine = local.source().get();
-    watermarkGate.opened(engine.applied().index(), engine.replicas());
-    local.state().onOpened(engine);
+    group.local.snapshots().installStaged();
+    Engine engine = group.local.source().get();
+    group.watermarkGate.opened(engine.applied().index(), engine.replicas());
+    group.local.state().onOpened(engine);
     return engine;
   }
 
@@ -95,9 +66,9 @@ final class StateMachineCallbacks implements StateMachineHost {
 
   @Override
   public void close(Engine engine) {
-    watermarkGate.close();
-    local.state().onClosed();
-    if (events.isStopped()) {
+    group.watermarkGate.close();
+    group.local.state().onClosed();
+    if (group.events.isStopped()) {
       flushAtShutdown(engine);
     }
     engine.close();
@@ -125,17 +96,17 @@ final class StateMachineCallbacks implements StateMachineHost {
   @Override
   public void whenReplicated(
       TermIndex position, boolean ownWrite, @Nullable ReplicaSet next, Runnable apply) {
-    watermarkGate.offer(position, ownWrite, next, apply);
+    group.watermarkGate.offer(position, ownWrite, next, apply);
   }
 
   @Override
   public long cappedCommitIndex(long committed) {
-    return highWatermark.cappedCommitIndex(committed);
+    return group.highWatermark.cappedCommitIndex(committed);
   }
 
   @Override
   public void applied(TermIndex position) {
-    local.state().applied(position);
+    group.local.state().applied(position);
   }
 
   @Override
@@ -144,11 +115,12 @@ final class StateMachineCallbacks implements StateMachineHost {
     if (cause instanceof java.lang.Error) {
       fatalErrors.uncaughtException(Thread.currentThread(), cause);
     }
-    division.applyFailed(cause);
+    group.division.applyFailed(cause);
     String reason = RaftExceptionTranslator.firstLine(cause);
     LOG.error("entry {} could not be applied: {}", position, reason);
-    events.run(() -> pending.failAll("this node failed to apply a log entry: " + reason));
-    events.leadershipChanged();
+    group.events.run(
+        () -> group.pending.failAll("this node failed to apply a log entry: " + reason));
+    group.events.leadershipChanged();
   }
 
   @Override
@@ -161,12 +133,13 @@ final class StateMachineCallbacks implements StateMachineHost {
     if (source.isEmpty()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
-    appendMonitor.onFullSync();
+    group.appendMonitor.onFullSync();
     LOG.info(
         "full sync from {}: its log no longer has the entries after index {}",
         source.get().name(),
-        local.state().applied().index());
-    return local
+        group.local.state().applied().index());
+    return group
+        .local
         .snapshots()
         .fetch(
             () -> group.membership().peer(group.leadership().leader()).orElse(source.get()),
@@ -176,27 +149,27 @@ final class StateMachineCallbacks implements StateMachineHost {
 
   @Override
   public void leaderChanged(String leader) {
-    local.state().suspendApplyPauses();
+    group.local.state().suspendApplyPauses();
     if (leader.equals(group.self())) {
-      pending.resetUnknownCount();
-      appendMonitor.reset(true);
+      group.pending.resetUnknownCount();
+      group.appendMonitor.reset(true);
     }
     group.elections().history().onLeaderChanged(leader, group.currentTerm());
-    events.leadershipChanged();
+    group.events.leadershipChanged();
   }
 
   @Override
   public void leaderReady() {
-    highWatermark.onLeaderReady();
-    readiness.onLeaderReady();
+    group.highWatermark.onLeaderReady();
+    group.readiness.onLeaderReady();
     group.elections().history().ready();
     group.epochs().appendEpochStartEntry();
-    events.leadershipChanged();
+    group.events.leadershipChanged();
   }
 
   @Override
   public void notLeader() {
-    events.leadershipChanged();
+    group.events.leadershipChanged();
   }
 
   @Override
@@ -204,29 +177,29 @@ final class StateMachineCallbacks implements StateMachineHost {
     try {
       // Fsync the directory, because Ratis has just replaced raft-meta.conf with a rename that is
       // not durable yet.
-      division.syncDirectory();
+      group.division.syncDirectory();
     } catch (IOException e) {
       logFailed(e);
     }
-    events.leadershipChanged();
+    group.events.leadershipChanged();
   }
 
   @Override
   public void logFailed(Throwable cause) {
-    if (division.logFailed(cause)) {
+    if (group.division.logFailed(cause)) {
       String reason = RaftExceptionTranslator.firstLine(cause);
       LOG.error("the log cannot be written: {}", reason);
-      events.run(() -> pending.failAll("this node's log failed: " + reason));
-      events.leadershipChanged();
+      group.events.run(() -> group.pending.failAll("this node's log failed: " + reason));
+      group.events.leadershipChanged();
     }
   }
 
   @Override
   public void divisionClosed() {
-    if (!events.isStopped()) {
+    if (!group.events.isStopped()) {
       LOG.warn("Ratis closed the local Raft member");
-      events.run(() -> pending.failAll("the local Raft member closed"));
-      events.leadershipChanged();
+      group.events.run(() -> group.pending.failAll("the local Raft member closed"));
+      group.events.leadershipChanged();
     }
   }
 }

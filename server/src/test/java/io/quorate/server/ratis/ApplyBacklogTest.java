@@ -21,7 +21,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -64,7 +63,7 @@ class ApplyBacklogTest {
                 () -> Engine.open(directory.resolve("state"), StoreOptions.SMALL),
                 new NoSnapshots()),
             new ReplicationTracker(Runnable::run),
-            Map::of,
+            new PeerAddressRegistry(List.of()),
             ticker);
     follower.start();
   }

@@ -28,7 +28,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -81,7 +80,7 @@ class FailedApplyTest {
                 },
                 new NoSnapshots()),
             new ReplicationTracker(Runnable::run),
-            Map::of,
+            new PeerAddressRegistry(List.of()),
             ticker);
   }
 
@@ -107,7 +106,7 @@ class FailedApplyTest {
 
   @Test
   void rejectsProposalsUntilTheDivisionRestarts() throws Exception {
-    RaftMemberLifecycle division = replicator.division();
+    RaftMemberLifecycle division = replicator.division;
     opened.getLast().close();
     // The proposal succeeds even though the store is closed, because it completes before its result
     // is written to the store.
@@ -157,7 +156,7 @@ class FailedApplyTest {
   }
 
   private void restartAfterFailure() throws IOException {
-    RaftMemberLifecycle division = replicator.division();
+    RaftMemberLifecycle division = replicator.division;
     awaitFailure(division);
     division.stop();
     division.start();
@@ -181,7 +180,7 @@ class FailedApplyTest {
 
   @Test
   void stopsEvenIfApplyFailsDuringTheStop() throws Exception {
-    RaftMemberLifecycle division = replicator.division();
+    RaftMemberLifecycle division = replicator.division;
     var applying = new CountDownLatch(1);
     var resume = new CountDownLatch(1);
     long last = replicator.propose(ENTRY).get(10, TimeUnit.SECONDS).position().index();

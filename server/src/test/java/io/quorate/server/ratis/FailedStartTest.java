@@ -18,7 +18,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -65,9 +64,9 @@ class FailedStartTest {
                 },
                 new NoSnapshots()),
             new ReplicationTracker(Runnable::run),
-            Map::of,
+            new PeerAddressRegistry(List.of()),
             ticker);
-    division = replicator.division();
+    division = replicator.division;
   }
 
   @BeforeEach

@@ -19,7 +19,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.junit.jupiter.api.AfterEach;
@@ -52,7 +51,7 @@ class FollowerMismatchTest {
                 () -> Engine.open(directory.resolve("state"), StoreOptions.SMALL),
                 new NoSnapshots()),
             new ReplicationTracker(Runnable::run),
-            Map::of,
+            new PeerAddressRegistry(List.of()),
             ticker);
     follower.start();
   }

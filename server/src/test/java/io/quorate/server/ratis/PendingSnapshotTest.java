@@ -21,7 +21,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -76,7 +75,7 @@ class PendingSnapshotTest implements SnapshotTransfer {
             group,
             new StateMachineResources(state, () -> open(directory.resolve("state")), this),
             new ReplicationTracker(Runnable::run),
-            Map::of,
+            new PeerAddressRegistry(List.of()),
             ticker);
     member.start();
     first = new SimulatedLeader("first", 1, "member", port);

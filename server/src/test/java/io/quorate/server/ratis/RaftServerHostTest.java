@@ -107,7 +107,7 @@ class RaftServerHostTest {
                   () -> Engine.open(directory.resolve(state), StoreOptions.SMALL),
                   new NoSnapshots()),
               new ReplicationTracker(Runnable::run),
-              Map::of,
+              new PeerAddressRegistry(List.of()),
               ticker);
       group.start();
       groups.put(id, group);

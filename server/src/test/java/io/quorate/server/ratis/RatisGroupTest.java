@@ -16,7 +16,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -58,7 +57,7 @@ class RatisGroupTest {
                 },
                 new NoSnapshots()),
             new ReplicationTracker(Runnable::run),
-            Map::of,
+            new PeerAddressRegistry(List.of()),
             ticker);
   }
 
@@ -90,7 +89,7 @@ class RatisGroupTest {
   @Test
   void resumesAnAbandonedStartOfTheDivision() throws Exception {
     replicator.start();
-    RaftMemberLifecycle division = replicator.division();
+    RaftMemberLifecycle division = replicator.division;
     division.stop();
 
     // The interrupt makes start() give up without waiting for its timeout.

@@ -16,7 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
@@ -59,14 +58,14 @@ class UnwrittenVoteTest {
                     },
                     new NoSnapshots()),
                 new ReplicationTracker(Runnable::run),
-                Map::of,
+                new PeerAddressRegistry(List.of()),
                 ticker)) {
       replicator.start();
-      await(() -> !tryRepair(replicator.division()));
+      await(() -> !tryRepair(replicator.division));
       assertEquals(Role.CANDIDATE, replicator.leadership().role());
 
       Files.delete(temporaryFile);
-      await(() -> tryRepair(replicator.division()) && replicator.leadership().ready());
+      await(() -> tryRepair(replicator.division) && replicator.leadership().ready());
     }
   }
 

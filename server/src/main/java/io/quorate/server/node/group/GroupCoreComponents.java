@@ -143,7 +143,7 @@ final class GroupCoreComponents {
             group,
             new StateMachineResources(state, this::openState, recovery, witness),
             tracker,
-            registry::peers,
+            registry,
             ticker);
     resources.add(replicator);
     if (node.directory().isResuming(group)) {
@@ -228,7 +228,7 @@ final class GroupCoreComponents {
   }
 
   private Engine openState() {
-    Engine engine = recovery.get();
+    Engine engine = recovery.takeEngine();
     if (engine.applied().equals(TermIndex.NONE) || node.policies().isCatchingUp()) {
       emptyStateListener.run();
     }

@@ -1,5 +1,6 @@
 package io.quorate.server.node.group;
 
+import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.proto.internal.v1.Progress;
 import io.quorate.proto.internal.v1.Replicas;
@@ -19,7 +20,7 @@ import java.util.OptionalLong;
  * Measures replication lag. Each replica reports its progress to the leader, which broadcasts the
  * status of all replicas. Both messages also carry the digests and results of consistency checks.
  */
-final class ReplicationMonitor {
+final class ReplicationMonitor implements ProgressReporter.Source {
   final ReplicaStatusPublisher replicas;
 
   private final GroupCoreComponents core;
@@ -55,12 +56,7 @@ final class ReplicationMonitor {
     this.progress =
         new ProgressReporter(
             core.replicator,
-            core.state::applied,
-            core.state::durable,
-            core::operations,
-            core.fetcher::isFetching,
-            consistencyChecker::mark,
-            core.holds::minLocalIndex,
+            this,
             core.peerConnections,
             core.config.get(ReplicationSettings.HEARTBEAT_INTERVAL),
             System::nanoTime);
@@ -96,6 +92,21 @@ final class ReplicationMonitor {
             core.tracker::hasApplyWaiters,
             core.peerConnections,
             System::nanoTime));
+  }
+
+  @Override
+  public TermIndex applied() {
+    return core.state.applied();
+  }
+
+  @Override
+  public void describe(Progress.Builder report) {
+    report
+        .setDurableIndex(Math.max(0, core.state.durable().index()))
+        .setOperations(core.operations())
+        .setSyncing(core.fetcher.isFetching());
+    consistencyChecker.mark().ifPresent(report::setMark);
+    core.holds.minLocalIndex().ifPresent(report::setShippedIndex);
   }
 
   private void onProgress(Progress report) {

@@ -42,8 +42,7 @@ import org.slf4j.LoggerFactory;
  * starts, this class also ensures that no entries are missing between the last applied entry and
  * the start of the log, because Ratis would wait for them indefinitely.
  */
-public final class StateMachineRecovery
-    implements SnapshotTransfer, Supplier<Engine>, AutoCloseable {
+public final class StateMachineRecovery implements SnapshotTransfer, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StateMachineRecovery.class);
 
   private static final Duration SYNC_RETRY_DELAY = Duration.ofSeconds(1);
@@ -52,7 +51,7 @@ public final class StateMachineRecovery
   private final StoreOptions options;
   private final SnapshotFetcher fetcher;
   private final String groupId;
-  // This storage engine is opened at startup and handed to the first caller of get().
+  // This storage engine is opened at startup and handed to the first caller of takeEngine().
   private @Nullable Engine initialEngine;
 
   private StateMachineRecovery(
@@ -293,8 +292,8 @@ public final class StateMachineRecovery
     }
   }
 
-  @Override
-  public synchronized Engine get() {
+  /** Returns the engine that was opened at startup, or opens another. The caller must close it. */
+  synchronized Engine takeEngine() {
     Engine engine = initialEngine;
     initialEngine = null;
     return engine != null ? engine : Engine.open(groupDirectory.state(), options);
@@ -386,8 +385,8 @@ public final class StateMachineRecovery
   }
 
   /**
-   * Closes the storage engine that was opened at startup, unless a caller of {@link #get} has
-   * already taken ownership of it.
+   * Closes the storage engine that was opened at startup, unless a caller of {@link #takeEngine}
+   * has already taken ownership of it.
    */
   @Override
   public synchronized void close() {

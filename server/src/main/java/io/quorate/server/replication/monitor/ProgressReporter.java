@@ -1,7 +1,6 @@
 package io.quorate.server.replication.monitor;
 
 import io.quorate.command.TermIndex;
-import io.quorate.proto.internal.v1.DigestAt;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.Progress;
 import io.quorate.server.concurrent.PeriodicTask;
@@ -9,12 +8,8 @@ import io.quorate.server.peer.PeerTransport;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Leadership;
 import java.time.Duration;
-import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 
 /**
  * Reports this node's applied index to the leader. Runs on the ticker thread.
@@ -31,13 +26,16 @@ public final class ProgressReporter implements PeriodicTask.Task {
   private static final int IDLE_REPORT_TICKS = 10;
   private static final long REQUEST_DURATION_NANOS = Duration.ofSeconds(1).toNanos();
 
+  /** The local state that the reports describe. */
+  public interface Source {
+    TermIndex applied();
+
+    /** Sets the fields of a report other than the node ID and the applied position. */
+    void describe(Progress.Builder report);
+  }
+
   private final Consensus replicator;
-  private final Supplier<TermIndex> applied;
-  private final Supplier<TermIndex> durable;
-  private final LongSupplier operations;
-  private final BooleanSupplier syncing;
-  private final Supplier<Optional<DigestAt>> mark;
-  private final Supplier<OptionalLong> shippedIndex;
+  private final Source source;
   private final PeerTransport transport;
   private final long heartbeatNanos;
   private final LongSupplier nanoTime;
@@ -53,29 +51,16 @@ public final class ProgressReporter implements PeriodicTask.Task {
   /**
    * Creates a reporter.
    *
-   * @param mark supplies this node's latest state digest, which the leader compares with those of
-   *     the other members
-   * @param shippedIndex supplies the last index that all of this node's mirrors have
    * @param heartbeat the interval after which an unchanged applied index is reported again
    */
   public ProgressReporter(
       Consensus replicator,
-      Supplier<TermIndex> applied,
-      Supplier<TermIndex> durable,
-      LongSupplier operations,
-      BooleanSupplier syncing,
-      Supplier<Optional<DigestAt>> mark,
-      Supplier<OptionalLong> shippedIndex,
+      Source source,
       PeerTransport transport,
       Duration heartbeat,
       LongSupplier nanoTime) {
     this.replicator = replicator;
-    this.applied = applied;
-    this.durable = durable;
-    this.operations = operations;
-    this.syncing = syncing;
-    this.mark = mark;
-    this.shippedIndex = shippedIndex;
+    this.source = source;
     this.transport = transport;
     this.heartbeatNanos = heartbeat.toNanos();
     this.nanoTime = nanoTime;
@@ -116,7 +101,7 @@ public final class ProgressReporter implements PeriodicTask.Task {
       return;
     }
     Leadership leadership = replicator.leadership();
-    TermIndex position = applied.get();
+    TermIndex position = source.applied();
     boolean resend =
         isReportTick && (requested || resendRequested || nanos - reportedAt >= heartbeatNanos);
     boolean alreadyReported = position.equals(reported) && !resend;
@@ -131,12 +116,8 @@ public final class ProgressReporter implements PeriodicTask.Task {
         Progress.newBuilder()
             .setNodeId(replicator.self())
             .setTerm(position.term())
-            .setAppliedIndex(position.index())
-            .setDurableIndex(Math.max(0, durable.get().index()))
-            .setOperations(operations.getAsLong())
-            .setSyncing(syncing.getAsBoolean());
-    mark.get().ifPresent(report::setMark);
-    shippedIndex.get().ifPresent(report::setShippedIndex);
+            .setAppliedIndex(position.index());
+    source.describe(report);
     transport.sendNotification(
         leadership.leader(), PeerFrame.newBuilder().setProgress(report).build());
     reported = position;

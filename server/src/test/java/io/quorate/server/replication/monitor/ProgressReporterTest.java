@@ -4,11 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.TermIndex;
+import io.quorate.proto.internal.v1.Progress;
 import io.quorate.server.peer.FakeGroup;
 import io.quorate.server.peer.FakePeerTransport;
 import java.time.Duration;
-import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -22,12 +21,17 @@ class ProgressReporterTest {
   private final ProgressReporter reporter =
       new ProgressReporter(
           group,
-          () -> new TermIndex(3, index),
-          () -> TermIndex.NONE,
-          () -> 7,
-          () -> false,
-          Optional::empty,
-          OptionalLong::empty,
+          new ProgressReporter.Source() {
+            @Override
+            public TermIndex applied() {
+              return new TermIndex(3, index);
+            }
+
+            @Override
+            public void describe(Progress.Builder report) {
+              report.setOperations(7);
+            }
+          },
           transport,
           Duration.ofSeconds(5),
           nanos::get);
