@@ -2,13 +2,11 @@ package io.quorate.server.raft;
 
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.TermIndex;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 
 /*
  * The safety rules of primary-replica mode, as pure functions without I/O, clocks or state. The
- * rest of the server calls them through Quorums.
+ * rest of the server calls them through QuorumCalculator.
  *
  * A promotion seals members, which then reject all requests from lower epochs, and starts the next
  * epoch from the most up-to-date sealed log. isPromotionQuorum defines which sets of sealed
@@ -35,28 +33,6 @@ final class QuorumRules {
    * @param forced whether an operator accepted data loss when this epoch started
    */
   record Configuration(int primary, long members, int writeQuorum, boolean forced) {}
-
-  /**
-   * A configuration (members and write quorum) as it appears in a log.
-   *
-   * @param followed whether the same primary appended another entry after it. That proves that the
-   *     configuration took effect, because a primary appends nothing until then.
-   */
-  record LoggedConfiguration(Configuration configuration, boolean followed) {}
-
-  /**
-   * Describes the promotion that started an epoch (the tenure of a primary).
-   *
-   * @param forced whether an operator accepted data loss
-   * @param dropped the ids of the epochs that the operator chose to discard
-   */
-  record EpochStart(Ballot ballot, boolean forced, Set<String> dropped) {}
-
-  /**
-   * The index of the first log entry of a term. The state machine retains one such record for every
-   * term in its history.
-   */
-  record TermStart(EpochStart epochStart, long term, long first) {}
 
   // ---- Promotion quorums ----
 
@@ -116,8 +92,7 @@ final class QuorumRules {
    * effect. A change is in effect once so many nodes have stored it that any promotion would learn
    * of it. Until then, the primary appends no further entries.
    *
-   * @param before the earlier configurations that may still be in effect, as returned by {@link
-   *     #inDoubt}
+   * @param before the earlier configurations that may still be in effect
    * @param fsynced the nodes that have persisted the configuration
    */
   static boolean isInEffect(Configuration last, List<Configuration> before, long fsynced) {
@@ -143,20 +118,6 @@ final class QuorumRules {
    */
   static boolean accepts(Ballot promised, Ballot requested) {
     return requested.epoch() > promised.epoch() || requested.equals(promised);
-  }
-
-  /**
-   * Returns the configurations in a log that may be in effect, oldest first: the last one that is
-   * known to have taken effect, and all later ones.
-   */
-  static List<Configuration> inDoubt(List<LoggedConfiguration> log) {
-    int first = 0;
-    for (int i = 0; i < log.size(); i++) {
-      if (log.get(i).followed || log.get(i).configuration.forced) {
-        first = i;
-      }
-    }
-    return log.stream().skip(first).map(LoggedConfiguration::configuration).toList();
   }
 
   /**
@@ -189,66 +150,6 @@ final class QuorumRules {
     long known =
         highWatermark.compareTo(best) > 0 ? Math.max(0, highWatermark.index() - best.index()) : 0;
     return new QuorumCalculator.Loss(known, highWatermark.term() == best.term(), true, true);
-  }
-
-  // ---- Diverged histories ----
-
-  /**
-   * Returns the last index that two logs have in common. A member that rejoins the cluster saves
-   * its entries after that index to rollback files.
-   */
-  static long lastCommonIndex(
-      List<TermStart> mine, long myLast, List<TermStart> theirs, long theirLast) {
-    int common = commonPrefixLength(mine, theirs);
-    long myEnd = common < mine.size() ? mine.get(common).first - 1 : myLast;
-    long theirEnd = common < theirs.size() ? theirs.get(common).first - 1 : theirLast;
-    return Math.min(myEnd, theirEnd);
-  }
-
-  /**
-   * Returns whether two logs have diverged so that an operator must choose which one to keep. This
-   * is the case if each contains an epoch (the tenure of a primary) that the other lacks, and at
-   * least one of those epochs started with a forced promotion.
-   */
-  static boolean isConflict(List<TermStart> mine, List<TermStart> theirs) {
-    int common = commonPrefixLength(mine, theirs);
-    List<EpochStart> myEpochs = epochsAfter(mine, common, theirs);
-    List<EpochStart> theirEpochs = epochsAfter(theirs, common, mine);
-    return !myEpochs.isEmpty()
-        && !theirEpochs.isEmpty()
-        && (myEpochs.stream().anyMatch(EpochStart::forced)
-            || theirEpochs.stream().anyMatch(EpochStart::forced));
-  }
-
-  /**
-   * Returns how many leader terms two logs have in common, counting from the oldest term up to the
-   * point where the logs diverge.
-   */
-  private static int commonPrefixLength(List<TermStart> mine, List<TermStart> theirs) {
-    int i = 0;
-    while (i < mine.size() && i < theirs.size() && mine.get(i).equals(theirs.get(i))) {
-      i++;
-    }
-    return i;
-  }
-
-  /**
-   * Returns the epochs that one log contains after the point where it diverged from another. Epochs
-   * that an operator explicitly discarded in the other log are omitted.
-   */
-  private static List<EpochStart> epochsAfter(
-      List<TermStart> history, int common, List<TermStart> other) {
-    List<EpochStart> epochs = new ArrayList<>();
-    for (int i = common; i < history.size(); i++) {
-      EpochStart epochStart = history.get(i).epochStart;
-      boolean begins = i == 0 || !history.get(i - 1).epochStart.equals(epochStart);
-      String id = epochStart.ballot.id();
-      if (begins
-          && other.stream().noneMatch(termStart -> termStart.epochStart.dropped.contains(id))) {
-        epochs.add(epochStart);
-      }
-    }
-    return epochs;
   }
 
   static long bit(int node) {

@@ -416,10 +416,10 @@ final class EpochModel {
           }
         }
       }
-      List<QuorumRules.TermStart> chosen = kept.termStarts();
-      var epochStart = new QuorumRules.EpochStart(ballots.getLast(), true, dropped);
-      chosen.add(new QuorumRules.TermStart(epochStart, 0, kept.length + 1));
-      if (all.stream().anyMatch(other -> QuorumRules.isConflict(other.termStarts(), chosen))) {
+      List<ModelHistory.TermStart> chosen = kept.termStarts();
+      var epochStart = new ModelHistory.EpochStart(ballots.getLast(), true, dropped);
+      chosen.add(new ModelHistory.TermStart(epochStart, 0, kept.length + 1));
+      if (all.stream().anyMatch(other -> ModelHistory.isConflict(other.termStarts(), chosen))) {
         throw new Violation(4, "the conflict remains after the operator chose a history");
       }
     }

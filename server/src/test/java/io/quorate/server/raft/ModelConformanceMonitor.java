@@ -237,7 +237,7 @@ public final class ModelConformanceMonitor {
     Node node = node(id);
     ModelLog next = node.entered.initialLog;
     long split =
-        QuorumRules.lastCommonIndex(
+        ModelHistory.lastCommonIndex(
             node.log.termStarts(), node.log.length, next.termStarts(), next.length);
     ModelLog shared = appended(node.log.prefix((int) split));
     require(log(end).startsWith(shared), "a member truncated entries that the new epoch keeps");
@@ -378,29 +378,29 @@ public final class ModelConformanceMonitor {
   }
 
   private List<Configuration> inDoubt(ModelLog fullLog) {
-    List<QuorumRules.LoggedConfiguration> logged = new ArrayList<>();
+    List<ModelHistory.LoggedConfiguration> logged = new ArrayList<>();
     for (ModelLog log = fullLog; log != empty; log = log.before) {
       if (log.isConfiguration) {
         logged.addFirst(
-            new QuorumRules.LoggedConfiguration(log.configuration, inEffect.contains(log)));
+            new ModelHistory.LoggedConfiguration(log.configuration, inEffect.contains(log)));
       }
     }
-    return QuorumRules.inDoubt(logged);
+    return ModelHistory.inDoubt(logged);
   }
 
   private boolean isConflict(ModelLog one, ModelLog other) {
-    return QuorumRules.isConflict(marks(one), marks(other));
+    return ModelHistory.isConflict(marks(one), marks(other));
   }
 
-  private List<QuorumRules.TermStart> marks(ModelLog log) {
-    List<QuorumRules.TermStart> marks = log.termStarts();
+  private List<ModelHistory.TermStart> marks(ModelLog log) {
+    List<ModelHistory.TermStart> marks = log.termStarts();
     marks.replaceAll(
         mark -> {
           Ballot ballot = mark.epochStart().ballot();
           var epochStart =
-              new QuorumRules.EpochStart(
+              new ModelHistory.EpochStart(
                   ballot, mark.epochStart().forced(), epoch(ballot).ancestorIds);
-          return new QuorumRules.TermStart(epochStart, mark.term(), mark.first());
+          return new ModelHistory.TermStart(epochStart, mark.term(), mark.first());
         });
     return marks;
   }

@@ -50,12 +50,13 @@ final class ModelDecisions {
     }
     Integer known = a.commonIndexCache.get(b);
     if (known == null) {
-      known = (int) QuorumRules.lastCommonIndex(a.termStarts(), a.length, b.termStarts(), b.length);
+      known =
+          (int) ModelHistory.lastCommonIndex(a.termStarts(), a.length, b.termStarts(), b.length);
       if (known != a.commonPrefix(b).length) {
         throw new Violation(3, "wrong last common index " + known + " for " + a + " and " + b);
       }
       if (bug != InjectedBug.NO_CONFLICT_CHECK
-          && QuorumRules.isConflict(a.termStarts(), b.termStarts())) {
+          && ModelHistory.isConflict(a.termStarts(), b.termStarts())) {
         known = CONFLICT;
       }
       a.commonIndexCache.put(b, known);

@@ -71,7 +71,7 @@ final class ModelLog {
     epochStart = before.ballot == ballot ? before.epochStart : this;
     long firstTerm = (ballots.get(ballot).epoch() - 1) * TermHistory.TERMS_PER_EPOCH;
     position = new TermIndex(firstTerm + restarts, length);
-    inDoubt = QuorumRules.inDoubt(logged());
+    inDoubt = ModelHistory.inDoubt(logged());
     hashes = new long[permutations.size()];
     for (int k = 0; k < hashes.length; k++) {
       int[] permutation = permutations.get(k);
@@ -127,8 +127,8 @@ final class ModelLog {
     return false;
   }
 
-  private List<QuorumRules.LoggedConfiguration> logged() {
-    List<QuorumRules.LoggedConfiguration> list = new ArrayList<>();
+  private List<ModelHistory.LoggedConfiguration> logged() {
+    List<ModelHistory.LoggedConfiguration> list = new ArrayList<>();
     ModelLog next = this;
     for (ModelLog log = this; log.length > 0; log = log.before) {
       if (log.isConfiguration) {
@@ -136,22 +136,22 @@ final class ModelLog {
         // The cluster's initial members and write quorum are in effect from the start, without
         // waiting for replication.
         list.addFirst(
-            new QuorumRules.LoggedConfiguration(log.configuration, log.length == 1 || followed));
+            new ModelHistory.LoggedConfiguration(log.configuration, log.length == 1 || followed));
       }
       next = log;
     }
     return list;
   }
 
-  List<QuorumRules.TermStart> termStarts() {
+  List<ModelHistory.TermStart> termStarts() {
     if (length == 0) {
       return new ArrayList<>();
     }
-    List<QuorumRules.TermStart> termStarts = before.termStarts();
+    List<ModelHistory.TermStart> termStarts = before.termStarts();
     if (before.position.term() != position.term() || epochStart == this) {
       boolean forced = epochStart.configuration.forced();
-      var epoch = new QuorumRules.EpochStart(ballots.get(ballot), forced, Set.of());
-      termStarts.add(new QuorumRules.TermStart(epoch, position.term(), length));
+      var epoch = new ModelHistory.EpochStart(ballots.get(ballot), forced, Set.of());
+      termStarts.add(new ModelHistory.TermStart(epoch, position.term(), length));
     }
     return termStarts;
   }

@@ -48,7 +48,7 @@ class QuorumRulesAgreementTest {
           ModelLog mine = member.log;
           ModelLog theirs = next.log;
           assertEquals(
-              QuorumRules.lastCommonIndex(
+              ModelHistory.lastCommonIndex(
                   mine.termStarts(), mine.length, theirs.termStarts(), theirs.length),
               next.history().forkPoint(member.group).orElseThrow().index());
           checkConflict(next, member.group, mine);
@@ -62,7 +62,7 @@ class QuorumRulesAgreementTest {
 
   private static void checkConflict(Epoch next, GroupSpec member, ModelLog log) {
     assertEquals(
-        QuorumRules.isConflict(log.termStarts(), next.log.termStarts()),
+        ModelHistory.isConflict(log.termStarts(), next.log.termStarts()),
         next.history().isConflict(member, log.position),
         () -> log + " in " + member + " compared with " + next);
   }
