@@ -110,7 +110,7 @@ public final class MirrorNode extends AbstractNode {
       resources.add(source);
       this.promoter = resources.add(new MirrorPromoter(config, state, source, reporter, security));
       this.metrics = resources.add(new Metrics(config.cluster(), name, directory.nodeId()));
-      var readSource = new MirrorReadSource(directory.nodeId(), state, source);
+      var readSource = new MirrorReads.Source(directory.nodeId(), state, source);
       var pipeline =
           ReadPipeline.open(
               config, readSource, state.local(), state::onCorruption, metrics, resources);
@@ -247,7 +247,7 @@ public final class MirrorNode extends AbstractNode {
     var embedding = new EmbeddingReads(reads, resources.add(new Embedders(config)));
     KvApi api = metrics.metered(kvDecorator.apply(new KvApi(rejectWrites, embedding, this::watch)));
     if (!source.confirmsReads()) {
-      api = new KvApi(api.writes(), new EventualByDefault(api.reads()), api.watches());
+      api = new KvApi(api.writes(), new MirrorReads.EventualByDefault(api.reads()), api.watches());
     }
     servers.serveClients(api, admin, admin, reporter, _ -> 0);
     resources.add(

@@ -1,21 +1,29 @@
 package io.quorate.server.mirror;
 
 import io.quorate.proto.v1.AuthPolicy;
+import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.ResponseHeader;
+import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.request.read.ConfirmedReadIndex;
 import io.quorate.server.request.read.ReadService;
+import io.quorate.server.request.read.ReadSource;
 import io.quorate.server.rpc.AsyncCalls;
+import io.quorate.status.NodeRole;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves reads from a {@link MirrorState}. Rejects them while the mirror has no usable data, and
@@ -82,5 +90,53 @@ final class MirrorReads implements ReadApi {
               ? switching.thenComposeAsync(_ -> serve(context, read), AsyncCalls.VIRTUAL_THREADS)
               : attempt;
         });
+  }
+
+  /** Connects the read path to a mirror's data and to the source of its read indexes. */
+  record Source(String nodeId, MirrorState state, MirrorSource source) implements ReadSource {
+    @Override
+    public String groupId() {
+      return state.groupId();
+    }
+
+    @Override
+    public void describe(ResponseHeader.Builder header) {
+      header.setRole(NodeRole.MIRROR.label()).setTerm(state.applied().term());
+    }
+
+    @Override
+    public CompletableFuture<ConfirmedReadIndex> readIndex(Consistency level, Deadline deadline) {
+      return source.readIndex(level, deadline);
+    }
+
+    @Override
+    public @Nullable ConfirmedReadIndex latestReadIndex() {
+      return state.confirmation();
+    }
+  }
+
+  /**
+   * Makes reads without options eventually consistent, on a node that cannot serve the protocol's
+   * default of {@code LINEARIZABLE}.
+   */
+  record EventualByDefault(ReadApi reads) implements ReadApi {
+    private static final ReadOptions EVENTUAL =
+        ReadOptions.newBuilder().setConsistency(Consistency.EVENTUAL).build();
+
+    @Override
+    public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext context) {
+      return reads.read(withOptions(request), context);
+    }
+
+    @Override
+    public List<CompletableFuture<ReadReply>> readAll(
+        List<ReadRequest> gets, RequestContext context, Executor replyExecutor) {
+      return reads.readAll(
+          gets.stream().map(EventualByDefault::withOptions).toList(), context, replyExecutor);
+    }
+
+    private static ReadRequest withOptions(ReadRequest request) {
+      return request.hasOptions() ? request : request.toBuilder().setOptions(EVENTUAL).build();
+    }
   }
 }

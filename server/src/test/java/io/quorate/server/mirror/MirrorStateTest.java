@@ -186,7 +186,7 @@ class MirrorStateTest {
   @Test
   void onlyReadsWithoutOptionsDefaultToEventual() throws IOException {
     state.replace(GROUP, snapshot(1), () -> {});
-    var api = new EventualByDefault(reads);
+    var api = new MirrorReads.EventualByDefault(reads);
     assertEquals("v1", value(api.read(GET.toBuilder().clearOptions().build(), context())));
     ReadRequest explicit = TestNode.request("key", TestNode.at(Consistency.LINEARIZABLE));
     assertThrows(CompletionException.class, () -> value(api.read(explicit, context())));

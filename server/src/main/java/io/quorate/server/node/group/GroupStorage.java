@@ -9,7 +9,7 @@ import io.quorate.server.ratis.LogPurger;
 import io.quorate.server.ratis.RaftMemberSupervisor;
 import io.quorate.server.ratis.log.LogRetention;
 import io.quorate.server.ratis.log.LogRetentionByCount;
-import io.quorate.server.ratis.log.RaftLogDiskUsage;
+import io.quorate.server.ratis.log.LogSegmentFile;
 import io.quorate.server.replication.monitor.MinMatchIndexTracker;
 import io.quorate.server.replication.snapshot.EngineSnapshotFactory;
 import io.quorate.server.replication.snapshot.FullSyncRetention;
@@ -18,7 +18,9 @@ import io.quorate.server.replication.snapshot.StagedSnapshot;
 import io.quorate.server.storage.index.SearchIndexes;
 import io.quorate.server.storage.state.StateFlusher;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.ExecutionException;
@@ -35,7 +37,7 @@ final class GroupStorage {
 
   private final GroupCoreComponents core;
   private final MinMatchIndexTracker minMatchIndex;
-  private final RaftLogDiskUsage log;
+  private final LogRetention retention;
   private final FullSyncRetention fullSyncs = new FullSyncRetention(System::nanoTime);
 
   GroupStorage(GroupCoreComponents core, SearchIndexes indexes) {
@@ -47,17 +49,11 @@ final class GroupStorage {
             core.holds::minIndex,
             core.peerConnections,
             System::nanoTime);
-    LogRetention retention =
+    this.retention =
         LogRetention.of(
             core.config.get(StorageSettings.LOG_RETENTION_BYTES),
             core.config.get(StorageSettings.LOG_RETENTION_TIME),
             core.config.get(StorageSettings.LOG_SEGMENT_SIZE));
-    this.log =
-        new RaftLogDiskUsage(
-            core.directory.log(),
-            () ->
-                core.isDiskFull() ? retention.forFullDisk() : retention.plusBytes(extraLogBytes()),
-            minMatchIndex::index);
 
     this.snapshots =
         new SnapshotServer.Origin(
@@ -69,7 +65,7 @@ final class GroupStorage {
         KindCase.MIN_MATCH_INDEX,
         (leader, frame) -> onLeaderUpdate(leader, frame.getMinMatchIndex()));
     core.statusFields.add(this::addStatus);
-    core.metrics.logSize(log::bytes);
+    core.metrics.logSize(this::logBytes);
     core.metrics
         .replication()
         .snapshots(
@@ -96,9 +92,33 @@ final class GroupStorage {
         core.holds.minIndex().orElse(Long.MAX_VALUE), fullSyncs.heldIndex(minMatchIndex.index()));
   }
 
-  private long extraLogBytes() {
+  private long purgeableIndex(long durableIndex, long operationLimitIndex) {
+    long heldIndex = heldIndex();
     var disk = core.node.disk().usage();
-    return fullSyncs.extraBytes(disk.availableBytes() - disk.minFreeBytes());
+    LogRetention current =
+        core.isDiskFull()
+            ? retention.forFullDisk()
+            : retention.plusBytes(
+                fullSyncs.extraBytes(disk.availableBytes() - disk.minFreeBytes()));
+    return current.purgeUpTo(
+        segments(),
+        durableIndex,
+        minMatchIndex.index(),
+        operationLimitIndex,
+        heldIndex,
+        Instant.now());
+  }
+
+  private long logBytes() {
+    return segments().stream().mapToLong(LogSegmentFile::sizeBytes).sum();
+  }
+
+  private List<LogSegmentFile> segments() {
+    try {
+      return LogSegmentFile.scan(core.directory.log());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   void startFlusher() {
@@ -112,7 +132,7 @@ final class GroupStorage {
   }
 
   void startPurger() {
-    LogRetentionByCount retention =
+    var byCount =
         new LogRetentionByCount(
             core.config.get(ReplicationSettings.LOG_SIZE),
             () -> core.state.applied().index(),
@@ -122,7 +142,7 @@ final class GroupStorage {
             core.replicator,
             core.state,
             PURGE_INTERVAL,
-            durable -> log.purgeableIndex(durable, retention.purgeableUpTo(), heldIndex())));
+            durable -> purgeableIndex(durable, byCount.purgeableUpTo())));
   }
 
   /**
@@ -162,7 +182,7 @@ final class GroupStorage {
     status
         .setReplicationLogSize(core.config.get(ReplicationSettings.LOG_SIZE))
         .setLogStartIndex(Math.max(0, core.replicator.log().startIndex()))
-        .setLogBytes(log.bytes())
+        .setLogBytes(logBytes())
         .setLogBytesReceived(core.replicator.log().bytesReceived())
         .setBytesReceived(core.fetcher.downloadedBytes())
         .setFullSyncs(transfers.fullSyncs());

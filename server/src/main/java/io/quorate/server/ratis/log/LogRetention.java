@@ -62,7 +62,7 @@ public record LogRetention(long keepBytes, long minKeepBytes, Duration keepTime)
    * @param heldIndex the index after which mirrors, the archive or a full sync need the entries;
    *     only {@link #keepBytes} limits those
    */
-  long purgeUpTo(
+  public long purgeUpTo(
       List<LogSegmentFile> segments,
       long durableIndex,
       long minMatchIndex,
