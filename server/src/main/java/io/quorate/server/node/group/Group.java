@@ -25,7 +25,6 @@ import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.ElectionSettings;
 import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.peer.GrpcPeerAdminClient;
-import io.quorate.server.peer.GrpcPeerStatusClient;
 import io.quorate.server.peer.PeerRequestDispatcher;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
@@ -209,10 +208,7 @@ public final class Group implements AutoCloseable {
     AuthPolicyStore policies = core.node.policies();
     String leader = core.replicator.leadership().leader();
     if (policies.isCatchingUp() && !leader.isEmpty() && !core.isLeader()) {
-      new GrpcPeerStatusClient(core.peerConnections)
-          .fetchStatus(leader, Duration.ofSeconds(1))
-          .thenApply(Optional::of)
-          .exceptionally(_ -> Optional.empty())
+      core.statusOf(leader)
           .join()
           .filter(NodeStatus::getLeaderReady)
           .map(status -> status.getSecurity().getAuthEnforced())

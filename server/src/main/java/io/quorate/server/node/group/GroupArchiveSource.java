@@ -7,7 +7,6 @@ import io.quorate.server.backup.archive.ArchiveSource;
 import io.quorate.server.backup.archive.Archiver;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.BackupSettings;
-import io.quorate.server.peer.GrpcPeerStatusClient;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.RetainedLog;
 import io.quorate.server.request.read.ReadService;
@@ -81,12 +80,7 @@ final class GroupArchiveSource implements ArchiveSource {
   private void pollLeader() throws IOException {
     Leadership leadership = core.replicator.leadership();
     if (leadership.isFollowing()) {
-      Optional<NodeStatus> leader =
-          new GrpcPeerStatusClient(core.peerConnections)
-              .fetchStatus(leadership.leader(), LEADER_STATUS_INTERVAL)
-              .thenApply(Optional::of)
-              .exceptionally(_ -> Optional.empty())
-              .join();
+      Optional<NodeStatus> leader = core.statusOf(leadership.leader()).join();
       if (leader.isPresent()) {
         archiver.onLeaderStatus(this, leader.get().getArchive());
       }

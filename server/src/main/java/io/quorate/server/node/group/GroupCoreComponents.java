@@ -19,6 +19,7 @@ import io.quorate.server.config.RequestSettings;
 import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.config.TuningConstants;
 import io.quorate.server.metrics.Metrics;
+import io.quorate.server.peer.GrpcPeerStatusClient;
 import io.quorate.server.peer.PeerConnectionManager;
 import io.quorate.server.peer.PeerRequestDispatcher;
 import io.quorate.server.peer.SnapshotClient;
@@ -48,6 +49,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
@@ -60,6 +63,8 @@ import org.slf4j.LoggerFactory;
  */
 final class GroupCoreComponents {
   static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(5);
+
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(1);
 
   /**
    * How far a new epoch starts above the highest revision that the leader knows. If the leader's
@@ -255,6 +260,14 @@ final class GroupCoreComponents {
   boolean isAccessControlPending() {
     return config.get(SecuritySettings.AUTH_REQUIRED)
         && !state.query(engine -> engine.authPolicy().getEnabled()).orElse(true);
+  }
+
+  /** Requests the status of another member. The result is empty if the request fails. */
+  CompletableFuture<Optional<NodeStatus>> statusOf(String peer) {
+    return new GrpcPeerStatusClient(peerConnections)
+        .fetchStatus(peer, STATUS_TIMEOUT)
+        .thenApply(Optional::of)
+        .exceptionally(_ -> Optional.empty());
   }
 
   boolean isDiskFull() {

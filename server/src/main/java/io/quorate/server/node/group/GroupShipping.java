@@ -5,8 +5,6 @@ import io.quorate.proto.internal.v1.UpstreamInfo;
 import io.quorate.proto.internal.v1.UpstreamNode;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Consistency;
-import io.quorate.proto.v1.MirrorStatus;
-import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.Deadline;
@@ -15,7 +13,6 @@ import io.quorate.server.api.TopologySource;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.NodeSettings;
 import io.quorate.server.config.RequestSettings;
-import io.quorate.server.peer.GrpcPeerStatusClient;
 import io.quorate.server.raft.RetainedLog;
 import io.quorate.server.replication.monitor.ReplicaStatusPublisher;
 import io.quorate.server.request.read.ReadService;
@@ -31,7 +28,6 @@ import java.util.concurrent.CompletableFuture;
 /** Makes a member the upstream of mirrors, and learns about the mirrors of the other members. */
 final class GroupShipping implements Upstream {
   private static final Duration DISCOVERY_INTERVAL = Duration.ofSeconds(2);
-  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(1);
 
   final LogShipper shipper;
   final TopologySource topology;
@@ -79,17 +75,12 @@ final class GroupShipping implements Upstream {
         core.witness || core.holds.minIndex().isEmpty()
             ? List.of()
             : List.copyOf(core.replicator.otherMemberIds());
-    var client = new GrpcPeerStatusClient(core.peerConnections);
-    List<CompletableFuture<List<MirrorStatus>>> responses =
-        peers.stream()
-            .map(
-                peer ->
-                    client
-                        .fetchStatus(peer, STATUS_TIMEOUT)
-                        .thenApply(NodeStatus::getMirrorsList)
-                        .exceptionally(_ -> List.of()))
-            .toList();
-    mirrors.onReportedElsewhere(responses.stream().flatMap(it -> it.join().stream()).toList());
+    var responses = peers.stream().map(core::statusOf).toList();
+    mirrors.onReportedElsewhere(
+        responses.stream()
+            .flatMap(response -> response.join().stream())
+            .flatMap(status -> status.getMirrorsList().stream())
+            .toList());
   }
 
   @Override
