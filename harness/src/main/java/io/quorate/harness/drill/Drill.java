@@ -1,15 +1,9 @@
 package io.quorate.harness.drill;
 
 import io.quorate.harness.fault.DiskStallFault;
-import io.quorate.harness.fault.DrainFault;
 import io.quorate.harness.fault.Fault;
-import io.quorate.harness.fault.GracefulStopFault;
-import io.quorate.harness.fault.KillFault;
-import io.quorate.harness.fault.LeaderTransferFault;
 import io.quorate.harness.fault.PartitionFault;
 import io.quorate.harness.fault.PauseFault;
-import io.quorate.harness.fault.SwitchoverFault;
-import io.quorate.harness.fault.WipeFault;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -26,15 +20,15 @@ public enum Drill {
   LEADER_KILL(
       true,
       "Kills the leader (SIGKILL), then restarts it.",
-      context -> List.of(new KillFault(context.leader(), context.local()))),
+      context -> List.of(new Fault.Kill(context.leader(), context.local()))),
   STEP_DOWN(
       false,
       "Makes the leader step down in favor of the best candidate.",
-      context -> List.of(LeaderTransferFault.toBestCandidate(context.leader(), context.admin()))),
+      context -> List.of(Fault.LeaderTransfer.toBestCandidate(context.leader(), context.admin()))),
   FOLLOWER_KILL(
       true,
       "Kills a follower (SIGKILL), then restarts it.",
-      context -> List.of(new KillFault(context.anyFollower(), context.local()))),
+      context -> List.of(new Fault.Kill(context.anyFollower(), context.local()))),
   LEADER_PAUSE(
       true,
       "Pauses the leader (SIGSTOP) until a new leader is elected, then resumes it.",
@@ -55,19 +49,19 @@ public enum Drill {
   FOLLOWER_WIPE(
       true,
       "Kills a follower and erases its data, then restarts it as a new member.",
-      context -> List.of(new WipeFault(context.anyFollower(), context.local()))),
+      context -> List.of(new Fault.Wipe(context.anyFollower(), context.local()))),
   TRANSFER(
       false,
       "Transfers leadership to a random follower.",
       context ->
           List.of(
-              new LeaderTransferFault(context.leader(), context.anyFollower(), context.admin()))),
+              new Fault.LeaderTransfer(context.leader(), context.anyFollower(), context.admin()))),
   PROMOTE(
       false,
       "Promotes a replica while the primary is running (primary-replica mode only).",
       context ->
           List.of(
-              new SwitchoverFault(
+              new Fault.Switchover(
                   context.leader(),
                   context.anyFollower(),
                   context.promotionUnsupportedReason(),
@@ -84,7 +78,7 @@ public enum Drill {
   DRAIN(
       false,
       "Drains the leader as for maintenance, then makes it eligible for leadership again.",
-      context -> List.of(new DrainFault(context.leader(), context.admin())));
+      context -> List.of(new Fault.Drain(context.leader(), context.admin())));
 
   private final boolean needsHost;
   private final String description;
@@ -101,8 +95,8 @@ public enum Drill {
   private static List<Fault> rollingRestart(DrillContext context) {
     var faults = new ArrayList<Fault>();
     for (var follower : context.followers())
-      faults.add(new GracefulStopFault(follower, context.local()));
-    faults.add(new GracefulStopFault(context.leader(), context.local()));
+      faults.add(new Fault.GracefulStop(follower, context.local()));
+    faults.add(new Fault.GracefulStop(context.leader(), context.local()));
     return faults;
   }
 

@@ -1,12 +1,18 @@
 package io.quorate.harness.drill;
 
 import io.quorate.client.Election;
+import io.quorate.client.Rollback;
 import io.quorate.harness.text.DurationFormat;
+import io.quorate.json.Json;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -103,5 +109,46 @@ public record DrillReport(
       reasons.add("an election was expected, but the cluster did not record one");
     }
     return reasons;
+  }
+
+  /**
+   * A pair of simultaneous readings of the monotonic clock and the wall clock. The pair is used to
+   * convert between the monotonic timestamps of recorded operations and wall-clock times.
+   */
+  record ClockReadingPair(long nanos, Instant wall) {
+    static ClockReadingPair now() {
+      return new ClockReadingPair(System.nanoTime(), Instant.now());
+    }
+
+    Instant wall(long otherNanos) {
+      return wall.plusNanos(otherNanos - nanos);
+    }
+
+    long nanos(Instant otherWall) {
+      return nanos + java.time.Duration.between(wall, otherWall).toNanos();
+    }
+  }
+
+  /**
+   * The result of reapplying the writes that a failover rolled back.
+   *
+   * @param skipped the number of keys and documents that were not restored, for example because
+   *     they have been overwritten since
+   */
+  record RollbackReplayResult(Rollback rollback, int skipped) {
+    /**
+     * Returns the rolled-back writes that the former primary saved to its rollback file. Returns an
+     * empty list if that file is on another machine.
+     */
+    List<WriteAudit.Put> puts() throws IOException {
+      var file = Path.of(rollback.file());
+      var puts = new ArrayList<WriteAudit.Put>();
+      for (var line : Files.isReadable(file) ? Files.readAllLines(file) : List.<String>of()) {
+        if (Json.parse(line) instanceof Map<?, ?> write && write.get("value") != null) {
+          puts.add(new WriteAudit.Put(write.get("key"), write.get("value")));
+        }
+      }
+      return puts;
+    }
   }
 }

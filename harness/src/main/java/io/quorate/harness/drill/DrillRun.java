@@ -12,6 +12,8 @@ import io.quorate.client.RolledBackException;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WriteLostException;
 import io.quorate.harness.HarnessException;
+import io.quorate.harness.drill.DrillReport.ClockReadingPair;
+import io.quorate.harness.drill.DrillReport.RollbackReplayResult;
 import io.quorate.harness.fault.Fault;
 import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.text.DurationFormat;

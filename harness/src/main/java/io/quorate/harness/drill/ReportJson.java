@@ -1,6 +1,7 @@
 package io.quorate.harness.drill;
 
 import io.quorate.client.Election;
+import io.quorate.harness.drill.DrillReport.RollbackReplayResult;
 import io.quorate.json.Json;
 import java.time.Duration;
 import java.util.ArrayList;

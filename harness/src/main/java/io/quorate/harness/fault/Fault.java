@@ -1,11 +1,21 @@
 package io.quorate.harness.fault;
 
+import io.quorate.client.Admin;
+import io.quorate.client.Replication;
+import io.quorate.harness.local.LocalCluster;
+import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
 /** A fault that can be injected on one node and later reverted. */
 public interface Fault {
+  /** How long a node may take to start, allowing for a slow machine. */
+  Duration START_TIMEOUT = Duration.ofSeconds(60);
+
+  Duration ADMIN_TIMEOUT = Duration.ofSeconds(10);
+
   /** Returns the name of the target node. */
   String node();
 
@@ -61,5 +71,121 @@ public interface Fault {
    */
   default Duration maxDuration() {
     return Duration.ofSeconds(30);
+  }
+
+  /** Kills a node with SIGKILL. Reverting the fault restarts the node. */
+  record Kill(String node, LocalCluster cluster) implements Fault {
+
+    @Override
+    public void inject() throws IOException, InterruptedException {
+      cluster.kill(cluster.node(node));
+    }
+
+    @Override
+    public void undo() throws IOException, InterruptedException {
+      cluster.startAndAwait(cluster.node(node), START_TIMEOUT);
+    }
+  }
+
+  /**
+   * Stops a node gracefully with SIGTERM, as for an upgrade. Reverting the fault restarts the node.
+   */
+  record GracefulStop(String node, LocalCluster cluster) implements Fault {
+    private static final Duration GRACE = Duration.ofSeconds(30);
+
+    @Override
+    public void inject() throws IOException, InterruptedException {
+      var _ = cluster.stop(List.of(cluster.node(node)), GRACE);
+    }
+
+    @Override
+    public void undo() throws IOException, InterruptedException {
+      cluster.startAndAwait(cluster.node(node), Fault.START_TIMEOUT);
+    }
+  }
+
+  /**
+   * Simulates a disk replacement by killing a node and emptying its data directory. Reverting the
+   * fault restarts the node, which joins as a new peer and copies all data from the other members.
+   */
+  record Wipe(String node, LocalCluster cluster) implements Fault {
+    @Override
+    public void inject() throws IOException, InterruptedException {
+      var local = cluster.node(node);
+      cluster.kill(local);
+      cluster.wipeData(node);
+    }
+
+    @Override
+    public void undo() throws IOException, InterruptedException {
+      cluster.startAndAwait(cluster.node(node), Fault.START_TIMEOUT);
+    }
+  }
+
+  /**
+   * Drains a node as for maintenance. The node transfers leadership and cannot become leader until
+   * the fault is reverted.
+   */
+  record Drain(String node, Admin admin) implements Fault {
+
+    @Override
+    public boolean stopsNode() {
+      return false;
+    }
+
+    @Override
+    public void inject() {
+      var _ = admin.withTimeout(ADMIN_TIMEOUT).drainNode(node);
+    }
+
+    @Override
+    public void undo() {
+      var _ = admin.withTimeout(ADMIN_TIMEOUT).undrainNode(node);
+    }
+  }
+
+  /**
+   * A fault that makes the leader transfer leadership to the voter named {@code target}. If {@code
+   * target} is an empty string, the leader chooses the best candidate.
+   */
+  record LeaderTransfer(String node, String target, Admin admin) implements Fault {
+
+    /** Returns a transfer in which the leader chooses the best candidate. */
+    public static LeaderTransfer toBestCandidate(String leader, Admin admin) {
+      return new LeaderTransfer(leader, "", admin);
+    }
+
+    @Override
+    public boolean stopsNode() {
+      return false;
+    }
+
+    @Override
+    public void inject() {
+      var client = admin.withTimeout(ADMIN_TIMEOUT);
+      var _ =
+          target.isEmpty() ? client.stepDown() : client.transferLeadership(target, ADMIN_TIMEOUT);
+    }
+  }
+
+  /**
+   * Promotes a replica while the primary is still running, as for planned maintenance.
+   *
+   * @param node the name of the current primary
+   * @param replica the name of the replica to promote
+   */
+  record Switchover(
+      String node, String replica, Optional<String> unsupportedReason, Replication replication)
+      implements Fault {
+
+    @Override
+    public boolean stopsNode() {
+      return false;
+    }
+
+    @Override
+    public void inject() {
+      var _ = replication.withTimeout(ADMIN_TIMEOUT).promote(replica);
+    }
   }
 }

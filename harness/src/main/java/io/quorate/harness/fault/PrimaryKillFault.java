@@ -27,7 +27,7 @@ public final class PrimaryKillFault implements Fault {
   private final Optional<String> unsupportedReason;
   private final LocalCluster cluster;
   private final Replication replication;
-  private final List<KillFault> killed = new ArrayList<>();
+  private final List<Fault.Kill> killed = new ArrayList<>();
   private OptionalLong promotedNanos = OptionalLong.empty();
 
   /**
@@ -47,7 +47,7 @@ public final class PrimaryKillFault implements Fault {
     this.times = times;
     this.unsupportedReason = unsupportedReason;
     this.cluster = cluster;
-    this.replication = replication.withTimeout(KillFault.START_TIMEOUT);
+    this.replication = replication.withTimeout(START_TIMEOUT);
   }
 
   @Override
@@ -74,7 +74,7 @@ public final class PrimaryKillFault implements Fault {
     var primary = node;
     for (var time = 1; time <= times; time++) {
       if (time > 1) Thread.sleep(KILL_INTERVAL);
-      var kill = new KillFault(primary, cluster);
+      var kill = new Fault.Kill(primary, cluster);
       killed.add(kill);
       kill.inject();
       if (time == 1) promotedNanos = OptionalLong.of(System.nanoTime());
@@ -88,11 +88,7 @@ public final class PrimaryKillFault implements Fault {
     var replica = cluster.node(replication.planPromotion("").to());
     var tls = cluster.file().certificates().clientOptions(replica.name());
     try (var client = QuorateClient.builder().endpoints(replica.grpc()).tls(tls).build()) {
-      return client
-          .replication()
-          .withTimeout(KillFault.START_TIMEOUT)
-          .promote(DataLoss.ACCEPT)
-          .to();
+      return client.replication().withTimeout(START_TIMEOUT).promote(DataLoss.ACCEPT).to();
     }
   }
 

@@ -1,5 +1,5 @@
 /**
- * The faults that drills inject. Each class implements one real, reversible {@link
+ * The faults that drills inject. Each is one real, reversible {@link
  * io.quorate.harness.fault.Fault}.
  *
  * <p>{@code unsupportedReason} checks the prerequisites without changing anything, so a drill can

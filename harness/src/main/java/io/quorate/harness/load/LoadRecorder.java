@@ -7,6 +7,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 import org.jspecify.annotations.Nullable;
@@ -100,5 +102,63 @@ final class LoadRecorder {
         failed,
         notSent.sumThenReset(),
         oldestFailure.getThenReset());
+  }
+
+  /**
+   * The results of the operations that completed during one sampling interval.
+   *
+   * @param latencies the latencies of the successful operations, in nanoseconds
+   * @param oldestFailure the earliest start time of any failed operation
+   */
+  record IntervalResults(
+      long from,
+      long to,
+      OperationKindMap<Histogram> latencies,
+      Map<FailureCategory, Long> failures,
+      long notSent,
+      long oldestFailure) {
+
+    long nanos() {
+      return to - from;
+    }
+
+    /** Returns the number of successful operations. */
+    long operations() {
+      return latencies.put().getTotalCount() + latencies.get().getTotalCount();
+    }
+
+    long errors() {
+      return failures.values().stream().mapToLong(Long::longValue).sum();
+    }
+  }
+
+  /**
+   * The category under which a load test counts a failed operation. {@code unknown} is true if the
+   * operation may have been applied despite the failure. It is always false for a get, which has no
+   * side effects.
+   */
+  record FailureCategory(OperationKind kind, String code, boolean unknown) {
+    static FailureCategory of(OperationKind kind, OperationFailure failure) {
+      return new FailureCategory(
+          kind, failure.code(), failure.unknown() && kind == OperationKind.PUT);
+    }
+  }
+
+  /** Holds one value for each {@link OperationKind}. */
+  record OperationKindMap<T>(T put, T get) {
+    static <T> OperationKindMap<T> create(Supplier<T> factory) {
+      return new OperationKindMap<>(factory.get(), factory.get());
+    }
+
+    T of(OperationKind kind) {
+      return switch (kind) {
+        case PUT -> put;
+        case GET -> get;
+      };
+    }
+
+    <R> OperationKindMap<R> map(Function<T, R> mapper) {
+      return new OperationKindMap<>(mapper.apply(put), mapper.apply(get));
+    }
   }
 }

@@ -1,10 +1,16 @@
 package io.quorate.harness.load;
 
+import io.quorate.harness.load.LoadRecorder.FailureCategory;
+import io.quorate.harness.load.LoadRecorder.IntervalResults;
+import io.quorate.harness.load.LoadRecorder.OperationKindMap;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import org.HdrHistogram.Histogram;
 
 /** The throughput, latency and error statistics of a load test. */
 public final class LoadReport {
@@ -163,5 +169,63 @@ public final class LoadReport {
    */
   public List<PerSecondSample> perSecond() {
     return perSecond;
+  }
+
+  /** The reason why a load test finished. */
+  public enum LoadStopReason {
+    /** The run lasted for its full duration. */
+    DONE,
+    /** The user interrupted the run. */
+    INTERRUPTED,
+    /** The store stopped responding or returned only errors. */
+    UNRESPONSIVE;
+
+    /** Returns the lowercase name used in reports, such as {@code done}. */
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /**
+   * Accumulates the latencies and failure counts of a load test over several sampling intervals.
+   * Not thread-safe.
+   */
+  static final class IntervalTotals {
+    private final OperationKindMap<Histogram> latencies =
+        OperationKindMap.create(LoadRecorder::histogram);
+    private final Map<FailureCategory, Long> failures = new HashMap<>();
+    private long notSent;
+    private long nanos;
+
+    void add(IntervalResults interval) {
+      latencies.put().add(interval.latencies().put());
+      latencies.get().add(interval.latencies().get());
+      interval.failures().forEach((category, count) -> failures.merge(category, count, Long::sum));
+      notSent += interval.notSent();
+      nanos += interval.nanos();
+    }
+
+    /** Returns the latency histogram of the successful operations of one kind. */
+    Histogram latencies(OperationKind kind) {
+      return latencies.of(kind);
+    }
+
+    /** Returns the number of successful operations of one kind. */
+    long operations(OperationKind kind) {
+      return latencies.of(kind).getTotalCount();
+    }
+
+    Map<FailureCategory, Long> failures() {
+      return failures;
+    }
+
+    long notSent() {
+      return notSent;
+    }
+
+    long nanos() {
+      return nanos;
+    }
   }
 }

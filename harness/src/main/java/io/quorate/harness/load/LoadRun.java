@@ -1,5 +1,8 @@
 package io.quorate.harness.load;
 
+import io.quorate.harness.load.LoadRecorder.IntervalResults;
+import io.quorate.harness.load.LoadReport.IntervalTotals;
+import io.quorate.harness.load.LoadReport.LoadStopReason;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.quorate.harness.load;
 
+import io.quorate.harness.load.LoadRecorder.IntervalResults;
 import java.util.Optional;
 
 /**

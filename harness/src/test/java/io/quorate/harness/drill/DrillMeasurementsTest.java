@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.harness.drill.DrillMeasurements.RequestCounts;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.client.Election;
 import io.quorate.client.Rollback;
+import io.quorate.harness.drill.DrillReport.ClockReadingPair;
+import io.quorate.harness.drill.DrillReport.RollbackReplayResult;
 import io.quorate.json.Json;
 import java.io.StringReader;
 import java.nio.file.Files;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.quorate.harness.load.LoadReport.LoadStopReason;
 import io.quorate.json.Json;
 import java.time.Duration;
 import java.util.ArrayList;

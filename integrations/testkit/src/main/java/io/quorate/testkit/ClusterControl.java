@@ -7,9 +7,7 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.TlsOptions;
 import io.quorate.harness.fault.DiskStallFault;
 import io.quorate.harness.fault.Fault;
-import io.quorate.harness.fault.GracefulStopFault;
 import io.quorate.harness.fault.PartitionFault;
-import io.quorate.harness.fault.WipeFault;
 import io.quorate.harness.local.CertificateDirectory;
 import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.local.LocalNode;
@@ -277,7 +275,7 @@ public final class ClusterControl {
     var local = processes.node(node);
     // Look up the process first, because the lookup throws if the node is not running.
     var _ = processes.process(local);
-    Faults.run(new GracefulStopFault(node, processes)::inject);
+    Faults.run(new Fault.GracefulStop(node, processes)::inject);
     start(node);
     await(
         node + " is not serving requests",
@@ -335,7 +333,7 @@ public final class ClusterControl {
    * machine. The node rejoins the other nodes and never bootstraps a new cluster.
    */
   public void wipe(String node) {
-    Faults.run(new WipeFault(node, processes)::inject);
+    Faults.run(new Fault.Wipe(node, processes)::inject);
     start(node);
   }
 
