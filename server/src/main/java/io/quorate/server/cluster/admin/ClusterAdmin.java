@@ -29,7 +29,6 @@ import io.quorate.server.cluster.status.StatusService;
 import io.quorate.server.concurrent.BlockingWaits;
 import io.quorate.server.peer.PeerAdminClient;
 import io.quorate.server.raft.Leadership;
-import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.Replicator;
 import io.quorate.server.security.Authorizer;
@@ -162,10 +161,7 @@ public final class ClusterAdmin implements ClusterApi {
             "leader step-down",
             () ->
                 leadershipTransfer.stepDown(
-                    // Clients of Quorate 0.1 spell the trigger "step-down" instead of "step_down".
-                    orElse(request.getTrigger(), "step_down").replace('-', '_'),
-                    requestedBy,
-                    call.deadline()),
+                    orElse(request.getTrigger(), "step_down"), requestedBy, call.deadline()),
             address -> remote.stepDown(address, forwarded, call.deadline())));
   }
 
@@ -293,22 +289,16 @@ public final class ClusterAdmin implements ClusterApi {
     } else {
       drain.begin(requestedBy, call.deadline());
     }
-    Membership membership = replicator.membership();
     return completed(
-        MembershipReply.newBuilder()
-            .setNode(node.name())
-            .addAllVoters(membership.voters().stream().map(membership::nameOf).sorted().toList())
-            .addAllLearners(
-                membership.learners().stream().map(membership::nameOf).sorted().toList())
-            .setDurationMs((System.nanoTime() - start) / 1_000_000)
-            .setMessage(
-                request.getUndo()
-                    ? node.name() + " is eligible for leadership again"
-                    : node.name()
-                        + " is drained: it is not the leader and will avoid leadership while"
-                        + " another voter is eligible, until the drain is undone or the node"
-                        + " restarts")
-            .build());
+        members.reply(
+            node.name(),
+            start,
+            request.getUndo()
+                ? node.name() + " is eligible for leadership again"
+                : node.name()
+                    + " is drained: it is not the leader and will avoid leadership while"
+                    + " another voter is eligible, until the drain is undone or the node"
+                    + " restarts"));
   }
 
   @Override

@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -74,7 +75,7 @@ public final class ElectionRecorder {
   private final CommandProposer proposals;
   private final ElectionObservations signals;
   private final StepDownAnnouncements intents;
-  private final LeaderFailureInvestigator failureReports;
+  private final LeaderFailureReport.Collector failureReports;
   private final InstantSource wallClock;
   private final Executor threads;
 
@@ -84,6 +85,8 @@ public final class ElectionRecorder {
    */
   private final ConcurrentSkipListMap<Long, RecordElection> unrecorded =
       new ConcurrentSkipListMap<>();
+
+  private final AtomicLong lastLedTerm = new AtomicLong();
 
   /** When this node last became the leader, in epoch milliseconds; 0 if it never has. */
   private volatile long electedAtMs;
@@ -99,7 +102,7 @@ public final class ElectionRecorder {
       CommandProposer proposals,
       ElectionObservations signals,
       StepDownAnnouncements intents,
-      LeaderFailureInvestigator failureReports,
+      LeaderFailureReport.Collector failureReports,
       InstantSource wallClock,
       Executor threads) {
     this.replicator = replicator;
@@ -113,14 +116,19 @@ public final class ElectionRecorder {
   }
 
   public void start() {
-    new BecameLeaderNotifier(
-            replicator,
-            term -> {
-              long now = wallClock.millis();
-              electedAtMs = now;
-              threads.execute(() -> record(term, now));
-            })
-        .start();
+    replicator.onLeadershipChange(this::recordIfElected);
+    recordIfElected();
+  }
+
+  /** Starts recording once for each term in which this node becomes ready as the leader. */
+  private void recordIfElected() {
+    Leadership leadership = replicator.leadership();
+    long term = leadership.term();
+    if (leadership.ready() && lastLedTerm.getAndAccumulate(term, Math::max) < term) {
+      long now = wallClock.millis();
+      electedAtMs = now;
+      threads.execute(() -> record(term, now));
+    }
   }
 
   /**

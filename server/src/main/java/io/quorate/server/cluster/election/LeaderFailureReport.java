@@ -1,6 +1,7 @@
 package io.quorate.server.cluster.election;
 
 import io.quorate.server.cluster.failover.ProbeResult;
+import io.quorate.server.raft.LeaderHistory.LeaderTerm;
 import java.util.Map;
 import java.util.stream.Stream;
 
@@ -42,5 +43,17 @@ public record LeaderFailureReport(Map<String, ProbeResult> probeResults, int vot
    */
   long count(ProbeResult result) {
     return probeResults.values().stream().filter(result::equals).count();
+  }
+
+  /** Collects the voters' observations of why a leader failed. */
+  public interface Collector {
+    /**
+     * Asks all voters what they observe of the former leader's process, and waits briefly for their
+     * responses.
+     *
+     * @param former the leader that was replaced
+     * @param term the term in which this node became the new leader
+     */
+    LeaderFailureReport collect(LeaderTerm former, long term);
   }
 }

@@ -24,7 +24,7 @@ import java.util.concurrent.Executor;
  */
 public record RemoteLeaderFailureInvestigator(
     RatisGroup replicator, FastFailover failover, PeerTransport transport, Executor executor)
-    implements LeaderFailureInvestigator {
+    implements LeaderFailureReport.Collector {
   private static final Duration QUERY_TIMEOUT = Duration.ofMillis(500);
 
   @Override

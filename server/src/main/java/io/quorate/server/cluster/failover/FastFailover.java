@@ -4,6 +4,7 @@ import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.LeaderLost;
 import io.quorate.proto.internal.v1.LeadershipIntent;
 import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.server.cluster.failover.LeaderSuspicionTracker.LeaderSuspicion;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.peer.PeerConnectionListener;
 import io.quorate.server.peer.PeerConnectionManager;

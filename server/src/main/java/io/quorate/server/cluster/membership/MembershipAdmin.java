@@ -350,13 +350,14 @@ public final class MembershipAdmin {
     return replicator.membership().voters().contains(id);
   }
 
-  private MembershipReply reply(String node, long start, String message) {
+  /** Describes the membership after a change that began at {@code startNanos}. */
+  public MembershipReply reply(String node, long startNanos, String message) {
     Membership membership = replicator.membership();
     return MembershipReply.newBuilder()
         .setNode(node)
         .addAllVoters(membership.voters().stream().map(membership::nameOf).sorted().toList())
         .addAllLearners(membership.learners().stream().map(membership::nameOf).sorted().toList())
-        .setDurationMs(Duration.ofNanos(System.nanoTime() - start).toMillis())
+        .setDurationMs(Duration.ofNanos(System.nanoTime() - startNanos).toMillis())
         .setMessage(message)
         .build();
   }

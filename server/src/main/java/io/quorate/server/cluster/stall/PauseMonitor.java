@@ -92,4 +92,11 @@ public final class PauseMonitor implements AutoCloseable {
   public void close() {
     closed = true;
   }
+
+  /**
+   * A period during which this process did not run.
+   *
+   * @param gcMillis the time spent on garbage collection during the pause
+   */
+  record ProcessPause(TimeInterval interval, long gcMillis) {}
 }

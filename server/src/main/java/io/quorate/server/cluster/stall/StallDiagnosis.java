@@ -1,5 +1,6 @@
 package io.quorate.server.cluster.stall;
 
+import io.quorate.server.cluster.stall.PauseMonitor.ProcessPause;
 import java.util.Comparator;
 import java.util.Optional;
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.TermIndex;
 import io.quorate.server.cluster.FakeReplicator;
+import io.quorate.server.cluster.failover.LeaderSuspicionTracker.LeaderSuspicion;
 import io.quorate.server.raft.Membership;
 import java.util.OptionalInt;
 import java.util.Set;
