@@ -15,8 +15,7 @@ import java.util.Optional;
 import java.util.Random;
 
 /**
- * The cluster status and clients that a drill (a fault-injection test) uses to choose its faults
- * and their target nodes.
+ * The cluster status and clients that a drill uses to choose its faults and their target nodes.
  *
  * @param host the local cluster, or empty if the nodes run on other machines
  * @param outputFiles the files that the drill writes

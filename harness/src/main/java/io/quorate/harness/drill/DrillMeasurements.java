@@ -15,9 +15,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The measurements of a drill (a fault-injection test). They are computed only from the recorded
- * history of client operations, the injected faults and the rolled-back writes, so they can be
- * reproduced from the history and rollback files.
+ * The measurements of a drill. They are computed only from the recorded history of client
+ * operations, the injected faults and the rolled-back writes, so they can be reproduced from the
+ * history and rollback files.
  *
  * @param violations the violations and inconclusive results reported by the consistency checkers;
  *     empty if the history is linearizable

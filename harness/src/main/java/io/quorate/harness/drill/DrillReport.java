@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The results of a drill (a fault-injection test), including whether it passed.
+ * The results of a drill, including whether it passed.
  *
  * @param elections the elections that the cluster recorded during the drill, newest first
  * @param replays the results of reapplying writes that a failover rolled back, which can happen

@@ -8,10 +8,9 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Renders the timeline of a drill (a fault-injection test) as an SVG chart. Each write of a
- * sequentially writing client is drawn as a bar, whose height shows the latency on a logarithmic
- * scale. Long periods without an acknowledged write are shaded, and events such as faults and
- * elections are labeled.
+ * Renders the timeline of a drill as an SVG chart. Each write of a sequentially writing client is
+ * drawn as a bar, whose height shows the latency on a logarithmic scale. Long periods without an
+ * acknowledged write are shaded, and events such as faults and elections are labeled.
  */
 final class TimelineChart {
   private static final int WIDTH = 960;

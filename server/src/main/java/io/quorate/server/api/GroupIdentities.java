@@ -32,8 +32,7 @@ public final class GroupIdentities {
 
   /**
    * Returns an error if the caller belongs to another cluster, or if the caller has seen a later
-   * epoch (the tenure of a primary) than this node. Returns empty if this node can serve the
-   * caller.
+   * epoch than this node. Returns empty if this node can serve the caller.
    */
   public static Optional<RequestException> rejection(GroupIdentity local, GroupIdentity caller) {
     if (!caller.getGroupId().equals(local.getGroupId())) {

@@ -63,7 +63,7 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
   private void open(GroupSpec spec) throws IOException {
     Group open = current;
     if (open != null && open.isInEpoch(spec)) {
-      // The Raft group is already open in the requested epoch (the tenure of a primary).
+      // The Raft group is already open in the requested epoch.
       return;
     }
     servers.setIdentity(spec.groupId(), spec.epoch());

@@ -219,8 +219,8 @@ public final class Node extends AbstractNode {
   }
 
   /**
-   * Opens the Raft group in the latest epoch (the tenure of a primary). If this node is taking part
-   * in an unfinished promotion, blocks until that promotion is over.
+   * Opens the Raft group in the latest epoch. If this node is taking part in an unfinished
+   * promotion, blocks until that promotion is over.
    */
   private void openGroup(RaftServerHost ratis) throws IOException, InterruptedException {
     NodeContext context =

@@ -29,8 +29,8 @@ public interface Consensus {
   }
 
   /**
-   * Returns the number of the current epoch (the tenure of a primary). Numbering starts at 1, and
-   * each promotion of a node to primary starts a new epoch.
+   * Returns the number of the current epoch. Numbering starts at 1, and each promotion of a node to
+   * primary starts a new epoch.
    */
   default long epoch() {
     return origin().epoch();

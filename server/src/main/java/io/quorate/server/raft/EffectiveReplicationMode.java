@@ -9,7 +9,7 @@ import java.util.Optional;
 
 /**
  * The replication mode that this node enforces while it is the leader. A mode stored in the
- * metadata of the current epoch (the tenure of a primary) overrides every node's configuration
+ * metadata of the current epoch overrides every node's configuration
  * (docs/design/primary-replica.md). If none is stored, the leader uses its own configured mode,
  * unless it was configured as a replica, as a witness or without a mode.
  *

@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Describes how an epoch (the tenure of a primary) started, and which earlier epochs its log
- * descends from. A cluster's first epoch has no such record.
+ * Describes how an epoch started, and which earlier epochs its log descends from. A cluster's first
+ * epoch has no such record.
  *
  * <p>This record is stored in {@code node.json}. A new field must be optional there and omitted
  * while it has its default, so that this version and the previous one can read each other's files.
@@ -184,10 +184,7 @@ public record EpochHistory(
     return ancestors;
   }
 
-  /**
-   * Returns the position of the last log entry that this epoch (the tenure of a primary) inherited
-   * from the previous one.
-   */
+  /** Returns the position of the last log entry that this epoch inherited from the previous one. */
   public TermIndex startPosition() {
     return ancestors.getLast().end();
   }
@@ -230,8 +227,8 @@ public record EpochHistory(
   }
 
   /**
-   * Returns whether the log entry at this position was written in this epoch (the tenure of a
-   * primary), or was carried over from an earlier epoch.
+   * Returns whether the log entry at this position was written in this epoch, or was carried over
+   * from an earlier epoch.
    */
   public boolean containsEntry(TermIndex position) {
     long epoch = TermHistory.epochOf(position.term());
@@ -309,8 +306,8 @@ public record EpochHistory(
   }
 
   /**
-   * Returns this epoch (the tenure of a primary) and the earlier epochs that it descends from,
-   * leaving out those that the other history also contains.
+   * Returns this epoch and the earlier epochs that it descends from, leaving out those that the
+   * other history also contains.
    */
   private Stream<Ancestor> epochsNotIn(EpochHistory other) {
     return Stream.concat(
@@ -318,10 +315,7 @@ public record EpochHistory(
         Stream.of(new Ancestor(id, initialSet.epoch(), 0, 0, initialSet.forced())));
   }
 
-  /**
-   * Returns whether the ID identifies this epoch (the tenure of a primary) or an earlier epoch that
-   * it descends from.
-   */
+  /** Returns whether the ID identifies this epoch or an earlier epoch that it descends from. */
   public boolean includes(String epochId) {
     return id.equals(epochId) || minEndSince(epochId).isPresent();
   }

@@ -107,9 +107,9 @@ public record GroupSpec(
   }
 
   /**
-   * Returns the Raft term just before the first term of this epoch (the tenure of a primary). Each
-   * epoch is assigned its own range of Raft terms. Even if two competing promotions produce the
-   * same epoch number, the chance that they get the same range is one in a million.
+   * Returns the Raft term just before the first term of this epoch. Each epoch is assigned its own
+   * range of Raft terms. Even if two competing promotions produce the same epoch number, the chance
+   * that they get the same range is one in a million.
    */
   public long termBefore() {
     return history == null
@@ -119,8 +119,8 @@ public record GroupSpec(
   }
 
   /**
-   * Returns whether the Raft term belongs to this epoch. Each epoch (the tenure of a primary) is
-   * assigned its own range of terms.
+   * Returns whether the Raft term belongs to this epoch. Each epoch is assigned its own range of
+   * terms.
    */
   public boolean hasTerm(long term) {
     return history == null

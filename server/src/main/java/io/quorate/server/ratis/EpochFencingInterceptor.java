@@ -16,15 +16,15 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
 /**
- * Rejects Raft requests from any node other than the leader of the current epoch (the tenure of a
- * primary). Ratis compares only terms, so it would follow a former primary that learned of a later
- * term and then elected itself in the next one. During a promotion this class can also block all
- * appends, including this node's own, which freezes the end of the log. Thread-safe.
+ * Rejects Raft requests from any node other than the leader of the current epoch. Ratis compares
+ * only terms, so it would follow a former primary that learned of a later term and then elected
+ * itself in the next one. During a promotion this class can also block all appends, including this
+ * node's own, which freezes the end of the log. Thread-safe.
  */
 final class EpochFencingInterceptor implements ServerInterceptor {
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
 
-  // The current epoch (the tenure of a primary). This field and the following ones are modified
+  // The current epoch. This field and the following ones are modified
   // only under the write lock.
   private volatile GroupSpec epoch;
   private volatile boolean closed;
@@ -54,9 +54,7 @@ final class EpochFencingInterceptor implements ServerInterceptor {
     change(epoch, true);
   }
 
-  /**
-   * Starts accepting Raft requests from the leader of the given epoch (the tenure of a primary).
-   */
+  /** Starts accepting Raft requests from the leader of the given epoch. */
   void open(GroupSpec next) {
     change(next, false);
   }

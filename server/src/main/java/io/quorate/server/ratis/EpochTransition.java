@@ -24,10 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Switches a running Raft group to a new epoch (the tenure of a primary) during a promotion. This
- * node first stops accepting entries from the old primary, which is called sealing, and then enters
- * the new epoch. On the new primary, this class also appends the epoch's first entry. The public
- * methods run on the thread that handles the promotion request.
+ * Switches a running Raft group to a new epoch during a promotion. This node first stops accepting
+ * entries from the old primary, which is called sealing, and then enters the new epoch. On the new
+ * primary, this class also appends the epoch's first entry. The public methods run on the thread
+ * that handles the promotion request.
  */
 public final class EpochTransition {
   private static final Logger LOG = LoggerFactory.getLogger(EpochTransition.class);

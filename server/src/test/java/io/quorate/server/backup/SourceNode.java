@@ -63,8 +63,8 @@ public final class SourceNode implements SnapshotDownloadClient, AutoCloseable {
   }
 
   /**
-   * Returns a node restored from a backup, running in the given epoch (the tenure of a primary).
-   * The restore is not recorded in the repository.
+   * Returns a node restored from a backup, running in the given epoch. The restore is not recorded
+   * in the repository.
    */
   public static SourceNode inEpoch(
       long epoch, Path directory, BackupStore backups, BackupManifest backup) throws IOException {

@@ -80,10 +80,7 @@ public final class ModelConformanceMonitor {
    */
   private record Sealed(ModelLog log, Epoch entered) {}
 
-  /**
-   * A promotion attempt and the epoch (the tenure of a primary) that starts if the attempt
-   * succeeds.
-   */
+  /** A promotion attempt and the epoch that starts if the attempt succeeds. */
   private final class Epoch {
     final int ballot = ballots.size();
     final Map<Node, Sealed> sealed = new LinkedHashMap<>();
@@ -148,8 +145,8 @@ public final class ModelConformanceMonitor {
   }
 
   /**
-   * Records that the node has entered an epoch (the tenure of a primary), whether as the new
-   * primary, as a replica or after a restart.
+   * Records that the node has entered an epoch, whether as the new primary, as a replica or after a
+   * restart.
    */
   public void onEnter(String id, GroupSpec group) {
     Node node = node(id);

@@ -492,13 +492,10 @@ final class SimulatedCluster implements AutoCloseable {
     private @Nullable PromotionCoordinator promotionCoordinator;
     private boolean up;
 
-    /**
-     * The epoch (the tenure of a primary) that this node is in, or null if its Raft group is not
-     * open.
-     */
+    /** The epoch that this node is in, or null if its Raft group is not open. */
     private @Nullable GroupSpec epoch;
 
-    /** The epoch (the tenure of a primary) in which this node last wrote to its log. */
+    /** The epoch in which this node last wrote to its log. */
     private @Nullable GroupSpec lastLoggedEpoch;
 
     private boolean closed;

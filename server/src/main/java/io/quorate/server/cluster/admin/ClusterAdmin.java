@@ -313,9 +313,8 @@ public final class ClusterAdmin implements ClusterApi {
   }
 
   /**
-   * Returns the IDs of the members whose data a scrub (a full data comparison) should compare.
-   * These are the given node and the leader, or all members if {@code node} is empty or names the
-   * leader.
+   * Returns the IDs of the members whose data a scrub should compare. These are the given node and
+   * the leader, or all members if {@code node} is empty or names the leader.
    */
   private Set<String> scrubTargets(String node) {
     if (!node.isEmpty() && !isSelf(find(node))) {

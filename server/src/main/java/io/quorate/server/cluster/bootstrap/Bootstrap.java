@@ -298,9 +298,8 @@ public final class Bootstrap {
   }
 
   /**
-   * Asks the leader of a later epoch (the tenure of a primary) to add this node as a member. This
-   * is needed if a new primary was promoted while this node was joining, so that the new member
-   * list omits this node.
+   * Asks the leader of a later epoch to add this node as a member. This is needed if a new primary
+   * was promoted while this node was joining, so that the new member list omits this node.
    *
    * @return the group, including this node
    * @throws RequestException {@code REFUSED} if the node was removed, which is also recorded in the

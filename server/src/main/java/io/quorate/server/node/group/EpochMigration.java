@@ -47,14 +47,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /*
- * The new epoch (the tenure of a primary) is recorded in node.json before the migration starts.
+ * The new epoch is recorded in node.json before the migration starts.
  * During the migration, this node may have discarded its old log entries and not yet received any
  * from the new primary. A concurrent promotion must still be able to learn from this node that the
  * new epoch exists.
  */
 /**
  * Brings a node's log and data in line with a newly promoted primary, when the node moves from one
- * epoch (the tenure of a primary) to a later one. Runs while the Raft group is closed.
+ * epoch to a later one. Runs while the Raft group is closed.
  */
 public final class EpochMigration {
   private static final Logger LOG = LoggerFactory.getLogger(EpochMigration.class);

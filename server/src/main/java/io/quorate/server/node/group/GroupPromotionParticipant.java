@@ -43,8 +43,8 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
     Optional<Group> current();
 
     /**
-     * Opens the Raft group in the given epoch (the tenure of a primary), or switches the open group
-     * to that epoch. See {@link PromotionParticipant#enter}.
+     * Opens the Raft group in the given epoch, or switches the open group to that epoch. See {@link
+     * PromotionParticipant#enter}.
      */
     void enter(GroupSpec group) throws IOException;
 

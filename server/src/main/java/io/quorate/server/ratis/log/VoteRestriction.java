@@ -19,7 +19,7 @@ import java.util.Optional;
  * that position. This preserves leader completeness (Raft dissertation, section 3.6.1). The
  * restriction is stored in the file {@code vote-floor} next to the log.
  *
- * @param epoch the epoch (the tenure of a primary) in which the damage was found
+ * @param epoch the epoch in which the damage was found
  * @param position an upper bound for the last entry that the log had
  * @param cause a description of the damage, on one line
  */

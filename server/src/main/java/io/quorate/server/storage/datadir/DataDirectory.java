@@ -72,8 +72,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   private volatile @Nullable String removalReason;
 
   /**
-   * The epoch (the tenure of a primary) recorded in the directory at startup, or null if the node
-   * had not joined a cluster.
+   * The epoch recorded in the directory at startup, or null if the node had not joined a cluster.
    */
   private final @Nullable String openedInEpoch;
 
@@ -325,8 +324,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   }
 
   /**
-   * Returns whether the node was already in the given group's epoch (the tenure of a primary)
-   * before this process started.
+   * Returns whether the node was already in the given group's epoch before this process started.
    */
   public boolean isResuming(GroupSpec group) {
     return group.epochId().equals(openedInEpoch);
