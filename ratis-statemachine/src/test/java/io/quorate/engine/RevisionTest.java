@@ -136,6 +136,22 @@ class RevisionTest extends EngineFixture {
   }
 
   @Test
+  void knowsWhichRevisionsBelongToTheLatestEpoch() {
+    long old = revisions(PUT).getFirst();
+    assertEquals(1, driver.engine.epochOfRevision(old));
+    long current = revisions(EPOCH_2, new Entry(1, WALL_MS, proposed(PUT))).getFirst();
+    driver.engine.flush();
+    driver.close();
+    driver = new Driver(directory);
+    assertEquals(0, driver.engine.epochOfRevision(old));
+    assertEquals(2, driver.engine.epochOfRevision(current));
+    // With a clock that is behind, the revisions continue without a jump.
+    long next = revisions(2 * EPOCH_2, new Entry(1, 1, proposed(PUT))).getFirst();
+    assertEquals(0, driver.engine.epochOfRevision(current));
+    assertEquals(3, driver.engine.epochOfRevision(next));
+  }
+
+  @Test
   void aWrongClockNeitherLowersNorOverflowsTheRevision() {
     var behind = new Entry(Entry.VERSION, 1, 1, proposed(PUT), false, 5_000_000);
     assertEquals(List.of(5_000_001L), revisions(EPOCH_2, behind));
