@@ -56,7 +56,7 @@ public final class DocumentTable {
     Collection options =
         create.collection().toBuilder().setCreateRevision(batch.revision()).build();
     if (options.getTextFieldsCount() > 0) {
-      options = options.toBuilder().setAnalyzer(2).build();
+      options = options.toBuilder().setAnalyzer(TextFields.ANALYZER).build();
     }
     new StoredCollection(number, options).write(batch);
     effects.defined(options);

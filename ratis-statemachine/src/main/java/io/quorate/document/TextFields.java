@@ -2,7 +2,6 @@ package io.quorate.document;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.MetadataPaths;
-import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.Value;
 import io.quorate.store.ColumnFamily;
@@ -22,35 +21,26 @@ import org.jspecify.annotations.Nullable;
  * The metadata fields of a collection that are indexed for full-text search.
  *
  * @param collection the collection number
- * @param analyzer the version of the text analyzer, starting at 1
  * @param documents the number of documents in the collection
  */
-public record TextFields(
-    long collection, String name, List<String> fields, int analyzer, long documents)
+public record TextFields(long collection, String name, List<String> fields, long documents)
     implements IndexedContent {
+  /** The version of the text analyzer that new collections record. */
+  static final int ANALYZER = 1;
+
   static TextFields of(StoredCollection collection, StateReader state) {
     return new TextFields(
         collection.number(),
         collection.options().getName(),
         List.copyOf(collection.options().getTextFieldsList()),
-        analyzerOf(collection.options()),
         collection.documents(state));
-  }
-
-  /** Returns the analyzer version of a collection, or 0 if it has no text fields. */
-  public static int analyzerOf(Collection collection) {
-    // Analyzer version 1 is stored as 0, so that collections created before the field existed keep
-    // the same bytes and digest.
-    return collection.getTextFieldsCount() == 0 ? 0 : Math.max(1, collection.getAnalyzer());
   }
 
   @Override
   public String label() {
     Hash128 fieldsHash =
         RecordHasher.hash(String.join("\0", fields).getBytes(StandardCharsets.UTF_8));
-    String label = "%d-%s-words-%s".formatted(collection, name, fieldsHash);
-    // Analyzer version 1 gets no suffix, so that existing indexes keep their directory names.
-    return analyzer == 1 ? label : label + "-v" + analyzer;
+    return "%d-%s-words-%s".formatted(collection, name, fieldsHash);
   }
 
   /**

@@ -9,12 +9,10 @@ import java.util.List;
  * @param fields the fields to search
  * @param matchAll whether every term must match; otherwise, documents that match more terms score
  *     higher
- * @param analyzer the version of the collection's text analyzer
  * @param hybrid whether the search also has a vector, in which case having no terms or too many is
  *     not an error
  */
-public record TextQuery(
-    String text, List<String> fields, boolean matchAll, int analyzer, boolean hybrid) {
+public record TextQuery(String text, List<String> fields, boolean matchAll, boolean hybrid) {
   public TextQuery {
     fields = List.copyOf(fields);
   }

@@ -95,7 +95,6 @@ final class TextSearch implements AutoCloseable {
             ? textFields
             : List.copyOf(new TreeSet<>(request.getTextFieldsList())),
         request.getMatchAllTerms(),
-        texts.analyzer(),
         hybrid);
   }
 

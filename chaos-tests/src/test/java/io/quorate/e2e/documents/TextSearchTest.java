@@ -74,7 +74,7 @@ class TextSearchTest {
   @Test
   void matchesIdentifiersAccentsAndPhrases() {
     documents.create(CollectionOptions.documents().withTextFields("body", "title"));
-    assertEquals(2, documents.describe().orElseThrow().analyzer());
+    assertEquals(1, documents.describe().orElseThrow().analyzer());
     write("map", "An object of java.util.Map has keys.");
     write("user", "Call getUserById, or don't.");
     write("cafe", "A café in Zürich; Lucene's index.");

@@ -89,7 +89,7 @@ final class DocumentCodec {
                 ? Optional.of(
                     new EmbedderConfig(embedder.getUrl(), embedder.getModel(), embedder.getField()))
                 : Optional.empty()),
-        collection.getTextFieldsCount() == 0 ? 0 : Math.max(1, collection.getAnalyzer()),
+        collection.getAnalyzer(),
         collection.getCreateRevision(),
         collection.getDocuments(),
         collection.getIndexingList().stream()

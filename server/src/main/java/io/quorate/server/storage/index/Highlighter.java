@@ -25,13 +25,13 @@ final class Highlighter {
   private static final int MAX_ANALYZED_CHARS = 50_000;
 
   private final List<String> fields;
-  private final TextAnalyzer analyzer;
   private final Set<String> wanted = new HashSet<>();
 
   Highlighter(TextQuery wanted) {
     this.fields = wanted.fields();
-    this.analyzer = TextAnalyzer.Version.of(wanted.analyzer()).documents();
-    analyzer.queryTokens(wanted.text()).forEach(token -> this.wanted.add(token.term()));
+    TextAnalyzer.DOCUMENTS
+        .queryTokens(wanted.text())
+        .forEach(token -> this.wanted.add(token.term()));
   }
 
   /**
@@ -54,7 +54,9 @@ final class Highlighter {
 
   private @Nullable Highlight excerpt(String field, String text) {
     List<Token> found =
-        analyzer.tokens(text.substring(0, Math.min(MAX_ANALYZED_CHARS, text.length()))).stream()
+        TextAnalyzer.DOCUMENTS
+            .tokens(text.substring(0, Math.min(MAX_ANALYZED_CHARS, text.length())))
+            .stream()
             .filter(token -> wanted.contains(token.term()))
             .toList();
     if (found.isEmpty()) {

@@ -17,9 +17,7 @@ import org.apache.lucene.analysis.miscellaneous.LengthFilter;
 import org.apache.lucene.analysis.tokenattributes.TypeAttribute;
 import org.apache.lucene.analysis.util.ElisionFilter;
 
-/**
- * Builds the Lucene ICU and CJK tokenizer and filters for version 2 of the {@link TextAnalyzer}.
- */
+/** Builds the Lucene ICU and CJK tokenizer and filters for the {@link TextAnalyzer}. */
 final class IcuAnalysis {
   /**
    * The set of characters whose diacritics are removed. Scripts such as kana, Thai and Devanagari

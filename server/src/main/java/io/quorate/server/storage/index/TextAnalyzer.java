@@ -11,15 +11,11 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.lucene.analysis.Analyzer;
-import org.apache.lucene.analysis.LowerCaseFilter;
 import org.apache.lucene.analysis.TokenStream;
 import org.apache.lucene.analysis.cjk.CJKBigramFilter;
 import org.apache.lucene.analysis.core.FlattenGraphFilter;
-import org.apache.lucene.analysis.en.EnglishPossessiveFilter;
-import org.apache.lucene.analysis.miscellaneous.ASCIIFoldingFilter;
 import org.apache.lucene.analysis.miscellaneous.WordDelimiterGraphFilter;
 import org.apache.lucene.analysis.miscellaneous.WordDelimiterIterator;
-import org.apache.lucene.analysis.standard.StandardTokenizer;
 import org.apache.lucene.analysis.tokenattributes.CharTermAttribute;
 import org.apache.lucene.analysis.tokenattributes.OffsetAttribute;
 import org.apache.lucene.analysis.tokenattributes.PositionIncrementAttribute;
@@ -29,53 +25,11 @@ import org.apache.lucene.analysis.tokenattributes.TypeAttribute;
  * Splits text into normalized terms. Identifiers such as {@code java.util.Map} or {@code
  * getUserById} yield their parts, the whole, or both.
  *
- * <p>The output of a version must never change, because every node must produce the same terms and
- * indexes are not rebuilt. A change needs a new {@link Version} (docs/design/documents.md).
- * Thread-safe.
+ * <p>The output must never change, because every node must produce the same terms and indexes are
+ * not rebuilt. A change needs a new analyzer version, which a collection records when it is created
+ * (docs/design/documents.md). Thread-safe.
  */
 final class TextAnalyzer extends Analyzer {
-  /**
-   * The versions of the text analysis rules. Each version provides its own analyzers for indexing
-   * and for queries.
-   */
-  enum Version {
-    /** Lucene's standard tokenizer with ASCII folding. */
-    V1,
-    /** ICU segmentation and folding, with unigrams and bigrams for Chinese, Japanese and Korean. */
-    V2;
-
-    // The warning about mutable enum fields is suppressed, because each analyzer is thread-safe
-    // and its behavior never changes.
-    @SuppressWarnings("ImmutableEnumChecker")
-    private final List<TextAnalyzer> analyzers =
-        List.of(
-            new TextAnalyzer(this, true, true),
-            new TextAnalyzer(this, true, false),
-            new TextAnalyzer(this, false, true));
-
-    static Version of(int number) {
-      return valueOf("V" + number);
-    }
-
-    /**
-     * Returns the analyzer for indexing, which emits identifiers both whole and split into parts.
-     */
-    TextAnalyzer documents() {
-      return analyzers.get(0);
-    }
-
-    /**
-     * Returns the query analyzer that splits identifiers such as {@code getUserById} into their
-     * parts. Whole identifiers are analyzed separately, which avoids Lucene token graphs.
-     */
-    TextAnalyzer parts() {
-      return analyzers.get(1);
-    }
-
-    TextAnalyzer wholeWords() {
-      return analyzers.get(2);
-    }
-  }
 
   /** A term with its position and its UTF-16 offsets in the text. */
   record Token(String term, String type, int position, int start, int end) {
@@ -99,12 +53,21 @@ final class TextAnalyzer extends Analyzer {
 
   private static final byte[] CHAR_TYPES = charTypes();
 
-  private final Version version;
+  /** The analyzer for indexing, which emits identifiers both whole and split into parts. */
+  static final TextAnalyzer DOCUMENTS = new TextAnalyzer(true, true);
+
+  /**
+   * The query analyzer that splits identifiers such as {@code getUserById} into their parts. Whole
+   * identifiers are analyzed separately, which avoids Lucene token graphs.
+   */
+  static final TextAnalyzer PARTS = new TextAnalyzer(true, false);
+
+  static final TextAnalyzer WHOLE_WORDS = new TextAnalyzer(false, true);
+
   private final boolean parts;
   private final boolean whole;
 
-  private TextAnalyzer(Version version, boolean parts, boolean whole) {
-    this.version = version;
+  private TextAnalyzer(boolean parts, boolean whole) {
     this.parts = parts;
     this.whole = whole;
   }
@@ -118,18 +81,9 @@ final class TextAnalyzer extends Analyzer {
 
   @Override
   protected TokenStreamComponents createComponents(String field) {
-    return switch (version) {
-      case V1 -> {
-        var source = new StandardTokenizer();
-        TokenStream words = splitIdentifiers(new EnglishPossessiveFilter(source));
-        yield new TokenStreamComponents(source, new ASCIIFoldingFilter(new LowerCaseFilter(words)));
-      }
-      case V2 -> {
-        var source = IcuAnalysis.tokenizer();
-        TokenStream words = splitIdentifiers(IcuAnalysis.beforeSplitting(source));
-        yield new TokenStreamComponents(source, IcuAnalysis.normalize(words));
-      }
-    };
+    var source = IcuAnalysis.tokenizer();
+    TokenStream words = splitIdentifiers(IcuAnalysis.beforeSplitting(source));
+    return new TokenStreamComponents(source, IcuAnalysis.normalize(words));
   }
 
   private TokenStream splitIdentifiers(TokenStream words) {

@@ -33,7 +33,7 @@ final class TextIndex extends CollectionIndex<List<LiveTermStatistics>> {
   private List<LiveTermStatistics> statistics = List.of();
 
   TextIndex(TextFields texts, Path directory) throws IOException {
-    super(directory, new IndexWriterConfig(TextAnalyzer.Version.of(texts.analyzer()).documents()));
+    super(directory, new IndexWriterConfig(TextAnalyzer.DOCUMENTS));
     this.texts = texts;
   }
 

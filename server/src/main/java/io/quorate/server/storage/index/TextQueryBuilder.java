@@ -52,7 +52,6 @@ final class TextQueryBuilder {
   }
 
   private final TextQuery request;
-  private final TextAnalyzer.Version analyzers;
 
   /**
    * The Lucene clauses for the words of the query. A document must match every clause if the search
@@ -68,7 +67,6 @@ final class TextQueryBuilder {
 
   private TextQueryBuilder(TextQuery request) {
     this.request = request;
-    this.analyzers = TextAnalyzer.Version.of(request.analyzer());
   }
 
   /**
@@ -116,7 +114,7 @@ final class TextQueryBuilder {
    */
   private void addUnspaced(String text) {
     Token previous = null;
-    for (Token token : analyzers.wholeWords().queryTokens(text)) {
+    for (Token token : TextAnalyzer.WHOLE_WORDS.queryTokens(text)) {
       if (words.size() + pairs.size() >= MAX_TERMS) {
         return;
       }
@@ -137,7 +135,7 @@ final class TextQueryBuilder {
    * split into parts, and one in which they are kept whole.
    */
   private List<List<Token>> forms(String text) {
-    return Stream.of(analyzers.parts(), analyzers.wholeWords())
+    return Stream.of(TextAnalyzer.PARTS, TextAnalyzer.WHOLE_WORDS)
         .map(analyzer -> analyzer.tokens(text).stream().filter(each -> !each.isBigram()).toList())
         .filter(tokens -> !tokens.isEmpty())
         .toList();

@@ -59,7 +59,7 @@ final class TextSearcher implements SearchIndex.TextSnapshot {
       Predicate<Bytes> filter,
       Runnable pause) {
     var query = TextQueryBuilder.of(request);
-    try (DirectoryReader current = indexInMemory(request.analyzer(), changed, texts, pause)) {
+    try (DirectoryReader current = indexInMemory(changed, texts, pause)) {
       var segments = new ArrayList<LiveDocsSearcher.Segment>();
       var readers = new ArrayList<IndexReader>();
       if (index != null) {
@@ -82,14 +82,11 @@ final class TextSearcher implements SearchIndex.TextSnapshot {
   }
 
   private static DirectoryReader indexInMemory(
-      int analyzer,
       SortedSet<String> changed,
       Function<String, SortedMap<String, List<String>>> texts,
       Runnable pause)
       throws IOException {
-    var config =
-        new IndexWriterConfig(TextAnalyzer.Version.of(analyzer).documents())
-            .setCommitOnClose(false);
+    var config = new IndexWriterConfig(TextAnalyzer.DOCUMENTS).setCommitOnClose(false);
     try (var writer = new IndexWriter(new ByteBuffersDirectory(), config)) {
       long characters = 0;
       for (String id : changed) {

@@ -22,19 +22,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests full-text search in a collection created before analyzer versions existed, and in a new
- * one.
- */
-class AnalyzerVersionsTest {
-  private static final String OLD = "old";
-  private static final String NEW = "new";
-  private static final List<String> BOTH = List.of(NEW);
+/** Tests full-text search in several languages and scripts. */
+class MultilingualSearchTest {
+  private static final String COLLECTION = "texts";
 
   private final Engine engine;
   private final SearchIndexes indexes;
@@ -45,9 +39,8 @@ class AnalyzerVersionsTest {
    */
   private volatile boolean indexerPaused = true;
 
-  AnalyzerVersionsTest(@TempDir Path directory) {
+  MultilingualSearchTest(@TempDir Path directory) {
     engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL);
-
     indexes =
         new SearchIndexes(
             directory,
@@ -56,7 +49,7 @@ class AnalyzerVersionsTest {
             damage -> {
               throw damage;
             });
-    create(NEW);
+    create(COLLECTION);
   }
 
   @AfterEach
@@ -69,26 +62,22 @@ class AnalyzerVersionsTest {
   void chineseAndJapaneseQueriesFindPartialMatches() {
     put("zh", "这是一个分布式数据库");
     put("ja", "パッケージを管理するツールです");
-    for (var collection : BOTH) {
-      assertEquals(List.of("zh"), ids(query(collection, "什么是分布式数据库")), collection);
-      assertEquals(List.of("ja"), ids(query(collection, "管理するツールは何ですか")), collection);
-      assertEquals(List.of(), ids(query(collection, "什么是分布式数据库").setMatchAllTerms(true)));
-      assertEquals(List.of("zh"), ids(query(collection, "数据库").setMatchAllTerms(true)));
-    }
+    assertEquals(List.of("zh"), ids(query("什么是分布式数据库")));
+    assertEquals(List.of("ja"), ids(query("管理するツールは何ですか")));
+    assertEquals(List.of(), ids(query("什么是分布式数据库").setMatchAllTerms(true)));
+    assertEquals(List.of("zh"), ids(query("数据库").setMatchAllTerms(true)));
   }
 
   @Test
   void adjacentCharactersRankAboveScatteredOnes() {
     put("a-scattered", "据说库存的数量不够");
     put("b-adjacent", "这是一个新的分布式数据库");
-    for (var collection : BOTH) {
-      assertEquals("b-adjacent", ids(query(collection, "数据库")).getFirst(), collection);
-      assertEquals(List.of("b-adjacent"), ids(query(collection, "\"数据库\"")), collection);
-    }
+    assertEquals("b-adjacent", ids(query("数据库")).getFirst());
+    assertEquals(List.of("b-adjacent"), ids(query("\"数据库\"")));
   }
 
   @Test
-  void onlyNewCollectionsFoldAndSegmentEveryScript() {
+  void foldsAndSegmentsEveryScript() {
     var queries =
         List.of(
             List.of("Mu\u0308ller", "Müller"),
@@ -109,7 +98,7 @@ class AnalyzerVersionsTest {
                         pair ->
                             () -> {
                               var text = pair.getLast();
-                              assertEquals(List.of(pair.getFirst()), ids(query(NEW, text)), text);
+                              assertEquals(List.of(pair.getFirst()), ids(query(text)), text);
                             }));
     check.run();
     indexerPaused = false;
@@ -118,45 +107,36 @@ class AnalyzerVersionsTest {
   }
 
   @Test
-  void excerptsUseTheAnalyzerOfTheCollection() {
+  void excerptsUseTheAnalyzer() {
     put("el", "Η ΟΔΟΣ είναι");
     put("zh", "这是一个分布式数据库系统");
-    assertEquals("Η [ΟΔΟΣ] είναι", excerpt(query(NEW, "οδος")));
-    assertEquals("这是一个分布式[数据库]系统", excerpt(query(NEW, "数据库")));
+    assertEquals("Η [ΟΔΟΣ] είναι", excerpt(query("οδος")));
+    assertEquals("这是一个分布式[数据库]系统", excerpt(query("数据库")));
   }
 
   @Test
   void anExcerptOfALongTextWithoutSpacesContinuesAfterTheMatch() {
     put("zh", "数据库" + "很好".repeat(200));
-    assertTrue(excerpt(query(NEW, "数据库")).contains("[数据库]很好"));
+    assertTrue(excerpt(query("数据库")).contains("[数据库]很好"));
   }
 
   @Test
   void aHybridSearchAcceptsAnyText() {
     put("a", "snail");
     put("b", "fox");
-    assertAll(
-        BOTH.stream()
-            .flatMap(
-                collection ->
-                    Stream.of(
-                        () -> assertEquals(List.of("a", "b"), hybrid(collection, "???")),
-                        () -> assertEquals("b", hybrid(collection, "fox ".repeat(257)).getFirst()),
-                        () ->
-                            assertEquals(
-                                "b", hybrid(collection, "fox ".repeat(5000)).getFirst()))));
+    assertEquals(List.of("a", "b"), hybrid("???"));
+    assertEquals("b", hybrid("fox ".repeat(257)).getFirst());
+    assertEquals("b", hybrid("fox ".repeat(5000)).getFirst());
   }
 
   @Test
   void anInchSignOrAnUnpairedQuoteDoesNotStartAPhrase() {
     put("a", "a monitor with HDMI and a stand");
-    for (var collection : BOTH) {
-      for (var text :
-          List.of("27\" monitor with stand", "\"monitor with stand", "27\" monitor or 32\" TV")) {
-        assertEquals(List.of("a"), ids(query(collection, text)), text);
-      }
-      assertEquals(List.of(), ids(query(collection, "27\" \"monitor with stand\"")));
+    for (var text :
+        List.of("27\" monitor with stand", "\"monitor with stand", "27\" monitor or 32\" TV")) {
+      assertEquals(List.of("a"), ids(query(text)), text);
     }
+    assertEquals(List.of(), ids(query("27\" \"monitor with stand\"")));
   }
 
   private static Collection options(String name) {
@@ -176,9 +156,7 @@ class AnalyzerVersionsTest {
         .setName("body")
         .getValueBuilder()
         .setText(text);
-    for (var collection : BOTH) {
-      apply(new DocumentOperation.Put(collection, List.of(document.build()), Precondition.NONE));
-    }
+    apply(new DocumentOperation.Put(COLLECTION, List.of(document.build()), Precondition.NONE));
   }
 
   private void apply(Command command) {
@@ -199,8 +177,8 @@ class AnalyzerVersionsTest {
     }
   }
 
-  private static SearchDocuments.Builder query(String collection, String text) {
-    return SearchDocuments.newBuilder().setCollection(collection).setK(10).setText(text);
+  private static SearchDocuments.Builder query(String text) {
+    return SearchDocuments.newBuilder().setCollection(COLLECTION).setK(10).setText(text);
   }
 
   private List<Hit> hits(SearchDocuments.Builder query) {
@@ -213,8 +191,8 @@ class AnalyzerVersionsTest {
     return hits(query).stream().map(hit -> hit.getDocument().getId()).toList();
   }
 
-  private List<String> hybrid(String collection, String text) {
-    return ids(query(collection, text).addVector(1).addVector(0));
+  private List<String> hybrid(String text) {
+    return ids(query(text).addVector(1).addVector(0));
   }
 
   private String excerpt(SearchDocuments.Builder query) {
