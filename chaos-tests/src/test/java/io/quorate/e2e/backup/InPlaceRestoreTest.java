@@ -362,7 +362,6 @@ class InPlaceRestoreTest {
               EpochHistory.ancestorsUpTo(end, last).orElseThrow(),
               Objects.requireNonNull(last.history()).initialSet(),
               List.of(),
-              true,
               true);
       var next = new GroupSpec(last.groupId(), last.epoch() + 1, last.peers(), history);
       directory.enterEpoch(next);

@@ -1,9 +1,6 @@
 package io.quorate.server.raft;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
-import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonSetter;
-import com.fasterxml.jackson.annotation.Nulls;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.ClusterCodec;
 import io.quorate.command.ReplicaSet;
@@ -30,35 +27,24 @@ import java.util.stream.Stream;
  * @param previousSets the in-sync sets that may have been in effect when the epoch started, oldest
  *     first
  * @param restored whether the epoch started from a backup rather than from its first primary's log
- * @param modeRecorded whether the replication mode in {@code initialSet} overrides every node's
- *     configuration; false if the epoch started before all members were known to support log entry
- *     format 7 (docs/design/primary-replica.md)
  */
 public record EpochHistory(
     String id,
     List<Ancestor> ancestors,
     ReplicaSet initialSet,
     List<ReplicaSet> previousSets,
-    boolean restored,
-    @JsonSetter(nulls = Nulls.AS_EMPTY) @JsonInclude(JsonInclude.Include.NON_DEFAULT)
-        boolean modeRecorded) {
+    boolean restored) {
   /**
    * An earlier epoch. Its log entries up to {@code (lastTerm, lastIndex)} carried over into the
    * next epoch.
    *
    * @param forced whether the epoch started with a forced promotion, in which the operator accepted
    *     data loss
-   * @param restored whether the epoch started from a backup; false if an older version recorded the
-   *     ancestor
+   * @param restored whether the epoch started from a backup
    */
   public record Ancestor(
-      String id,
-      long epoch,
-      long lastTerm,
-      long lastIndex,
-      boolean forced,
-      @JsonSetter(nulls = Nulls.AS_EMPTY) @JsonInclude(JsonInclude.Include.NON_DEFAULT)
-          boolean restored) {
+      String id, long epoch, long lastTerm, long lastIndex, boolean forced, boolean restored) {
+
     /**
      * Creates the record of an earlier epoch that started from its primary's log, not from a
      * restored backup.
@@ -84,7 +70,7 @@ public record EpochHistory(
    */
   public EpochHistory(
       String id, List<Ancestor> ancestors, ReplicaSet initialSet, List<ReplicaSet> previousSets) {
-    this(id, ancestors, initialSet, previousSets, false, false);
+    this(id, ancestors, initialSet, previousSets, false);
   }
 
   static EpochHistory of(io.quorate.proto.internal.v1.EpochHistory proto) {
@@ -103,8 +89,7 @@ public record EpochHistory(
             .toList(),
         ClusterCodec.decode(proto.getInitialSet()),
         proto.getPreviousSetList().stream().map(ClusterCodec::decode).toList(),
-        proto.getRestored(),
-        proto.getModeRecorded());
+        proto.getRestored());
   }
 
   io.quorate.proto.internal.v1.EpochHistory toProto() {
@@ -112,8 +97,7 @@ public record EpochHistory(
         io.quorate.proto.internal.v1.EpochHistory.newBuilder()
             .setId(id)
             .setInitialSet(ClusterCodec.encode(initialSet))
-            .setRestored(restored)
-            .setModeRecorded(modeRecorded);
+            .setRestored(restored);
     previousSets.forEach(set -> proto.addPreviousSet(ClusterCodec.encode(set)));
     for (Ancestor ancestor : ancestors) {
       proto

@@ -100,10 +100,10 @@ public record GroupSpec(
 
   /**
    * Returns whether the replication mode is recorded in this epoch's metadata, in which case it
-   * overrides the mode in every node's configuration.
+   * overrides the mode in every node's configuration. That is so in every epoch but the first.
    */
   public boolean recordsMode() {
-    return history != null && history.modeRecorded();
+    return history != null;
   }
 
   /**

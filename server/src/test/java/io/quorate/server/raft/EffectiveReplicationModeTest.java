@@ -19,16 +19,11 @@ class EffectiveReplicationModeTest {
   @TempDir private Path directory;
 
   @Test
-  void theConfigurationDecidesInAnEpochOfAnOlderVersion() {
-    assertEquals("sync", effectiveMode(false));
-  }
-
-  @Test
   void aRecordedModeOverridesTheConfiguration() {
-    assertEquals("async", effectiveMode(true));
+    assertEquals("async", effectiveMode());
   }
 
-  private String effectiveMode(boolean recorded) {
+  private String effectiveMode() {
     var settings =
         Map.of(
             "node.name", "a",
@@ -36,7 +31,7 @@ class EffectiveReplicationModeTest {
             "replication.mode", "sync",
             "replication.role", "primary");
     var initialSet = ReplicaSet.ofVoters("a", Set.of("a", "b", "c"), false, 2).withMode("async", 1);
-    var history = new EpochHistory("second", List.of(), initialSet, List.of(), false, recorded);
+    var history = new EpochHistory("second", List.of(), initialSet, List.of(), false);
     var epoch = GroupSpec.of(new GroupSpec("group", 2, List.of(), history).toProto());
     return EffectiveReplicationMode.elected(NodeConfig.load(null, Map.of(), settings), epoch)
         .name();

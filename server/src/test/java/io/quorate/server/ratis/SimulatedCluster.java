@@ -781,8 +781,7 @@ final class SimulatedCluster implements AutoCloseable {
                   group, end(), applied(), sets, List.of(Set.of(primary(group)))),
               serves(),
               "",
-              Set.of(),
-              io.quorate.command.Entry.VERSION));
+              Set.of()));
     }
 
     @Override

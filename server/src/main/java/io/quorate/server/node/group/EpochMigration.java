@@ -302,10 +302,8 @@ public final class EpochMigration {
     Map<String, GroupSpec.Member> members = new TreeMap<>();
     TermIndex applied;
     Set<String> witnesses;
-    int entryVersion;
     try (Engine state = Engine.open(groupDirectory.state(), StoreOptions.SMALL)) {
       applied = state.applied();
-      entryVersion = state.entryVersion();
       state.replicas().ifPresent(logged::add);
       witnesses = addMembers(group, state, members);
     }
@@ -340,8 +338,7 @@ public final class EpochMigration {
             group, end, applied, logged, voters.isEmpty() ? initialVoters(group) : voters),
         false,
         groupDirectory.isWitness(false) ? GroupPromotionParticipant.WITNESS_INELIGIBLE_REASON : "",
-        witnesses,
-        entryVersion);
+        witnesses);
   }
 
   /**

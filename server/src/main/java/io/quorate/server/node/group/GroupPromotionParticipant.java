@@ -125,8 +125,7 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
             .or(() -> core.isDiskFull() ? Optional.of("its disk is full") : Optional.empty())
             .or(() -> group.isDrained() ? Optional.of(DRAINED_REASON) : Optional.empty())
             .orElse(""),
-        core.memberCache.witnesses(),
-        core.versions.usable());
+        core.memberCache.witnesses());
   }
 
   /**
@@ -145,8 +144,7 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
             .toList(),
         local.acceptsWrites(),
         local.unfitReason(),
-        local.witnesses(),
-        local.entryVersion());
+        local.witnesses());
   }
 
   @Override

@@ -52,7 +52,7 @@ final class EpochPlanner {
             false,
             ballot.epoch(),
             known.elected());
-    return buildGroup(states, ballot, initialSet, start, true, states.notUpgraded().isEmpty());
+    return buildGroup(states, ballot, initialSet, start, true);
   }
 
   /**
@@ -62,18 +62,15 @@ final class EpochPlanner {
    * @param elected whether the members will elect their leader; if false, {@code firstPrimary} is
    *     the primary
    * @param change the replication mode of the new epoch, or null to keep the current mode
-   * @param upgraded whether all members are known to run a release that uses the mode recorded in
-   *     the epoch instead of its configured mode
    */
   static GroupSpec fromBestLog(
       MemberStates sealed,
       Ballot ballot,
       String firstPrimary,
       boolean elected,
-      @Nullable ReplicationModeChange change,
-      boolean upgraded) {
+      @Nullable ReplicationModeChange change) {
     ReplicaSet initialSet = initialInSyncSet(sealed, ballot, firstPrimary, elected, change);
-    return buildGroup(sealed, ballot, initialSet, MemberStates.end(sealed.best()), false, upgraded);
+    return buildGroup(sealed, ballot, initialSet, MemberStates.end(sealed.best()), false);
   }
 
   private static ReplicaSet initialInSyncSet(
@@ -143,8 +140,7 @@ final class EpochPlanner {
       Ballot ballot,
       ReplicaSet initialSet,
       TermIndex start,
-      boolean restored,
-      boolean modeRecorded) {
+      boolean restored) {
     GroupSpec last = GroupSpec.of(sealed.best().getGroup());
     Map<String, GroupSpec.Member> peers = new TreeMap<>();
     // Merge both member lists, because a node whose Raft group is not running may report an
@@ -162,12 +158,7 @@ final class EpochPlanner {
         ballot.epoch(),
         List.copyOf(peers.values()),
         new EpochHistory(
-            ballot.id(),
-            ancestors(start, last),
-            initialSet,
-            sealed.inDoubt(),
-            restored,
-            modeRecorded));
+            ballot.id(), ancestors(start, last), initialSet, sealed.inDoubt(), restored));
   }
 
   /**

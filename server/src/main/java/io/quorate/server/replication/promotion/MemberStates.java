@@ -313,28 +313,6 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
     return group.peer(id).map(GroupSpec.Member::name).orElse(id);
   }
 
-  /**
-   * Returns the members that may run a Quorate release older than log entry version 7. Such a
-   * release uses its configured replication mode instead of the mode recorded for the cluster. An
-   * unreachable member is included unless another member knows that all members have been upgraded.
-   */
-  Set<String> notUpgraded() {
-    boolean allKnown =
-        byId.values().stream()
-            .anyMatch(
-                reply ->
-                    reply.getUsableEntryVersion() >= 1
-                        || reply.getGroup().getHistory().getModeRecorded());
-    Set<String> members = new HashSet<>(latestInSyncSet().members());
-    group.peers().forEach(peer -> members.add(peer.id()));
-    members.removeIf(
-        id -> {
-          PromotionStepReply reply = byId.get(id);
-          return reply == null ? allKnown : reply.getUsableEntryVersion() > 0;
-        });
-    return members;
-  }
-
   Set<String> unresponsive() {
     Set<String> unresponsive = new HashSet<>(latestInSyncSet().members());
     unresponsive.removeAll(byId.keySet());

@@ -407,7 +407,6 @@ public final class PromotionAcceptor {
         .setServing(state.acceptsWrites())
         .setIneligibleReason(state.unfitReason())
         .addAllWitnesses(state.witnesses())
-        .setUsableEntryVersion(state.entryVersion())
         .getPromisedBuilder()
         .setEpoch(promised.epoch())
         .setId(promised.id());

@@ -243,10 +243,9 @@ final class PromotionExecutor {
     // attempt then enables elections.
     boolean startsWithElection =
         elected && (sealed.canStartWithElection(firstPrimary) || !loss.isNone());
-    boolean upgraded = planner.modeChange() != null || before.notUpgraded().isEmpty();
     GroupSpec next =
         EpochPlanner.fromBestLog(
-            sealed, ballot, firstPrimary, startsWithElection, planner.modeChange(), upgraded);
+            sealed, ballot, firstPrimary, startsWithElection, planner.modeChange());
     LOG.info("{} is starting epoch {}", sealed.name(firstPrimary), epoch);
     lossNote = lossNote.isEmpty() && !loss.isNone() ? before.describeLoss() : lossNote;
     loweredQuorumNote =

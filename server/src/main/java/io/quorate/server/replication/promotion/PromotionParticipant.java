@@ -28,7 +28,6 @@ public interface PromotionParticipant {
    * @param unfitReason the reason why the node should not be the primary, or an empty string if it
    *     could
    * @param witnesses the ids of the members that store no data
-   * @param entryVersion the newest entry version that all members are known to apply
    */
   record ParticipantState(
       GroupSpec group,
@@ -37,8 +36,7 @@ public interface PromotionParticipant {
       List<ReplicaSet> inDoubt,
       boolean acceptsWrites,
       String unfitReason,
-      Set<String> witnesses,
-      int entryVersion) {
+      Set<String> witnesses) {
     public ParticipantState {
       witnesses = Set.copyOf(witnesses);
       inDoubt = List.copyOf(inDoubt);

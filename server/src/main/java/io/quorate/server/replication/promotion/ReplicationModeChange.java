@@ -6,7 +6,6 @@ import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.RequestException;
 import java.util.List;
-import java.util.Set;
 import java.util.function.BiFunction;
 
 /**
@@ -35,7 +34,6 @@ record ReplicationModeChange(String mode, int syncQuorum) {
     ReplicaSet before = states.latestInSyncSetInModeOf(leader);
     ReplicationModeChange change = parse(request, before);
     checkLeader(states, before);
-    checkVersions(states);
     if (change.isRecordedIn(states) && !states.isAnySealed()) {
       return PromotionReply.newBuilder()
           .setFrom(states.name(leader))
@@ -92,15 +90,6 @@ record ReplicationModeChange(String mode, int syncQuorum) {
               ? "the mode cannot be changed without a leader; see `quorate status`"
               : "the mode cannot be changed while the primary %s is unreachable; restart it, or run `quorate failover --dry-run`"
                   .formatted(states.name(states.leader())));
-    }
-  }
-
-  private static void checkVersions(MemberStates states) {
-    Set<String> older = states.notUpgraded();
-    if (!older.isEmpty()) {
-      throw RequestException.refused(
-          "the mode cannot be changed until all members are known to support log entry version %d, because an older Quorate release would keep using its configured mode; upgrade or start %s"
-              .formatted(1, states.names(older)));
     }
   }
 

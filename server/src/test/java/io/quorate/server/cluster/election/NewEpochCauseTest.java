@@ -15,8 +15,7 @@ class NewEpochCauseTest {
 
   private static ElectionCause after(ReplicaSet next, boolean restored) {
     List<ReplicaSet> before = List.of(set("a", "async", false));
-    return ElectionCause.newEpoch(
-        2, new EpochHistory("id", List.of(), next, before, restored, true));
+    return ElectionCause.newEpoch(2, new EpochHistory("id", List.of(), next, before, restored));
   }
 
   @Test

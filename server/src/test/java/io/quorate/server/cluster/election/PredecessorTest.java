@@ -35,7 +35,7 @@ class PredecessorTest {
   private static EpochHistory epoch(
       ReplicaSet initialSet, ReplicaSet before, long lastTerm, boolean restored) {
     var ancestor = new EpochHistory.Ancestor("old", before.epoch(), lastTerm, 9, false);
-    return new EpochHistory("new", List.of(ancestor), initialSet, List.of(before), restored, true);
+    return new EpochHistory("new", List.of(ancestor), initialSet, List.of(before), restored);
   }
 
   private static EpochHistory forcedAfter(ReplicaSet before, long lastTerm) {

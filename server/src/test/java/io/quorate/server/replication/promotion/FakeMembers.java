@@ -112,12 +112,6 @@ final class FakeMembers implements AutoCloseable {
     /** The simulated latency of the member's next response. */
     volatile Duration latency = Duration.ZERO;
 
-    /**
-     * The log entry format version that, as far as this member knows, all members support. 0
-     * simulates a node that runs an older Quorate release.
-     */
-    volatile int entryVersion = Entry.VERSION;
-
     volatile Runnable onSeal = () -> {};
     volatile TermIndex end = new TermIndex(1, 10);
     volatile GroupSpec group;
@@ -180,8 +174,7 @@ final class FakeMembers implements AutoCloseable {
     @Override
     public Optional<ParticipantState> participantState() {
       return Optional.of(
-          new ParticipantState(
-              group, end, end, List.of(replicas), acceptsWrites(), "", Set.of(), entryVersion));
+          new ParticipantState(group, end, end, List.of(replicas), acceptsWrites(), "", Set.of()));
     }
 
     @Override

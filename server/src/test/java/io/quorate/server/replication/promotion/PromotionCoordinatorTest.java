@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Timeout.ThreadMode.SEPARATE_THREAD;
 
-import io.quorate.command.Entry;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.PromotionStepRequest;
 import io.quorate.proto.v1.Error;
@@ -97,43 +96,9 @@ class PromotionCoordinatorTest {
   }
 
   @Test
-  void rejectsAModeChangeWhileAMemberRunsAnOlderVersion() {
-    try (var members = new FakeMembers(directory, 3, "async")) {
-      members.get(1).entryVersion = 1;
-      members.get(2).entryVersion = 1;
-      members.get(3).entryVersion = 0;
-      assertFails(ErrorCode.REFUSED, "upgrade or start n3", () -> setSync(members));
-      assertFalse(members.isAnySealed());
-
-      members.get(3).entryVersion = 1;
-      assertEquals(2, setSync(members).getEpoch());
-      assertTrue(isModeRecorded(members));
-    }
-  }
-
-  @Test
-  void aModeChangeNeedsToKnowTheVersionOfAnUnreachableMember() {
-    try (var members = new FakeMembers(directory, 3, "semi-sync")) {
-      members.get(1).entryVersion = 6;
-      members.get(2).entryVersion = 6;
-      members.get(3).up = false;
-      assertFails(ErrorCode.REFUSED, "upgrade or start n3", () -> setSync(members));
-
-      members.get(1).entryVersion = Entry.VERSION;
-      assertEquals(2, setSync(members).getEpoch());
-    }
-  }
-
-  @Test
-  void anEpochThatBeganDuringAnUpgradeRecordsNoModeUntilTheModeIsSet() {
+  void settingTheConfiguredModeRecordsItOnce() {
     try (var members = new FakeMembers(directory, 3, "sync")) {
-      members.get(3).entryVersion = 0;
-      members.get(1).promote("n2", false);
-      assertFalse(isModeRecorded(members));
-
-      members.get(3).entryVersion = Entry.VERSION;
-      assertEquals(3, setSync(members).getEpoch());
-      assertTrue(isModeRecorded(members));
+      assertEquals(2, setSync(members).getEpoch());
       assertContains("already sync", setSync(members).getMessage());
     }
   }
@@ -143,10 +108,6 @@ class PromotionCoordinatorTest {
         .get(1)
         .coordinator
         .promote(PromotionRequest.newBuilder().setMode("sync").build());
-  }
-
-  private static boolean isModeRecorded(FakeMembers members) {
-    return members.get(1).group.toProto().getHistory().getModeRecorded();
   }
 
   private static void assertAbandonedAsUnresponsive(FakeMembers members) {

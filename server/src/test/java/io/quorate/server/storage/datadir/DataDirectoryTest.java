@@ -1,13 +1,11 @@
 package io.quorate.server.storage.datadir;
 
-import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.command.ReplicaSet;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.raft.Ballot;
@@ -328,36 +326,6 @@ class DataDirectoryTest {
     open().close();
     assertFalse(Files.exists(before));
     assertTrue(Files.exists(temp.resolve("data").resolve("old-" + retiredId)));
-  }
-
-  @Test
-  void readsAnEpochHistoryWrittenByAnOlderVersion() throws IOException {
-    String id = createInGroup();
-    String epochHistoryJson =
-        """
-        "history": {
-          "id": "second",
-          "ancestors": [{"id": "first", "epoch": 1, "last_term": 1, "last_index": 7, "forced": false}],
-          "initial_set": {"primary": "%s", "members": ["%s"], "write_quorum": 1, "mode": "async",
-            "sync_quorum": 1, "forced": false, "epoch": 2, "elected": true},
-          "previous_sets": [],
-          "restored": false
-        },
-        """
-            .formatted(id, id);
-    String json =
-        Files.readString(temp.resolve("data/node.json"))
-            .replace("\"peers\"", epochHistoryJson + "\"peers\"");
-
-    NodeIdentityRecord record =
-        NodeIdentityRecord.parse(json.getBytes(StandardCharsets.UTF_8), "node.json");
-
-    EpochHistory read = requireNonNull(requireNonNull(record.group()).history());
-    assertFalse(read.modeRecorded());
-    assertFalse(read.ancestors().getFirst().restored());
-    // An older Quorate release rejects unknown fields, so rewriting node.json must not add any.
-    var mapper = new ObjectMapper();
-    assertEquals(mapper.readTree(json), mapper.readTree(record.toJson()));
   }
 
   @Test

@@ -31,7 +31,7 @@ class NodeRecordFormatTest {
                            "sync_quorum": 1, "forced": true, "epoch": 3, "elected": true},
               "previous_sets": [{"primary": "id-0", "members": ["id-0"], "write_quorum": 1, "mode": "consensus",
                           "sync_quorum": 1, "forced": false, "epoch": 2, "elected": true}],
-              "restored": true, "mode_recorded": true
+              "restored": true
             }
           },
           "previous_group": {"group_id": "group", "epoch": 1, "peers": []},
