@@ -86,7 +86,7 @@ final class CommandApplier {
     changes = ChangeLog.open(state);
     sessions = new SessionTable(changes::session, resource -> denied = resource);
     digest = Digest.load(state);
-    headerIndex = HeaderIndex.open(state, digest.root());
+    headerIndex = HeaderIndex.open(state);
     auth = new AuthTable(state);
     revisions = new RevisionCounter(state);
     expiries = new KeyExpiryIndex(state);
@@ -194,7 +194,7 @@ final class CommandApplier {
         digest.mark(batch);
       }
       headers.update(batch);
-      headerIndex.update(batch, digest.root());
+      headerIndex.update(batch);
       return results;
     }
 

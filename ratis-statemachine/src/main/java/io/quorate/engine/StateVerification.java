@@ -63,11 +63,8 @@ public record StateVerification(
                 .formatted(directory, scrub.differingBuckets().size(), scrub.damagedKeys().size()));
       }
       Hash128 root = Digest.load(store).root();
-      if (HeaderIndex.isCurrent(store, root)) {
-        // Use another reader, so that the keys are not counted twice.
-        HeaderIndex.verify(
-            new CountingReader(store, _ -> {}, meter)::scan, Bytes.EMPTY, Bytes.EMPTY);
-      }
+      // Use another reader, so that the keys are not counted twice.
+      HeaderIndex.verify(new CountingReader(store, _ -> {}, meter)::scan, Bytes.EMPTY, Bytes.EMPTY);
       AppliedPosition position =
           AppliedPosition.read(store.get(ColumnFamily.META, Keyspace.APPLIED_KEY));
       return new StateVerification(

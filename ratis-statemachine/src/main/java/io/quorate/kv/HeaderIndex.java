@@ -4,7 +4,6 @@ import io.quorate.command.Bytes;
 import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.CorruptStateException;
-import io.quorate.store.Hash128;
 import io.quorate.store.Keyspace;
 import io.quorate.store.RocksStore;
 import io.quorate.store.StateReader;
@@ -16,11 +15,6 @@ import org.jspecify.annotations.Nullable;
  * The index is partial, and has one invariant: if it has an entry for a key, that entry matches the
  * key's record. A key without an entry is looked up in the records. The index therefore never has
  * to be built. It starts empty, and gains an entry whenever a key is written.
- *
- * A release that does not know the index changes records without updating it. To detect this, every
- * batch also stores the root of the state digest. If the stored root is not the current one when
- * the state is opened, the index is cleared. Unlike a log position, the root identifies the records
- * themselves, so it remains meaningful after a restore or a rollback.
  */
 
 /**
@@ -41,35 +35,20 @@ public final class HeaderIndex {
   private final RocksStore store;
   private boolean enabled;
 
+  /** Whether the store records that the index is enabled. */
+  private boolean recorded;
+
   private HeaderIndex(RocksStore store, boolean enabled) {
     this.store = store;
     this.enabled = enabled;
+    this.recorded = enabled;
   }
 
-  /**
-   * Opens the index of a store, and clears it if the records have changed without it.
-   *
-   * @param digestRoot the current root of the store's digest
-   */
-  public static HeaderIndex open(RocksStore store, Hash128 digestRoot) {
-    Hash128 indexedRoot = indexedRoot(store);
-    if (indexedRoot != null && !indexedRoot.equals(digestRoot)) {
-      store.clear(ColumnFamily.HEADER);
-    }
-    return new HeaderIndex(store, indexedRoot != null);
+  public static HeaderIndex open(RocksStore store) {
+    return new HeaderIndex(store, store.get(ColumnFamily.META, Keyspace.HEADER_INDEX_KEY) != null);
   }
 
-  /** Returns whether a state with the given digest root has an index that {@link #open} keeps. */
-  public static boolean isCurrent(StateReader state, Hash128 digestRoot) {
-    return digestRoot.equals(indexedRoot(state));
-  }
-
-  private static @Nullable Hash128 indexedRoot(StateReader state) {
-    Bytes stored = state.get(ColumnFamily.META, Keyspace.HEADER_INDEX_KEY);
-    return stored == null ? null : Hash128.read(stored.array(), 0);
-  }
-
-  /** Starts to index the keys that are written. The index stays enabled after a restart. */
+  /** Starts to index the keys that are written, and keeps doing so after a restart. */
   public void enable() {
     enabled = true;
   }
@@ -86,13 +65,14 @@ public final class HeaderIndex {
   /**
    * Adds the index changes for the batch's keys to the batch. Must be called after the entry's last
    * command.
-   *
-   * @param digestRoot the root of the digest after the entry
    */
-  public void update(Batch batch, Hash128 digestRoot) {
+  public void update(Batch batch) {
     if (enabled) {
       batch.forEachWrite(ColumnFamily.KV, (key, record) -> update(batch, key, record));
-      batch.put(ColumnFamily.META, Keyspace.HEADER_INDEX_KEY, Bytes.wrap(digestRoot.bytes()));
+      if (!recorded) {
+        batch.put(ColumnFamily.META, Keyspace.HEADER_INDEX_KEY, Bytes.EMPTY);
+        recorded = true;
+      }
     }
   }
 

@@ -17,10 +17,7 @@ public enum ColumnFamily {
   DOCUMENT(8, "document", true),
   VECTOR(9, "vector", true),
 
-  /**
-   * The header index. It uses RocksDB's default column family, which older releases open but
-   * ignore. They could not open a database that has an additional column family.
-   */
+  /** The header index. It uses the default column family, which RocksDB always creates. */
   HEADER(10, "default", false);
 
   /**

@@ -42,7 +42,7 @@ import java.nio.charset.StandardCharsets;
  *          'c'                            → change log: first:8 next:8 bytes:8, open segment: first:8 bytes:8 firstTime:8 lastTime:8; see ChangeLog
  *          'g' first counter:8            → closed segment of the change log: count:8 bytes:8 lastTime:8 ChangePosition
  *          'o'                            → timeline of the backup that the cluster was restored from, as JSON
- *          'h'                            → digest root:16 of the state that the header index matches; absent if there is no index
+ *          'h'                            → (empty)          present once the header index is enabled
  *          'm' index:8                    → digest root:16
  * document 'c' name                       → collection:8 Collection (document.proto)
  *          'g' collection:8               → deletion cursor of a dropped collection that still has records

@@ -1,7 +1,6 @@
 package io.quorate.store;
 
 import io.quorate.command.Bytes;
-import io.quorate.command.Limits;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -479,22 +478,6 @@ public final class RocksStore implements StateReader, AutoCloseable {
    */
   public void compact(ColumnFamily columnFamily, LongSupplier spareBytes) {
     new SpaceReclaimer(this, columnFamily, spareBytes).run();
-  }
-
-  /**
-   * Deletes all records of a column family, in constant time. The deletion becomes durable no later
-   * than the next batch, and compactions reclaim the space.
-   */
-  public void clear(ColumnFamily columnFamily) {
-    use(
-        "clearing a column family",
-        database -> {
-          drainWriteBuffer(database);
-          byte[] end = new byte[Limits.KEY_BYTES + 1];
-          Arrays.fill(end, (byte) 0xff);
-          database.deleteRange(family(columnFamily), withoutWal, new byte[0], end);
-          return null;
-        });
   }
 
   /**

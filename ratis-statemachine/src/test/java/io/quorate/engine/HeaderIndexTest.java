@@ -2,7 +2,6 @@ package io.quorate.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,20 +9,17 @@ import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Entry;
 import io.quorate.command.KvOperation;
-import io.quorate.command.Limits;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Result;
 import io.quorate.store.Batch;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.CorruptStateException;
-import io.quorate.store.Keyspace;
 import io.quorate.store.RecordHasher;
 import io.quorate.store.RocksStore;
 import io.quorate.store.StateDirectory;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -116,44 +112,6 @@ class HeaderIndexTest {
   }
 
   @Test
-  void isClearedAfterAnOlderReleaseHasChangedTheRecords() {
-    var stale = new TreeMap<Bytes, Bytes>();
-    run(
-        driver -> {
-          driver.engine.enableHeaderIndex();
-          driver.put("changed", LARGE);
-          driver.put("deleted", LARGE);
-          stale.putAll(entries(driver));
-        });
-    Bytes staleRoot = read(ColumnFamily.META, Keyspace.HEADER_INDEX_KEY);
-    run(
-        driver -> {
-          driver.put("changed", LARGE);
-          driver.run(new KvOperation.Delete(Bytes.utf8("deleted")));
-        });
-    // An older release would have left the index and its root as they were.
-    edit(
-        batch -> {
-          stale.forEach((key, entry) -> batch.put(ColumnFamily.HEADER, key, entry));
-          batch.put(ColumnFamily.META, Keyspace.HEADER_INDEX_KEY, staleRoot);
-        });
-    assertEquals(1, verifyAsBackup().keys());
-
-    // Crash before the cleared index is flushed.
-    try (var driver = new Driver(directory.resolve("state"))) {
-      driver.put("other", LARGE);
-    }
-    run(driver -> driver.put("other", LARGE));
-    run(
-        driver -> {
-          assertEquals(Set.of(Bytes.utf8("other")), entries(driver).keySet());
-          assertEquals(3, put(driver, "changed"));
-          assertEquals(1, put(driver, "deleted"));
-          assertClean(driver);
-        });
-  }
-
-  @Test
   void survivesAFullSyncAndARestoreIntoANewCluster() {
     try (var source = new Driver(directory.resolve("source"))) {
       source.engine.enableHeaderIndex();
@@ -219,17 +177,6 @@ class HeaderIndexTest {
       edit(batch -> batch.delete(ColumnFamily.HEADER, key));
     }
     run(HeaderIndexTest::assertClean);
-  }
-
-  @Test
-  void clearingCoversTheHighestKey() {
-    byte[] highest = new byte[Limits.KEY_BYTES];
-    Arrays.fill(highest, (byte) 0xff);
-    edit(batch -> batch.put(ColumnFamily.HEADER, Bytes.wrap(highest), Bytes.EMPTY));
-    try (RocksStore store = openStore()) {
-      store.clear(ColumnFamily.HEADER);
-      assertNull(store.get(ColumnFamily.HEADER, Bytes.wrap(highest)));
-    }
   }
 
   /** Opens the engine, with an empty header cache, and flushes and closes it after the steps. */

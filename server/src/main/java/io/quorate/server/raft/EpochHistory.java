@@ -44,7 +44,6 @@ public record EpochHistory(
    */
   public record Ancestor(
       String id, long epoch, long lastTerm, long lastIndex, boolean forced, boolean restored) {
-
     /**
      * Creates the record of an earlier epoch that started from its primary's log, not from a
      * restored backup.
