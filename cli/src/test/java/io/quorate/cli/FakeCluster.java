@@ -108,11 +108,7 @@ public final class FakeCluster implements AutoCloseable {
 
   Topology topology(String self) {
     var topology =
-        Topology.newBuilder()
-            .setSupportsRevisions(true)
-            .setTerm(3)
-            .setLeader(address(0))
-            .setSelf(self.replace("n", "id-"));
+        Topology.newBuilder().setTerm(3).setLeader(address(0)).setSelf(self.replace("n", "id-"));
     for (var i = 0; i < servers.size(); i++) {
       topology.addNodes(
           TopologyNode.newBuilder()

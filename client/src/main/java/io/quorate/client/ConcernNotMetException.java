@@ -65,7 +65,7 @@ public final class ConcernNotMetException extends QuorateException {
 
   /**
    * {@return the result of the write} For a transaction, the result includes the branch that ran.
-   * The optional is empty if the leader runs Quorate 0.1, which does not report the result.
+   * The optional is empty if the result was too large to be sent with the error.
    */
   public Optional<OpResult> result() {
     return result;

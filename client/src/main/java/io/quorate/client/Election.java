@@ -18,8 +18,7 @@ import java.util.OptionalLong;
  *     or {@code "promotion"}; other values are possible, because the caller of a leadership
  *     transfer can supply a custom trigger
  * @param cause a human-readable description of the cause
- * @param kind the category of the cause, derived from measurements; empty if an older Quorate
- *     version recorded the change
+ * @param kind the category of the cause, derived from measurements; empty if none was recorded
  * @param reported whether the previous leader has reported what it observed during the change, such
  *     as the number of writes with an unknown outcome
  * @param votes the number of voters known to have voted for the new leader, including itself; empty

@@ -15,7 +15,7 @@ import java.util.List;
  * @param operationId the permanent ID of the write
  * @param node the name of the leader that ordered the write
  * @param revision the revision of the write, which all of its changes share. It is 0 if the write
- *     changed nothing, if it is tentative, or if some members still run a release without revisions
+ *     changed nothing, or if it is tentative
  */
 public record WriteInfo(
     ConsistencyToken token,

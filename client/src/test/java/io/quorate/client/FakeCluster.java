@@ -51,7 +51,6 @@ import org.jspecify.annotations.Nullable;
  * #script}.
  */
 final class FakeCluster implements AutoCloseable {
-  volatile boolean supportsRevisions = true;
 
   enum ResponseMode {
     REPLY,
@@ -252,7 +251,6 @@ final class FakeCluster implements AutoCloseable {
     var currentLeader = leader;
     var topology =
         Topology.newBuilder()
-            .setSupportsRevisions(supportsRevisions)
             .setTerm(term)
             .setLeader(currentLeader == null ? "" : currentLeader.advertised());
     for (var node : nodes) {

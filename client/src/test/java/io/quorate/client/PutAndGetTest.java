@@ -128,20 +128,4 @@ class PutAndGetTest {
     assertEquals("fake", client.admin().status().cluster());
     assertEquals("n2", client.admin().localStatus(cluster.node(2).address()).name());
   }
-
-  @Test
-  void doesNotSendFieldsThatAnOldNodeWouldIgnore() {
-    try (var old = new FakeCluster(1)) {
-      old.supportsRevisions = false;
-      try (var oldClient = old.client().build()) {
-        var put = PutOptions.defaults();
-        for (var options : List.of(put.ifRevision(7), put.withTtl(Duration.ofSeconds(1)))) {
-          var failure =
-              assertThrows(UnavailableException.class, () -> oldClient.kv().put("a", "1", options));
-          assertEquals(Outcome.NOT_APPLIED, failure.outcome());
-        }
-        assertEquals(1, oldClient.kv().put("a", "1").version());
-      }
-    }
-  }
 }

@@ -11,8 +11,7 @@ import java.util.function.ToLongFunction;
 
 /**
  * Computes the cluster's health and replication summary from the status of its members. The server
- * computes these figures, and the HTTP API, the Java client and the command line display them. A
- * client computes them itself only if an older server omits them.
+ * computes these figures, and the HTTP API, the Java client and the command line display them.
  */
 public final class ClusterStatusSummarizer {
   private ClusterStatusSummarizer() {}

@@ -50,15 +50,6 @@ final class CallDispatcher implements Connection.Events {
           .setMessage("the node's response does not match the request type")
           .build();
 
-  private static final Error NODE_TOO_OLD =
-      Error.newBuilder()
-          .setCode(ErrorCode.UNAVAILABLE)
-          .setOutcome(Outcome.NOT_APPLIED)
-          .setMessage(
-              "the node runs a version of Quorate without revisions and times to live; upgrade all"
-                  + " members")
-          .build();
-
   private final ClientEventLoop loop;
   private final EndpointManager members;
   private final CallRouter router;
@@ -223,10 +214,6 @@ final class CallDispatcher implements Connection.Events {
       }
       return;
     }
-    if (connection.wouldIgnoreFields(call.request)) {
-      fail(call, CallFailure.rejected(call, NODE_TOO_OLD, false));
-      return;
-    }
     if (lostWrites.holdIfUnverified(call)
         || (call.request instanceof Request.Write write
             && write.inSession()
@@ -353,9 +340,8 @@ final class CallDispatcher implements Connection.Events {
     call.failedNodes.add(node);
     var other = router.pick(call);
     var connection = other == null || other == node ? null : other.connection;
-    if (connection != null
-        && !connection.wouldIgnoreFields(call.request)
-        && (unresponsive || retries.mayHedge(now))) {
+    if (connection != null && (unresponsive || retries.mayHedge(now))) {
+
       send(call, connection, now);
     }
   }

@@ -28,8 +28,8 @@ final class ClusterIdentityInterceptor implements ClientInterceptor {
 
   /**
    * Checks a node's response headers. Returns an error if the node belongs to another cluster or an
-   * older epoch. Returns null if the node matches, or runs a version too old to send its identity.
-   * Must be called on the event loop.
+   * older epoch. Returns null if the node matches, or has sent no identity. Must be called on the
+   * event loop.
    */
   @Nullable Error rejection(Metadata headers) {
     var found = parse(headers.get(HEADER));

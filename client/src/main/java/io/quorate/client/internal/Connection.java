@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
 
 /*
  * Requests are queued and written as one frame whenever the stream is writable. A frame holds a
@@ -97,7 +96,6 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
   private boolean hasQueuedRead;
 
   private long epoch;
-  private boolean supportsRevisions;
   private long lastFrame = System.nanoTime();
   private long lastReceivedNanos;
   private long handedOutNanos = System.nanoTime() - HAND_OUT_NANOS;
@@ -129,25 +127,6 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
 
   Endpoint node() {
     return node;
-  }
-
-  /** Returns whether the node runs a release that would ignore a field of the request. */
-  boolean wouldIgnoreFields(Request request) {
-    if (supportsRevisions || !(request instanceof Request.Write write)) {
-      return false;
-    }
-    var operation = write.operation();
-    var transaction = operation.getTransaction();
-    return operation.getPut().hasTtlMs()
-        || Stream.of(
-                operation.getPut().getPrecondition(),
-                operation.getDelete().getPrecondition(),
-                operation.getPutDocuments().getPrecondition(),
-                operation.getDeleteDocuments().getPrecondition())
-            .anyMatch(precondition -> precondition.getRevision() != 0)
-        || Stream.concat(
-                transaction.getThenList().stream(), transaction.getOtherwiseList().stream())
-            .anyMatch(step -> step.getPut().hasTtlMs());
   }
 
   /** Returns the cluster epoch that the node last reported. */
@@ -322,7 +301,6 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
     }
     if (frame.hasTopology()) {
       epoch = Math.max(epoch, frame.getTopology().getEpoch());
-      supportsRevisions = frame.getTopology().getSupportsRevisions();
       identity.advanceEpoch(epoch);
       events.onTopology(this, frame.getTopology());
     }

@@ -55,8 +55,7 @@ final class ProtoEncoder {
    */
   static @Nullable Concern concern(WriteConcern concern) {
     if (concern.equals(WriteConcern.DEFAULT)) {
-      // Omit the write concern so that the server applies its default. Older Quorate servers
-      // default to a majority.
+      // Omit the write concern so that the server applies its default.
       return null;
     }
     var kind =

@@ -68,24 +68,15 @@ record StatusCollector(UnaryRpcClient unary, Duration timeout) {
   }
 
   private Optional<ClusterStatus> query(String address, Duration limit) {
-    ClusterStatus view;
     try {
       var method = ClusterGrpc.getStatusMethod();
-      view =
+      return Optional.of(
           unary.callNode(
-              address, method, UnaryRpcClient.statusRequest(limit), CONNECT_TIMEOUT, limit, true);
+              address, method, UnaryRpcClient.statusRequest(limit), CONNECT_TIMEOUT, limit, true));
     } catch (QuorateException e) {
       // Skip this node. The other nodes report whether it is reachable.
       return Optional.empty();
     }
-    if (!view.getReportedBy().isEmpty()) return Optional.of(view);
-    // Older Quorate servers do not say which node sent the status, so look the node up by address.
-    var name =
-        view.getNodesList().stream()
-            .filter(node -> node.getAddress().equals(address))
-            .map(NodeStatus::getId)
-            .findFirst();
-    return Optional.of(view.toBuilder().setReportedBy(name.orElse("")).build());
   }
 
   /**

@@ -19,7 +19,6 @@ import io.quorate.proto.v1.BackupStatus;
 import io.quorate.proto.v1.ReplicationModeStatus;
 import io.quorate.proto.v1.SecurityStatus;
 import io.quorate.proto.v1.UnreplicatedWrites;
-import io.quorate.status.ClusterStatusSummarizer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -33,11 +32,7 @@ import java.util.stream.Stream;
 public final class StatusDecoder {
   private StatusDecoder() {}
 
-  static ClusterStatus cluster(io.quorate.proto.v1.ClusterStatus reply) {
-    // During a rolling upgrade, the reply can come from an older server that omits the status
-    // summary. In that case, compute the summary on the client.
-    var status =
-        reply.hasSummary() ? reply : ClusterStatusSummarizer.addTo(reply.toBuilder()).build();
+  static ClusterStatus cluster(io.quorate.proto.v1.ClusterStatus status) {
     var nodes = status.getNodesList().stream().map(StatusDecoder::node).toList();
     return new ClusterStatus(
         status.getCluster(),

@@ -1,7 +1,6 @@
 package io.quorate.client.internal;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.NodeStatus;
 import io.quorate.client.ReplicaState;
@@ -39,20 +38,6 @@ class StatusDecoderTest {
     assertEquals(Optional.of(Duration.ofMillis(1500)), replication.maxLag());
     assertEquals(OptionalLong.of(1000), replication.stats().logSize());
     assertEquals(OptionalLong.empty(), replication.stats().operationsPending());
-  }
-
-  @Test
-  void derivesTheFiguresThatAnOlderServerOmits() {
-    var status = ClusterStatus.newBuilder().setLeader("n1").setWritable(true);
-    for (var name : List.of("n1", "n2")) {
-      status.addNodesBuilder().setId(name).setNodeId(name).setReachable(true).setState("running");
-    }
-
-    var cluster = StatusDecoder.cluster(status.build());
-
-    assertTrue(cluster.health().healthy());
-    assertEquals(Optional.of("n1"), cluster.replication().primary().map(NodeStatus::name));
-    assertEquals(1, cluster.replication().replicas().size());
   }
 
   @Test

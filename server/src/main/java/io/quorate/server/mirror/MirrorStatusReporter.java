@@ -19,6 +19,7 @@ import io.quorate.server.http.NodeHealth;
 import io.quorate.server.node.Version;
 import io.quorate.server.request.read.ConfirmedReadIndex;
 import io.quorate.server.shipping.MirrorTracker;
+import io.quorate.status.ClusterStatusSummarizer;
 import io.quorate.status.MirrorReports;
 import io.quorate.status.NodeRole;
 import io.quorate.status.NodeState;
@@ -203,14 +204,15 @@ final class MirrorStatusReporter implements NodeHealth, TopologySource {
   /** Returns what this mirror knows about its cluster while it cannot reach a member. */
   ClusterStatus.Builder ownView(String reason) {
     TermIndex applied = state.applied();
-    return ClusterStatus.newBuilder()
-        .setCluster(config.cluster())
-        .setGroupId(state.groupId())
-        .setEpoch(TermHistory.epochOf(applied.term()))
-        .setTerm(applied.term())
-        .setCommitIndex(Math.max(0, applied.index()))
-        .setReportedBy(config.nodeName())
-        .setReason(reason);
+    return ClusterStatusSummarizer.addTo(
+        ClusterStatus.newBuilder()
+            .setCluster(config.cluster())
+            .setGroupId(state.groupId())
+            .setEpoch(TermHistory.epochOf(applied.term()))
+            .setTerm(applied.term())
+            .setCommitIndex(Math.max(0, applied.index()))
+            .setReportedBy(config.nodeName())
+            .setReason(reason));
   }
 
   /** Adds this mirror and its descendants to a status, unless they are listed as reachable. */
@@ -232,7 +234,6 @@ final class MirrorStatusReporter implements NodeHealth, TopologySource {
     descendants.topology().forEach(it -> mirrors.put(it.getId(), it));
     mirrors.put(nodeId, MirrorReports.toTopologyNode(mirror()));
     return upstream.toBuilder()
-        .setSupportsRevisions(true)
         .setSelf(nodeId)
         .setEpoch(TermHistory.epochOf(state.applied().term()))
         .clearMirrors()

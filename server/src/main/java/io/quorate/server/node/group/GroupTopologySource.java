@@ -52,7 +52,6 @@ final class GroupTopologySource implements TopologySource {
     Membership membership = replicator.membership();
     Topology.Builder topology =
         Topology.newBuilder()
-            .setSupportsRevisions(true)
             .setEpoch(replicator.epoch())
             .setTerm(leadership.term())
             .setSelf(replicator.self());
