@@ -66,10 +66,7 @@ export function useElections(status) {
 export function categoryOf({ trigger, kind }) {
   if (["bootstrap", "restart"].includes(trigger)) return CATEGORIES.startup;
   if (["promotion", "restore"].includes(trigger)) return CATEGORIES.manual;
-  // Records of older releases have no kind.
-  const requested = kind
-    ? kind === "requested" && !["data_mismatch", "disk_full"].includes(trigger)
-    : ["transfer", "step_down", "drain", "stop", "remove", "demote"].includes(trigger);
+  const requested = kind === "requested" && !["data_mismatch", "disk_full"].includes(trigger);
   return requested ? CATEGORIES.planned : CATEGORIES.unplanned;
 }
 

@@ -23,9 +23,9 @@ import java.util.stream.IntStream;
  * writable, 1 more voter may fail
  *
  * NODE   ROLE      STATE    ADDRESS         TERM  APPLIED  LAG        DATA     VERSION
- * n1     leader    running  127.0.0.1:7400  3     1042     -          1.5 MiB  0.1.0
- * ├─ n2  follower  running  127.0.0.1:7410  3     1042     0          1.5 MiB  0.1.0
- * └─ n4  learner   syncing  127.0.0.1:7430  3     900      142, 38ms  1.2 MiB  0.1.0
+ * n1     leader    running  127.0.0.1:7400  3     1042     -          1.5 MiB  1.0.0
+ * ├─ n2  follower  running  127.0.0.1:7410  3     1042     0          1.5 MiB  1.0.0
+ * └─ n4  learner   syncing  127.0.0.1:7430  3     900      142, 38ms  1.2 MiB  1.0.0
  * </pre>
  */
 public final class StatusTable {

@@ -341,7 +341,6 @@ final class CallDispatcher implements Connection.Events {
     var other = router.pick(call);
     var connection = other == null || other == node ? null : other.connection;
     if (connection != null && (unresponsive || retries.mayHedge(now))) {
-
       send(call, connection, now);
     }
   }

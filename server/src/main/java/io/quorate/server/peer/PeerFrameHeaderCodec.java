@@ -25,11 +25,10 @@ public record PeerFrameHeaderCodec(ByteString groupId) {
 
   /**
    * Returns an error if a message comes from another Raft group or uses a newer protocol version,
-   * and empty otherwise. Messages without a group ID are accepted, because older Quorate releases
-   * send the ID only in the handshake.
+   * and empty otherwise.
    */
   public Optional<RequestException> rejection(int protocol, ByteString group) {
-    if (group.isEmpty() || (group.equals(groupId) && protocol <= GroupIdentities.PROTOCOL)) {
+    if (group.equals(groupId) && protocol <= GroupIdentities.PROTOCOL) {
       return Optional.empty();
     }
     return Optional.of(

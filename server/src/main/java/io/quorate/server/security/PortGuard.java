@@ -79,7 +79,7 @@ public final class PortGuard {
 
   /**
    * Returns whether the server must stay silent until the client's first byte. Without TLS, it
-   * sends its HTTP/2 settings immediately, which the process probe of older nodes waits for.
+   * sends its HTTP/2 settings immediately.
    */
   public boolean waitsForClient() {
     return security.mode().acceptsTls();

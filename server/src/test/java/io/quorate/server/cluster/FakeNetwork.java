@@ -77,6 +77,7 @@ public final class FakeNetwork implements DiscoveryClient, PeerStatusClient {
   public static Identity identity(PeerAddress peer) {
     return Identity.newBuilder()
         .setProtocol(NodeProfile.PROTOCOL)
+        .setEntryVersion(1)
         .setCluster("c")
         .setNodeId(peer.id())
         .setName(peer.name())

@@ -88,7 +88,8 @@ class GroupHeaderTest {
     server.writes.paused = false;
     KvGrpc.newBlockingStub(GroupIdentityInterceptor.attach(server.channel, OWN_GROUP))
         .write(TestGrpcServer.put(1, 1));
-    // Older clients send no group ID header, so a request without one must succeed too.
+    // A client sends no group ID header in its first call, so a request without one must succeed
+    // too.
     server.blocking().write(TestGrpcServer.put(2, 1));
   }
 

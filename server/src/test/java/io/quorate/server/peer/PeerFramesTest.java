@@ -81,9 +81,9 @@ class PeerFramesTest {
   }
 
   @Test
-  void acceptsFramesFromOlderNodesWithoutAGroupId() {
-    assertEquals("b", exchange(hello().build()).getHello().getFrom());
-    assertEquals(7, exchange(term(1).build()).getTerm().getTerm());
+  void rejectsAFrameWithoutAGroupId() {
+    exchange(OWN_GROUP.stamp(hello()));
+    assertEquals(ErrorCode.WRONG_CLUSTER, exchange(term(1).build()).getError().getCode());
   }
 
   @Test

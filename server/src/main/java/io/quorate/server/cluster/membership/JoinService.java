@@ -125,14 +125,14 @@ public final class JoinService {
               + "\"; correct the cluster or members setting on that node");
     }
     MembershipChanger.requireLeader(replicator);
-    if (LogFormatNegotiator.supportedVersion(peer) < reconciler.entryVersion()) {
+    if (peer.getEntryVersion() < reconciler.entryVersion()) {
       throw RequestException.refused(
           "the log has entries of version "
               + reconciler.entryVersion()
               + ", but "
               + peer.getName()
               + " supports only up to version "
-              + LogFormatNegotiator.supportedVersion(peer)
+              + peer.getEntryVersion()
               + "; upgrade it");
     }
     Membership membership = replicator.membership();

@@ -2,7 +2,6 @@ package io.quorate.server.cluster.membership;
 
 import io.quorate.command.Entry;
 import io.quorate.proto.internal.v1.HelloReply;
-import io.quorate.proto.internal.v1.Identity;
 import io.quorate.server.cluster.LogEntryVersions;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.Replicator;
@@ -26,12 +25,6 @@ final class LogFormatNegotiator {
     this.replicator = replicator;
     this.health = health;
     this.versions = versions;
-  }
-
-  /** Returns the newest log entry format version that the given node supports. */
-  static int supportedVersion(Identity node) {
-    // A node that supports only log entry version 1 leaves this field unset.
-    return Math.max(1, node.getEntryVersion());
   }
 
   /**
@@ -71,7 +64,7 @@ final class LogFormatNegotiator {
         logOnce(peer, peer.name() + " has not reported which log entry version it supports");
         return;
       }
-      int supported = supportedVersion(response.get().getSelf());
+      int supported = response.get().getSelf().getEntryVersion();
       if (supported < Entry.VERSION) {
         logOnce(peer, peer.name() + " supports only up to version " + supported);
       }

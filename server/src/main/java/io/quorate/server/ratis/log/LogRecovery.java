@@ -95,8 +95,7 @@ public final class LogRecovery {
    * @param end the last entry in the log or the last applied entry, whichever is later
    */
   public void repairMetadata(LogSummary log, TermIndex end) throws IOException {
-    // The log may have a higher term than raft-meta, because earlier Quorate versions could lose
-    // an update of that file in a power failure.
+    // The log has a higher term than raft-meta if that file was lost or damaged.
     long term = Math.max(log.term(), log.last().term());
     Optional<VoteRestriction> floor = VoteRestriction.read(current);
     if (floor.isPresent() && !floor.get().isAbove(end, group)) {

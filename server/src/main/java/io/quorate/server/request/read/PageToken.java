@@ -21,13 +21,7 @@ import java.nio.charset.StandardCharsets;
  * @param resume the first key of the next page
  */
 record PageToken(long pin, long generation, String node, long range, Bytes resume) {
-  private static final byte VERSION = 2;
-
-  /**
-   * The page token format used by releases up to 0.1.0, in which the hash of the scanned range did
-   * not include the cluster ID.
-   */
-  private static final byte OLD_VERSION = 1;
+  private static final byte VERSION = 1;
 
   static PageToken unpinned(ScanRange range, Bytes resume) {
     return new PageToken(0, 0, "", range.hash(), resume);
@@ -54,9 +48,6 @@ record PageToken(long pin, long generation, String node, long range, Bytes resum
     try {
       ByteBuffer buffer = wire.asReadOnlyByteBuffer();
       byte version = buffer.get();
-      if (version == OLD_VERSION) {
-        throw ScanCursorTable.expired("the page token was issued by an older version of Quorate");
-      }
       if (version != VERSION) {
         throw RequestException.invalid("the page token has an unknown format");
       }

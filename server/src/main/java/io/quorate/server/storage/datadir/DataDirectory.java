@@ -293,23 +293,10 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
   public synchronized boolean matchesInitialMembers(List<String> members) {
     Path file = members();
     try {
-      if (Files.exists(file)) {
-        return Files.readAllLines(file).equals(members);
-      }
+      return Files.exists(file) && Files.readAllLines(file).equals(members);
     } catch (IOException e) {
       throw new StartupException("cannot read " + file + ": " + e, e);
     }
-    // Older Quorate versions did not write the members file, so compare the configured members
-    // with the peers recorded in node.json instead.
-    GroupSpec entered = record.group();
-    String ownName = record.name();
-    return entered != null
-        && members.stream()
-            .allMatch(
-                member ->
-                    member.equals(ownName)
-                        || entered.peers().stream()
-                            .anyMatch(peer -> member.equals(peer.name() + "=" + peer.grpc())));
   }
 
   @Override
@@ -391,7 +378,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
 
   @Override
   public synchronized void recordInitialMembers(List<String> members) {
-    if (!Files.exists(members()) || !matchesInitialMembers(members)) {
+    if (!matchesInitialMembers(members)) {
       writeMembers(root, members);
     }
   }

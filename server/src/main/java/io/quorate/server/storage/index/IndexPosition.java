@@ -22,7 +22,7 @@ import org.apache.lucene.store.FSDirectory;
  */
 record IndexPosition(long changes, long asOf, long epoch, TermIndex applied, float scale) {
   /** The format version of the index fields. An index with a different version is rebuilt. */
-  private static final String FORMAT = "2";
+  private static final String FORMAT = "1";
 
   /** The position of an empty search index, which reflects none of the node's data yet. */
   static final IndexPosition NONE = new IndexPosition(0, 0, 0, TermIndex.NONE, 0);
@@ -79,8 +79,7 @@ record IndexPosition(long changes, long asOf, long epoch, TermIndex applied, flo
   /**
    * Stores this position in the writer's next commit.
    *
-   * @param progress the progress of optional background work. Older versions discard it, and repeat
-   *     the work
+   * @param progress the progress of optional background work
    */
   void write(IndexWriter writer, String progress) {
     writer.setLiveCommitData(

@@ -403,7 +403,7 @@ class StatusTest {
     }
     assertEquals(0, of("a").getClockOffsetMs());
     assertTrue(Math.abs(of("b").getClockOffsetMs() - 3_600_000) < 60_000, of("b")::toString);
-    assertFalse(of("c").hasClockOffsetMs(), "an older node does not report its time");
+    assertFalse(of("c").hasClockOffsetMs(), "c does not report its time");
   }
 
   @Test

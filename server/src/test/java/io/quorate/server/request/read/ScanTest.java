@@ -139,17 +139,6 @@ class ScanTest {
   }
 
   @Test
-  void treatsAPageTokenFromAnOlderVersionAsExpired() {
-    var scan = range("", "").setLimit(3);
-    byte[] old = read(scan).join().getScan().getNextPage().toByteArray();
-    old[0] = 1;
-    // Change the hash of the key range, which older Quorate releases computed differently.
-    old[20] ^= 1;
-    var error = Failures.of(read(scan.setPage(ByteString.copyFrom(old))));
-    assertEquals(ErrorCode.PAGE_EXPIRED, error.getCode(), error::getMessage);
-  }
-
-  @Test
   void retriesOfASlowScanDoNotBlockOtherScans() throws InterruptedException {
     var scan = range("", "").setLimit(3).setPin(true);
     scan.setPage(read(scan).join().getScan().getNextPage());

@@ -48,9 +48,6 @@ import org.apache.lucene.index.DirectoryReader;
 import org.apache.lucene.index.IndexWriter;
 import org.apache.lucene.index.IndexWriterConfig;
 import org.apache.lucene.index.SegmentInfos;
-import org.apache.lucene.index.StandardDirectoryReader;
-import org.apache.lucene.search.IndexSearcher;
-import org.apache.lucene.search.KnnFloatVectorQuery;
 import org.apache.lucene.store.FSDirectory;
 import org.apache.lucene.util.StringHelper;
 import org.jspecify.annotations.Nullable;
@@ -504,8 +501,8 @@ class IndexedVectorsTest {
   }
 
   /**
-   * Starts with a full-precision index, as earlier versions wrote it, and lets a merge quantize it.
-   * Hits are compared including their scores.
+   * Starts with a full-precision index, and lets a merge quantize it. Hits are compared including
+   * their scores.
    */
   @ParameterizedTest
   @EnumSource(names = {"COSINE", "DOT", "EUCLIDEAN"})
@@ -542,35 +539,6 @@ class IndexedVectorsTest {
             assertTrue(searcher.nearest(randomVector(random, 64), 10, 72, null).size() >= 20);
           }
         }
-      }
-    }
-  }
-
-  /**
-   * A node of an earlier version can receive a quantized index in a full sync. It ignores the
-   * segment attribute, which this test simulates by overwriting it.
-   */
-  @Test
-  void aQuantizedSegmentCanBeReadAtFullPrecision() throws IOException {
-    var random = new Random(7);
-    try (var engine = open("state", 64)) {
-      for (var first : List.of(0, 400)) {
-        putFrom(engine, first, random);
-        try (var view = engine.view()) {
-          quantize(view);
-        }
-      }
-    }
-    try (var files = FSDirectory.open(directory.resolve("index"))) {
-      var segments = SegmentInfos.readLatestCommit(files);
-      assertEquals(
-          "lucene104-uint8", segments.info(0).info.putAttribute("QuorateWide.quantization", ""));
-      try (var reader = StandardDirectoryReader.open(files, segments, List.of(), null, null)) {
-        var vectors = reader.leaves().getFirst().reader().getFloatVectorValues(VectorIndex.VECTOR);
-        var query = new KnnFloatVectorQuery(VectorIndex.VECTOR, vectors.vectorValue(5).clone(), 50);
-        var nearest = new IndexSearcher(reader).search(query, 1).scoreDocs[0];
-        assertEquals(5, nearest.doc);
-        assertEquals(1, nearest.score);
       }
     }
   }
