@@ -28,7 +28,12 @@ public record Entry(
    * state from an entry. The semantics of existing versions must never change, because all nodes
    * must agree on them.
    */
-  public static final int VERSION = 1;
+  public static final int VERSION = latestVersion();
+
+  /** A method keeps the compiler from inlining the version, so that upgrade tests can raise it. */
+  private static int latestVersion() {
+    return 1;
+  }
 
   public Entry {
     if (version < 1 || version > VERSION) {

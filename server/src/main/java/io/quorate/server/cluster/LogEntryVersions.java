@@ -10,18 +10,24 @@ import java.util.function.IntSupplier;
  * applied entries of a newer version, which implies that all members support that version.
  */
 public final class LogEntryVersions {
+  private final int latest;
   private final IntSupplier applied;
   private volatile int commonVersion = 1;
 
   /**
-   * Creates a tracker of the log entry format version that the leader may write. The initial
-   * version is 1.
+   * Creates a tracker that starts at version 1.
    *
+   * @param latest the newest version that this node supports
    * @param applied supplies the highest version among the entries that this node has applied, or 1
    *     if it has applied none
    */
-  public LogEntryVersions(IntSupplier applied) {
+  public LogEntryVersions(int latest, IntSupplier applied) {
+    this.latest = latest;
     this.applied = applied;
+  }
+
+  public int latest() {
+    return latest;
   }
 
   public int usable() {

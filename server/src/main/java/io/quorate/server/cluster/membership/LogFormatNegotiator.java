@@ -1,6 +1,5 @@
 package io.quorate.server.cluster.membership;
 
-import io.quorate.command.Entry;
 import io.quorate.proto.internal.v1.HelloReply;
 import io.quorate.server.cluster.LogEntryVersions;
 import io.quorate.server.raft.PeerAddress;
@@ -48,10 +47,10 @@ final class LogFormatNegotiator {
    * leader may write. Called periodically on the leader. Blocks for up to one second per member.
    */
   void poll() {
-    if (versions.usable() >= Entry.VERSION) {
+    if (versions.usable() >= versions.latest()) {
       return;
     }
-    int minVersion = Entry.VERSION;
+    int minVersion = versions.latest();
     for (PeerAddress peer : replicator.membership().peers()) {
       if (peer.id().equals(replicator.self())) {
         continue;
@@ -65,13 +64,13 @@ final class LogFormatNegotiator {
         return;
       }
       int supported = response.get().getSelf().getEntryVersion();
-      if (supported < Entry.VERSION) {
+      if (supported < versions.latest()) {
         logOnce(peer, peer.name() + " supports only up to version " + supported);
       }
       minVersion = Math.min(minVersion, supported);
     }
     versions.setCommonVersion(minVersion);
-    if (minVersion == Entry.VERSION) {
+    if (minVersion == versions.latest()) {
       LOG.info("using log entry version {}, which all members support", minVersion);
     }
   }
@@ -79,7 +78,10 @@ final class LogFormatNegotiator {
   private void logOnce(PeerAddress peer, String reason) {
     if (logDeduplicator.shouldLog(peer.id(), reason)) {
       LOG.info(
-          "using log entry version {} instead of {}: {}", requiredVersion(), Entry.VERSION, reason);
+          "using log entry version {} instead of {}: {}",
+          requiredVersion(),
+          versions.latest(),
+          reason);
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.quorate.server.node.group;
 
+import io.quorate.command.Entry;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.NodeStatus;
@@ -184,7 +185,8 @@ final class GroupCoreComponents {
                 config.get(ElectionSettings.FAST_FAILOVER),
                 witness ? ElectionPriority.WITNESS : config.get(ElectionSettings.PRIORITY),
                 LoggerFactory.getLogger(FastFailover.class)));
-    this.versions = new LogEntryVersions(() -> state.query(Engine::entryVersion).orElse(1));
+    this.versions =
+        new LogEntryVersions(Entry.VERSION, () -> state.query(Engine::entryVersion).orElse(1));
     this.proposer = resources.add(newProposer());
 
     metrics.raft(replicator, state);

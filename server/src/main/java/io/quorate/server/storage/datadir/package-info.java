@@ -4,6 +4,7 @@
  *
  * <pre>
  * DIR/LOCK             locked by the running process; contains its pid
+ * DIR/FORMAT           the format marker, written before all data
  * DIR/node.json        the node identity, replaced atomically
  * DIR/groups/GROUP/    the files of one Raft group:
  *     current/         the Ratis log and raft-meta

@@ -81,7 +81,12 @@ class ClusterAdminTest {
         new MemberRegistrar(raft, registry, registry, health, () -> self);
     MembershipReconciler reconciler =
         new MembershipReconciler(
-            raft, reconfiguration, registration, health, registry, new LogEntryVersions(() -> 1));
+            raft,
+            reconfiguration,
+            registration,
+            health,
+            registry,
+            new LogEntryVersions(1, () -> 1));
     return new ClusterAdmin(
         raft,
         new StatusService("c", raft, NodeStatus::getDefaultInstance, probe),

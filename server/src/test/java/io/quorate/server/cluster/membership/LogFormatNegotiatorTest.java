@@ -2,7 +2,6 @@ package io.quorate.server.cluster.membership;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.quorate.command.Entry;
 import io.quorate.proto.internal.v1.HelloReply;
 import io.quorate.proto.internal.v1.Identity;
 import io.quorate.server.cluster.FakeNetwork;
@@ -19,6 +18,7 @@ import org.junit.jupiter.api.Test;
  * c.
  */
 class LogFormatNegotiatorTest {
+  private static final int LATEST = 2;
   private static final PeerAddress B = FakeReplicator.peer("b");
   private static final PeerAddress C = FakeReplicator.peer("c");
 
@@ -29,7 +29,7 @@ class LogFormatNegotiatorTest {
           .caughtUp("b", "c");
   private final FakeNetwork network = new FakeNetwork();
   private final AtomicInteger applied = new AtomicInteger(1);
-  private final LogEntryVersions versions = new LogEntryVersions(applied::get);
+  private final LogEntryVersions versions = new LogEntryVersions(LATEST, applied::get);
   private final LogFormatNegotiator monitor =
       new LogFormatNegotiator(
           raft,
@@ -46,36 +46,36 @@ class LogFormatNegotiatorTest {
   @Test
   void usesTheCurrentVersionOnceAllMembersSupportIt() {
     assertEquals(1, versions.usable());
-    startNode(B, B, Entry.VERSION);
-    startNode(C, C, 0);
+    startNode(B, B, LATEST);
+    startNode(C, C, 1);
     monitor.poll();
     assertEquals(1, versions.usable(), "the learner supports only version 1");
-    startNode(C, C, Entry.VERSION + 1);
+    startNode(C, C, LATEST + 1);
     monitor.poll();
-    assertEquals(Entry.VERSION, versions.usable());
+    assertEquals(LATEST, versions.usable());
     monitor.reset();
     assertEquals(1, versions.usable(), "the version is reset after losing leadership");
   }
 
   @Test
   void assumesThatAnUnresponsiveMemberIsOlder() {
-    startNode(B, B, Entry.VERSION);
+    startNode(B, B, LATEST);
     monitor.poll();
     assertEquals(1, versions.usable(), "c does not respond");
-    startNode(C, C, Entry.VERSION);
+    startNode(C, C, LATEST);
     raft.unresponsive("c");
     monitor.poll();
     assertEquals(1, versions.usable(), "c does not respond to appends");
     raft.caughtUp("c");
-    startNode(C, FakeReplicator.peer("c2", "c"), Entry.VERSION);
+    startNode(C, FakeReplicator.peer("c2", "c"), LATEST);
     monitor.poll();
     assertEquals(1, versions.usable(), "a different node responds at the address of c");
   }
 
   @Test
   void usesAVersionThatIsAlreadyInTheLog() {
-    applied.set(Entry.VERSION);
+    applied.set(LATEST);
     monitor.poll();
-    assertEquals(Entry.VERSION, versions.usable());
+    assertEquals(LATEST, versions.usable());
   }
 }

@@ -73,7 +73,7 @@ class MembershipTest {
           registration,
           health,
           registry,
-          new LogEntryVersions(() -> versionInLog),
+          new LogEntryVersions(1, () -> versionInLog),
           () -> nanos);
   private final NodeProfile profile =
       new NodeProfile("c", "a", "a:0", "a:1", "a:2", new TreeMap<>(), "voter", "0.1.0");

@@ -1,4 +1,4 @@
-package io.quorate.e2e.backup;
+package io.quorate.e2e.upgrade;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
