@@ -1,5 +1,6 @@
 package io.quorate.server.config;
 
+import static io.quorate.server.config.TestConfigs.assertSameValues;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -101,7 +102,7 @@ class NodeConfigTest {
         NodeConfig.load(write("node: {name: n1, data_dir: /d}\n"), NO_ENVIRONMENT, Map.of());
     NodeConfig dotted =
         NodeConfig.load(write("node.name: n1\nnode.data_dir: /d\n"), NO_ENVIRONMENT, Map.of());
-    assertEquals(values(nested), values(dotted));
+    assertSameValues(nested, dotted);
   }
 
   @Test
@@ -297,13 +298,9 @@ class NodeConfigTest {
 
   @Test
   void anEmptyFileSetsNothing() throws IOException {
-    assertEquals(
-        values(NodeConfig.load(null, NO_ENVIRONMENT, minimal())),
-        values(NodeConfig.load(write("# nothing\n"), NO_ENVIRONMENT, minimal())));
-  }
-
-  private static List<String> values(NodeConfig config) {
-    return config.effectiveSettings().stream().map(EffectiveSetting::value).toList();
+    assertSameValues(
+        NodeConfig.load(null, NO_ENVIRONMENT, minimal()),
+        NodeConfig.load(write("# nothing\n"), NO_ENVIRONMENT, minimal()));
   }
 
   private static List<String> problems(

@@ -1,5 +1,6 @@
 package io.quorate.server.config;
 
+import static io.quorate.server.config.TestConfigs.assertSameValues;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -151,7 +152,7 @@ class ReplicationConfigTest {
                   heartbeat_interval_secs: 5
                   log_size: 1000000
                 """);
-    assertEquals(
+    assertSameValues(
         primary,
         variables(
             open,
@@ -172,7 +173,7 @@ class ReplicationConfigTest {
                   master_address: "192.168.1.10:7001"
                   reconnect_interval_secs: 5
                 """);
-    assertEquals(
+    assertSameValues(
         replica,
         variables(
             open,

@@ -1,5 +1,7 @@
 package io.quorate.server.config;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import java.util.HashMap;
 import java.util.Map;
 
@@ -14,5 +16,12 @@ public final class TestConfigs {
     var all = new HashMap<>(Map.of("node.name", "n1", "node.data_dir", "data"));
     all.putAll(settings);
     return NodeConfig.load(null, Map.of(), all);
+  }
+
+  /** Asserts that all settings have equal values, whatever their sources are. */
+  static void assertSameValues(NodeConfig expected, NodeConfig actual) {
+    for (Setting<?> key : SettingCatalog.ALL) {
+      assertEquals(expected.get(key), actual.get(key), key.name());
+    }
   }
 }
