@@ -40,8 +40,7 @@
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-core</artifactId>
-      <version>${jackson.version}</version>
+      <artifactId>jackson-databind</artifactId>
     </dependency>
     <!-- Line editing, history and completion for `quorate shell`. -->
     <dependency>

@@ -106,7 +106,7 @@ class LostMajorityIT {
     assertTrue(text.contains("quorate rollback show"), text);
     var plan = json("recover", "plan");
     assertFalse(plan.get("done").asBoolean());
-    assertTrue(plan.get("pending").findValuesAsText("key").contains("pending"), plan::toString);
+    assertTrue(plan.get("uncommitted").findValuesAsText("key").contains("pending"), plan::toString);
   }
 
   private void list() throws IOException {

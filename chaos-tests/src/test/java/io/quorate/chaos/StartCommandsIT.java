@@ -82,7 +82,7 @@ class StartCommandsIT {
     awaitReplica();
     var read = quorate("kv", "get", "user:1", "--preference", "secondary", "-o", "json").json();
     assertEquals("John Doe", read.path("value").asText());
-    assertEquals("127.0.0.1-" + replicaPort, read.path("evidence").path("node").asText());
+    assertEquals("127.0.0.1-" + replicaPort, read.path("header").path("node").asText());
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.quorate.cli;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.quorate.client.ConcernNotMetException;
 import io.quorate.client.ErrorCode;
 import io.quorate.client.OpResult;
@@ -9,14 +10,15 @@ import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.QuorateException;
 import io.quorate.harness.HarnessException;
 import io.quorate.harness.text.CliCommandName;
-import io.quorate.json.Json;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.http.route.ApiJson;
+import io.quorate.server.http.v1.Failure;
 import java.io.Serial;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Signals that a command failed. Carries the exit code, the message, and the structured details
@@ -27,15 +29,36 @@ public final class CommandFailure extends RuntimeException {
 
   private final int exitCode;
   private final String message;
-  private final transient Json.Fields details;
+  private final String code;
+  private final @Nullable QuorateException source;
   private final transient List<String> explanation;
 
+  /** The JSON of a failure: the error of the HTTP API, and what only the client knows. */
+  record Report(
+      @JsonUnwrapped Failure failure,
+      @Nullable String operationId,
+      @Nullable List<String> attempts,
+      @JsonUnwrapped @Nullable UnmetConcern concern) {}
+
+  /**
+   * A write that was applied without meeting its write concern.
+   *
+   * @param succeeded whether the comparisons held, if the write is a transaction
+   */
+  record UnmetConcern(
+      long index, List<String> acknowledgedBy, int requiredMembers, @Nullable Boolean succeeded) {}
+
   private CommandFailure(
-      int exitCode, String message, Json.Fields details, List<String> explanation) {
-    super(message);
+      int exitCode,
+      String code,
+      String message,
+      @Nullable QuorateException source,
+      List<String> explanation) {
+    super(message, source);
     this.message = message;
     this.exitCode = exitCode;
-    this.details = details;
+    this.code = code;
+    this.source = source;
     this.explanation = explanation;
   }
 
@@ -51,13 +74,17 @@ public final class CommandFailure extends RuntimeException {
    * @param code an uppercase error code, in the style of the protocol's error codes
    */
   public static CommandFailure of(int exitCode, String code, String message) {
-    return new CommandFailure(
-        exitCode,
-        message,
-        Json.fields()
-            .add("code", code)
-            .add("outcome", exitCode == ExitCode.UNKNOWN ? "UNKNOWN" : "NOT_APPLIED"),
-        List.of());
+    return new CommandFailure(exitCode, code, message, null, List.of());
+  }
+
+  /** Returns a failure with exit code 2, for invalid arguments or input. */
+  public static CommandFailure usage(String message) {
+    return of(ExitCode.USAGE, "USAGE", message);
+  }
+
+  /** Returns a failure with exit code 1, for a key, document or collection that does not exist. */
+  public static CommandFailure notFound(String message) {
+    return of(ExitCode.FAILED, "NOT_FOUND", message);
   }
 
   /**
@@ -91,29 +118,8 @@ public final class CommandFailure extends RuntimeException {
 
   /** Converts an exception from the client library, using the given exit code. */
   public static CommandFailure of(int exitCode, QuorateException e) {
-    var details = Json.fields().add("code", e.code().name()).add("outcome", e.outcome().name());
-    var operation = e.operationId().map(OperationId::toString);
-    operation.ifPresent(id -> details.add("operation_id", id));
-    e.node().ifPresent(node -> details.add("node", node));
-    if (!e.attempts().isEmpty()) details.add("attempts", e.attempts());
-    if (e instanceof PreconditionFailedException failed) {
-      details.add("current_version", failed.currentVersion());
-      details.add("current_revision", Long.toString(failed.currentRevision()));
-    }
-    if (e instanceof ConcernNotMetException unmet) {
-      details
-          .add("index", unmet.index())
-          .add("acknowledged_by", unmet.acknowledgedBy())
-          .add("required_members", unmet.requiredMembers());
-      if (unmet.result().orElse(null) instanceof OpResult.Transaction transaction) {
-        details.add("succeeded", transaction.succeeded());
-      }
-    }
-    var failure =
-        new CommandFailure(
-            exitCode, String.valueOf(e.getMessage()), details, explain(e, operation));
-    failure.initCause(e);
-    return failure;
+    return new CommandFailure(
+        exitCode, e.code().name(), String.valueOf(e.getMessage()), e, explain(e));
   }
 
   /**
@@ -126,13 +132,13 @@ public final class CommandFailure extends RuntimeException {
         "no node responds at %s; run `%s up`, or set --endpoints"
             .formatted(String.join(", ", endpoints), CliCommandName.NAME);
     var causes = e.attempts().isEmpty() ? List.of(failure.message) : e.attempts();
-    return new CommandFailure(failure.exitCode, message, failure.details, causes);
+    return new CommandFailure(failure.exitCode, failure.code, message, e, causes);
   }
 
-  private static List<String> explain(QuorateException e, Optional<String> operation) {
+  private static List<String> explain(QuorateException e) {
     return switch (e.outcome()) {
       case UNKNOWN ->
-          operation
+          e.operationId()
               .filter(id -> e.code() != ErrorCode.SESSION_EXPIRED)
               .map(
                   id ->
@@ -214,7 +220,7 @@ public final class CommandFailure extends RuntimeException {
    */
   public CommandFailure withContext(String prefix, String hint) {
     var lines = Stream.concat(explanation.stream(), Stream.of(hint)).toList();
-    return new CommandFailure(exitCode, prefix + getMessage(), details, lines);
+    return new CommandFailure(exitCode, code, prefix + message, source, lines);
   }
 
   @Override
@@ -230,11 +236,39 @@ public final class CommandFailure extends RuntimeException {
   void report(Terminal terminal, boolean json, String... args) {
     var text = RefusedCommand.complete(message, terminal.environment(), args);
     if (json) {
-      var error = Json.fields().addAll(details).add("message", text);
-      terminal.err().println(Json.text(Json.fields().add("error", error)));
+      terminal.err().println(ApiJson.toText(toReport(text)));
     } else {
       terminal.err().println("quorate: " + text);
       explanation.forEach(line -> terminal.err().println("  " + line));
     }
+  }
+
+  private Report toReport(String text) {
+    if (source == null) {
+      var outcome = exitCode == ExitCode.UNKNOWN ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
+      return new Report(
+          new Failure(text, code, outcome.name(), null, null, null, null), null, null, null);
+    }
+    var condition = source instanceof PreconditionFailedException failed ? failed : null;
+    return new Report(
+        new Failure(
+            text,
+            code,
+            source.outcome().name(),
+            source.node().orElse(null),
+            null,
+            condition == null ? null : Long.toString(condition.currentRevision()),
+            condition == null ? null : condition.currentVersion()),
+        source.operationId().map(OperationId::toString).orElse(null),
+        source.attempts().isEmpty() ? null : source.attempts(),
+        source instanceof ConcernNotMetException unmet ? unmetConcern(unmet) : null);
+  }
+
+  private static UnmetConcern unmetConcern(ConcernNotMetException e) {
+    var succeeded =
+        e.result().orElse(null) instanceof OpResult.Transaction result
+            ? Boolean.valueOf(result.succeeded())
+            : null;
+    return new UnmetConcern(e.index(), e.acknowledgedBy(), e.requiredMembers(), succeeded);
   }
 }

@@ -93,15 +93,14 @@ public final class Main {
               CommandFailure.of(ExitCode.USAGE, "NO_SUCH_FILE", "no such file: " + e.getFile());
           case io.quorate.server.api.RequestException e -> CommandFailure.of(e);
           case io.quorate.server.api.StartupException e ->
-              CommandFailure.of(ExitCode.REFUSED, "REFUSED", String.valueOf(e.getMessage()));
+              CommandFailure.refused(String.valueOf(e.getMessage()));
           case io.quorate.server.backup.repository.RepositoryLockedException e ->
               CommandFailure.refused(String.valueOf(e.getMessage()));
           case io.quorate.store.StorageException e ->
               CommandFailure.failed(String.valueOf(e.getMessage()));
           case io.quorate.server.config.ConfigException e ->
               CommandFailure.of(ExitCode.USAGE, "CONFIG", String.valueOf(e.getMessage()));
-          case IllegalArgumentException e ->
-              CommandFailure.of(ExitCode.USAGE, "USAGE", String.valueOf(e.getMessage()));
+          case IllegalArgumentException e -> CommandFailure.usage(String.valueOf(e.getMessage()));
           case java.nio.file.AccessDeniedException e ->
               CommandFailure.failed("permission denied: " + e.getFile());
           case java.io.IOException e -> CommandFailure.failed(ExceptionMessages.of(e));

@@ -193,9 +193,7 @@ public final class QuorateCommand extends CommandGroup {
   private Optional<String> endpointsText() {
     var given = endpoints != null ? endpoints : terminal.environment().get(ENDPOINTS_VARIABLE);
     if (given != null && given.replace(',', ' ').isBlank()) {
-      throw CommandFailure.of(
-          ExitCode.USAGE,
-          "USAGE",
+      throw CommandFailure.usage(
           (endpoints != null ? "--endpoints" : ENDPOINTS_VARIABLE)
               + " is empty; set it to HOST:PORT,… or unset it to use the default endpoints");
     }

@@ -121,6 +121,6 @@ final class SecurityOptions {
   }
 
   private static CommandFailure invalid(String message) {
-    return CommandFailure.of(ExitCode.USAGE, "USAGE", message);
+    return CommandFailure.usage(message);
   }
 }

@@ -3,8 +3,12 @@ package io.quorate.cli;
 import io.quorate.cli.output.Output;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateClientBuilder;
+import io.quorate.client.internal.ClientImpl;
 import io.quorate.tls.TlsConfigException;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -16,6 +20,7 @@ import picocli.CommandLine.Spec;
  * CommandFailure} or {@link ParameterException}.
  */
 public abstract class Subcommand implements Callable<Integer> {
+  private final Map<Class<?>, Object> replies = new ConcurrentHashMap<>();
   @Spec private @Nullable CommandSpec spec;
   private @Nullable QuorateCommand root;
 
@@ -57,12 +62,24 @@ public abstract class Subcommand implements Callable<Integer> {
   /** Creates a client from a builder that the function derives from the global options. */
   protected final QuorateClient connect(Function<QuorateCommand, QuorateClientBuilder> builder) {
     try {
-      return builder.apply(root()).clientName("quorate-cli").build();
+      var client = builder.apply(root()).clientName("quorate-cli").build();
+      ((ClientImpl) client).setReplyListener(reply -> replies.put(reply.getClass(), reply));
+      return client;
     } catch (TlsConfigException e) {
-      throw CommandFailure.of(ExitCode.USAGE, "USAGE", String.valueOf(e.getMessage()));
+      throw CommandFailure.usage(String.valueOf(e.getMessage()));
     } catch (IllegalArgumentException e) {
       throw usage(String.valueOf(e.getMessage()));
     }
+  }
+
+  /**
+   * Returns the protocol message behind the latest result of its kind, from which the JSON output
+   * is built as in the HTTP API.
+   *
+   * @see ClientImpl#setReplyListener
+   */
+  protected final <M> M lastReply(Class<M> type) {
+    return type.cast(Objects.requireNonNull(replies.get(type)));
   }
 
   /** Returns an exception for a usage error that picocli cannot detect during parsing. */

@@ -26,7 +26,7 @@ record UsageErrorHandler(Terminal terminal) implements IParameterExceptionHandle
       command = owner.orElse(command);
     }
     if (requestsJson(args)) {
-      CommandFailure.of(ExitCode.USAGE, "USAGE", message).report(terminal, true);
+      CommandFailure.usage(message).report(terminal, true);
       return ExitCode.USAGE;
     }
     terminal.err().println("quorate: " + message);

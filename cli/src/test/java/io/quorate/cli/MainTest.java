@@ -132,7 +132,7 @@ class MainTest {
     assertTrue(result.err().contains("node.data_dir: required"), result::toString);
     assertFalse(result.err().contains("internal error"), result::toString);
     var json = CliResult.of((line + " -o json").split(" ", -1));
-    assertEquals("CONFIG", JsonDocument.of(json.err()).get("error.code"));
+    assertEquals("CONFIG", JsonDocument.of(json.err()).get("code"));
   }
 
   @Test
@@ -167,8 +167,7 @@ class MainTest {
   void reportsUsageErrorsAsJson() {
     var result = CliResult.of("kv", "pot", "-o", "json");
     assertEquals(ExitCode.USAGE, result.code());
-    assertTrue(
-        JsonDocument.of(result.err()).text("error.message").contains("'put'"), result::toString);
+    assertTrue(JsonDocument.of(result.err()).text("error").contains("'put'"), result::toString);
   }
 
   @ParameterizedTest

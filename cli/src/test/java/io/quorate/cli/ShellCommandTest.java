@@ -50,7 +50,7 @@ class ShellCommandTest {
               text.getBytes(StandardCharsets.UTF_8), "shell", "-o", "json", "--timeout", "20s");
       assertEquals(ExitCode.OK, result.code(), result::toString);
       assertTrue(
-          result.out().contains("\"found\"") && result.out().endsWith("1\n"), result::toString);
+          result.out().contains("\"header\"") && result.out().endsWith("1\n"), result::toString);
     }
   }
 

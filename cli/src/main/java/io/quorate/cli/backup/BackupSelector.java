@@ -1,7 +1,6 @@
 package io.quorate.cli.backup;
 
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Output;
 import io.quorate.server.backup.BackupManifest;
 import io.quorate.server.backup.BackupStore;
@@ -91,8 +90,7 @@ public final class BackupSelector {
   /** Returns the view of a repository that {@link #select} and the restore must use. */
   public BackupStore scope(BackupStore backups) throws IOException {
     if (latest && (index != null || at != null)) {
-      throw CommandFailure.of(
-          ExitCode.USAGE, "USAGE", "--latest cannot be combined with --at or --index");
+      throw CommandFailure.usage("--latest cannot be combined with --at or --index");
     }
     return cluster.apply(backups);
   }
@@ -168,7 +166,7 @@ public final class BackupSelector {
   private RestorePlan select(RestorePlanner planner, BackupStore backups, Output output)
       throws IOException {
     if (index != null && at != null) {
-      throw CommandFailure.of(ExitCode.USAGE, "USAGE", "--at cannot be combined with --index");
+      throw CommandFailure.usage("--at cannot be combined with --index");
     }
     if (index != null) return planner.atIndex(index);
     if (at != null) {

@@ -1,7 +1,6 @@
 package io.quorate.cli.cluster;
 
 import io.quorate.client.ArchiveStatus;
-import io.quorate.json.Json;
 import java.time.temporal.ChronoUnit;
 import java.util.Locale;
 
@@ -25,20 +24,5 @@ final class ArchiveReport {
             .orElse("no recovery point is known yet");
     return "archive: %s in %s\n".formatted(point, archive.repository())
         + archive.lastGap().map(gap -> "latest gap in the archive: " + gap + "\n").orElse("");
-  }
-
-  static Json.Fields json(ArchiveStatus archive) {
-    var point = archive.recoveryPoint();
-    return Json.fields()
-        .add("repository", archive.repository())
-        .add("writer", archive.writer())
-        .add("recovery_point_index", point.map(ArchiveStatus.RecoveryPoint::index))
-        .add("recovery_point_ms", point.map(it -> it.time().toEpochMilli()))
-        .add("recovery_point_age_ms", point.map(it -> it.age().toMillis()))
-        .add("error", archive.error())
-        .add("failures", archive.failures())
-        .add("gaps", archive.gaps())
-        .add("last_gap", archive.lastGap())
-        .add("bytes", archive.bytes());
   }
 }

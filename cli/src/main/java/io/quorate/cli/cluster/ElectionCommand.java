@@ -6,7 +6,7 @@ import io.quorate.cli.ExitCode;
 import io.quorate.client.Election;
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.text.Table;
-import io.quorate.json.Json;
+import io.quorate.proto.v1.ElectionList;
 import io.quorate.text.TermFormat;
 import java.time.Duration;
 import java.time.Instant;
@@ -60,7 +60,7 @@ public final class ElectionCommand extends CommandGroup {
     protected int run(QuorateClient client) {
       var elections = client.admin().elections(limit);
       if (output().json()) {
-        output().document(elections.stream().map(ElectionListCommand::json).toList());
+        output().response(lastReply(ElectionList.class));
       } else if (explain) {
         output().text(ElectionCommand.explain(elections));
       } else {
@@ -78,25 +78,6 @@ public final class ElectionCommand extends CommandGroup {
         output().text(table.toString());
       }
       return ExitCode.OK;
-    }
-
-    private static Json.Fields json(Election election) {
-      return Json.fields()
-          .add("time", election.time().toString())
-          .add("term", election.term())
-          .add("from", election.from())
-          .add("to", NodeFormatter.orNull(election.to()))
-          .add("trigger", election.trigger())
-          .add("cause", election.cause())
-          .add("detected_ms", election.timing().detected().map(Duration::toMillis).orElse(-1L))
-          .add("elected_ms", election.timing().elected().map(Duration::toMillis).orElse(-1L))
-          .add(
-              "unavailable_ms", election.timing().unavailable().map(Duration::toMillis).orElse(-1L))
-          .add("kind", election.kind().map(Election.Kind::toString).orElse(""))
-          .add("votes", election.votes().orElse(0))
-          .add("inherited_entries", election.inFlight().inherited().orElse(-1))
-          .add("unknown_entries", election.inFlight().unknownOutcome().orElse(-1))
-          .add("reported", election.reported());
     }
 
     private static String describe(Election election) {

@@ -1,15 +1,14 @@
 package io.quorate.cli.cluster;
 
-import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.replication.PromotionOutput;
+import io.quorate.cli.replication.PromotionSubcommand;
 import io.quorate.client.Admin;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.DataLoss;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
-import io.quorate.json.Json;
+import io.quorate.proto.v1.PromotionReply;
 import java.time.Duration;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -19,7 +18,7 @@ import picocli.CommandLine.Parameters;
  * elections, these commands transfer leadership. If the cluster has a manually chosen primary, they
  * promote a replica.
  */
-abstract class LeaderChangeCommand extends ClientCommand {
+abstract class LeaderChangeCommand extends PromotionSubcommand {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
   @Parameters(
@@ -63,12 +62,12 @@ abstract class LeaderChangeCommand extends ClientCommand {
     if (!electsLeader(status)) {
       var plan = replication.planPromotion(target);
       warnIfDrained(status, plan.to());
-      if (dryRun) PromotionOutput.print(output(), plan);
-      else PromotionOutput.execute(output(), plan, () -> replication.promote(target, dataLoss()));
+      if (dryRun) print(plan);
+      else execute(plan, () -> replication.promote(target, dataLoss()));
     } else if (dryRun) {
       planTransfer(status, target);
     } else {
-      transfer(client.admin().withTimeout(timeout), target, timeout);
+      transfer(status, client.admin().withTimeout(timeout), target, timeout);
     }
     return ExitCode.OK;
   }
@@ -113,24 +112,24 @@ abstract class LeaderChangeCommand extends ClientCommand {
             ? to + " is already the leader"
             : "%s will replace %s as the leader. No acknowledged writes will be lost"
                 .formatted(to, from);
-    print(from, to, plan);
+    print(status, PromotionReply.newBuilder().setFrom(from).setTo(to).setMessage(plan));
   }
 
-  private void transfer(Admin admin, String target, Duration timeout) {
+  private void transfer(ClusterStatus status, Admin admin, String target, Duration timeout) {
     var change = target.isEmpty() ? admin.stepDown() : admin.transferLeadership(target, timeout);
-    print(change.previous(), change.leader(), LeaderSubcommand.describe(change));
+    print(
+        status,
+        PromotionReply.newBuilder()
+            .setFrom(change.previous())
+            .setTo(change.leader())
+            .setDone(true)
+            .setUnavailableMs(change.duration().toMillis())
+            .setMessage(LeaderSubcommand.describe(change)));
   }
 
-  /**
-   * Prints the result of a leadership transfer. The JSON output uses the same field names as for a
-   * replica promotion.
-   */
-  private void print(String from, String to, String message) {
-    if (output().json()) {
-      var fields = Json.fields().add("from", from).add("to", to).add("done", !dryRun);
-      output().document(fields.add("data_loss_possible", false).add("message", message));
-    } else {
-      output().line(message + ".");
-    }
+  /** Prints the result of a leadership transfer in the same way as that of a promotion. */
+  private void print(ClusterStatus status, PromotionReply.Builder result) {
+    if (output().json()) output().response(result.setEpoch(status.epoch()).build());
+    else output().line(result.getMessage() + ".");
   }
 }

@@ -8,7 +8,6 @@ import io.quorate.client.LeaderChange;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.harness.text.DurationFormat;
-import io.quorate.json.Json;
 import io.quorate.text.TermFormat;
 import java.time.Duration;
 import picocli.CommandLine.Option;
@@ -32,12 +31,13 @@ abstract class LeaderSubcommand extends ClientCommand {
     if (wait) awaitWritable(client.admin(), change, deadline, timeout);
     if (output().json()) {
       output()
-          .document(
-              Json.fields()
-                  .add("leader", NodeFormatter.orNull(change.leader()))
-                  .add("previous", NodeFormatter.orNull(change.previous()))
-                  .add("term", change.term())
-                  .add("duration_ms", change.duration().toMillis()));
+          .response(
+              io.quorate.proto.v1.LeaderChange.newBuilder()
+                  .setLeader(change.leader())
+                  .setPrevious(change.previous())
+                  .setTerm(change.term())
+                  .setDurationMs(change.duration().toMillis())
+                  .build());
     } else {
       output().line(describe(change));
     }

@@ -5,7 +5,7 @@ import io.quorate.cli.ExitCode;
 import io.quorate.client.Admin;
 import io.quorate.client.MembershipChange;
 import io.quorate.client.QuorateClient;
-import io.quorate.json.Json;
+import io.quorate.proto.v1.MembershipReply;
 import java.time.Duration;
 
 /** Base class for commands that change the cluster's membership or a member's role. */
@@ -25,14 +25,7 @@ abstract class MembershipSubcommand extends ClientCommand {
   protected final int run(QuorateClient client) {
     var change = change(client.admin().withTimeout(timeout()));
     if (output().json()) {
-      output()
-          .document(
-              Json.fields()
-                  .add("node", change.node())
-                  .add("voters", change.voters())
-                  .add("learners", change.learners())
-                  .add("duration_ms", change.duration().toMillis())
-                  .add("message", change.message()));
+      output().response(lastReply(MembershipReply.class));
     } else {
       if (!change.message().isEmpty()) output().line(change.message());
       output()

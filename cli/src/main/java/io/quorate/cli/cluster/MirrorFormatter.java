@@ -1,9 +1,7 @@
 package io.quorate.cli.cluster;
 
 import io.quorate.client.MirrorStatus;
-import io.quorate.json.Json;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 
@@ -45,33 +43,5 @@ final class MirrorFormatter {
           .ifPresent(reason -> text.append(mirror.name() + ": " + reason + "\n"));
     }
     return text.toString();
-  }
-
-  /** Scripts depend on the field names, which match those of a member where the meaning does. */
-  static Json.Fields json(MirrorStatus mirror) {
-    var position = mirror.position();
-    return Json.fields()
-        .add("id", mirror.name())
-        .add("node_id", mirror.id())
-        .add("address", mirror.address())
-        .add("http", mirror.httpAddress().orElse(""))
-        .add("region", mirror.region())
-        .add("upstream", mirror.upstream().map(MirrorStatus.Upstream::name))
-        .add("upstream_id", mirror.upstream().map(MirrorStatus.Upstream::id))
-        .add("repository", mirror.repository())
-        .add("state", mirror.state())
-        .add("reason", mirror.reason().orElse(""))
-        .add("term", position.term())
-        .add("applied_index", position.index())
-        .add("digest", position.digest().orElse(""))
-        .add("last_entry_ms", position.time().map(Instant::toEpochMilli))
-        .add("lag_entries", mirror.lag().entries())
-        .add("lag_ms", mirror.lag().time().map(Duration::toMillis))
-        .add("staleness_ms", mirror.staleness().map(Duration::toMillis))
-        .add("serves_reads", mirror.servesReads())
-        .add("read_weight", mirror.readWeight())
-        .add("bytes_received", mirror.bytesReceived())
-        .add("full_syncs", mirror.fullSyncs())
-        .add("version", mirror.version().orElse(""));
   }
 }

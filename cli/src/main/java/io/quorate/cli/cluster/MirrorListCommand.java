@@ -5,7 +5,9 @@ import io.quorate.cli.ExitCode;
 import io.quorate.client.MirrorStatus;
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.text.Table;
+import io.quorate.proto.v1.ClusterStatus;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 
 /** Implements {@code quorate mirror list}. */
@@ -22,9 +24,11 @@ final class MirrorListCommand extends ClientCommand {
   @Override
   protected int run(QuorateClient client) {
     var mirrors = TopologyTree.mirrors(client.admin().statusFromAllEndpoints());
-    if (output().json()) output().document(mirrors.stream().map(MirrorFormatter::json).toList());
-    else if (mirrors.isEmpty()) output().line("The cluster has no mirrors.");
-    else output().text(text(mirrors));
+    if (output().json()) {
+      output().response(Map.of("mirrors", lastReply(ClusterStatus.class).getMirrorsList()));
+    } else {
+      output().text(mirrors.isEmpty() ? "The cluster has no mirrors.\n" : text(mirrors));
+    }
     return ExitCode.OK;
   }
 

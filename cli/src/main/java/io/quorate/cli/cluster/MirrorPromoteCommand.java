@@ -13,7 +13,7 @@ import io.quorate.harness.local.ClusterFile;
 import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.local.LocalNode;
 import io.quorate.harness.text.CliCommandName;
-import io.quorate.json.Json;
+import io.quorate.proto.v1.PromoteMirrorReply;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -206,18 +206,7 @@ final class MirrorPromoteCommand extends Subcommand {
 
   private void print(MirrorPromotion result, String address) {
     if (output().json()) {
-      output()
-          .document(
-              Json.fields()
-                  .add("mirror", result.name())
-                  .add("address", address)
-                  .add("promoted", result.clusterId().isPresent())
-                  .add("group_id", result.clusterId().orElse(null))
-                  .add("index", result.index())
-                  .add("last_entry", result.lastEntry().map(Instant::toString).orElse(null))
-                  .add("complete_until", result.completeUntil().map(Instant::toString).orElse(null))
-                  .add("source_available", result.sourceAvailable())
-                  .add("warnings", result.warnings()));
+      output().response(lastReply(PromoteMirrorReply.class));
       return;
     }
     output()

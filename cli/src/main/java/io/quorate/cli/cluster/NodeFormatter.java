@@ -3,7 +3,6 @@ package io.quorate.cli.cluster;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Formats node names and roles for output. An empty name means that there is no such node, for
@@ -11,10 +10,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class NodeFormatter {
   private NodeFormatter() {}
-
-  static @Nullable String orNull(String name) {
-    return name.isEmpty() ? null : name;
-  }
 
   /**
    * Returns the node's role for display. In primary-replica mode, the leader is shown as "primary"

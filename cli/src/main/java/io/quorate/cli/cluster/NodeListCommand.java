@@ -4,8 +4,8 @@ import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.text.Table;
-import io.quorate.json.Json;
-import java.util.ArrayList;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.server.http.v1.MemberRoutes.NodeList;
 import picocli.CommandLine.Command;
 
 /** Implements {@code quorate node list}. */
@@ -19,24 +19,17 @@ final class NodeListCommand extends ClientCommand {
   protected int run(QuorateClient client) {
     var status = client.admin().status();
     var table = new Table("NODE", "ADDRESS", "ROLE", "VOTER", "REACHABLE");
-    var json = new ArrayList<Json.Fields>();
+
     for (var node : members(status)) {
-      var role = NodeFormatter.role(status, node);
+
       table.row(
           node.name(),
           node.address(),
-          role,
+          NodeFormatter.role(status, node),
           node.voter() ? "yes" : "no",
           node.reachable() ? "yes" : "no");
-      json.add(
-          Json.fields()
-              .add("id", node.name())
-              .add("address", node.address())
-              .add("role", role)
-              .add("voter", node.voter())
-              .add("reachable", node.reachable()));
     }
-    if (output().json()) output().document(json);
+    if (output().json()) output().response(NodeList.of(lastReply(ClusterStatus.class)));
     else output().text(table.toString());
     return ExitCode.OK;
   }

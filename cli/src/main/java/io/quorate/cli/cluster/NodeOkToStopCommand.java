@@ -4,7 +4,7 @@ import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.OkToStopResult;
 import io.quorate.client.QuorateClient;
-import io.quorate.json.Json;
+import io.quorate.proto.v1.OkToStopReply;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -33,14 +33,7 @@ final class NodeOkToStopCommand extends ClientCommand {
   protected int run(QuorateClient client) {
     var result = client.admin().okToStop(node);
     if (output().json()) {
-      output()
-          .document(
-              Json.fields()
-                  .add("node", node)
-                  .add("ok", result.ok())
-                  .add("reason", result.reason())
-                  .add("consequences", result.consequences())
-                  .add("failure_tolerance_after", result.failureToleranceAfter()));
+      output().response(lastReply(OkToStopReply.class));
     } else {
       print(result);
     }

@@ -80,7 +80,7 @@ public final class StatusCommand extends ClientCommand {
   }
 
   private void print(ClusterStatus status) {
-    if (output().json()) output().document(StatusJson.of(status));
+    if (output().json()) output().response(lastReply(io.quorate.proto.v1.ClusterStatus.class));
     else output().text(StatusTable.of(status));
   }
 }

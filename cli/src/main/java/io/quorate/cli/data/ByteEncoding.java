@@ -10,7 +10,7 @@ import java.util.Optional;
 
 /** The encodings used to represent keys and values as text. */
 enum ByteEncoding {
-  TEXT("utf-8") {
+  TEXT {
     @Override
     Bytes decode(String text) {
       return Bytes.utf8(text);
@@ -21,7 +21,7 @@ enum ByteEncoding {
       return bytes.utf8();
     }
   },
-  HEX("hex") {
+  HEX {
     @Override
     Bytes decode(String text) {
       try {
@@ -37,7 +37,7 @@ enum ByteEncoding {
       return HexFormat.of().formatHex(bytes.toByteArray());
     }
   },
-  BASE64("base64") {
+  BASE64 {
     @Override
     Bytes decode(String text) {
       try {
@@ -52,13 +52,6 @@ enum ByteEncoding {
       return Base64.getEncoder().encodeToString(bytes.toByteArray());
     }
   };
-
-  /** The name of this encoding in JSON output. */
-  final String jsonName;
-
-  ByteEncoding(String jsonName) {
-    this.jsonName = jsonName;
-  }
 
   /**
    * Decodes text into bytes.

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -149,10 +150,7 @@ public final class CollectionCommand extends CommandGroup {
         altered =
             collection
                 .describe()
-                .orElseThrow(
-                    () ->
-                        CommandFailure.of(
-                            ExitCode.FAILED, "NOT_FOUND", "collection " + name + " was dropped"));
+                .orElseThrow(() -> CommandFailure.notFound("collection " + name + " was dropped"));
       }
       print(output(), altered);
       return ExitCode.OK;
@@ -168,7 +166,7 @@ public final class CollectionCommand extends CommandGroup {
     protected int run(QuorateClient client) {
       var all = client.collections();
       if (output().json()) {
-        output().document(all.stream().map(DocumentParser::json).toList());
+        output().response(Map.of("collections", all.stream().map(ApiRecords::collection).toList()));
       } else {
         var table = new Table("COLLECTION", "DOCUMENTS", "DIMENSION", "METRIC", "INDEXES", "TEXT");
         all.forEach(
@@ -198,10 +196,11 @@ public final class CollectionCommand extends CommandGroup {
     @Override
     protected int run(QuorateClient client) {
       var found = client.collection(name).describe();
-      found.ifPresentOrElse(
-          collection -> print(output(), collection),
-          () -> output().note("quorate: collection " + name + " does not exist"));
-      return found.isPresent() ? ExitCode.OK : ExitCode.FAILED;
+      print(
+          output(),
+          found.orElseThrow(
+              () -> CommandFailure.notFound("collection " + name + " does not exist")));
+      return ExitCode.OK;
     }
   }
 
@@ -224,7 +223,7 @@ public final class CollectionCommand extends CommandGroup {
             terminal(), "This deletes " + PluralFormatter.of(documents, "document") + ".");
       }
       var dropped = client.collection(name).drop();
-      if (output().json()) output().document(DocumentParser.json(dropped));
+      if (output().json()) output().response(ApiRecords.collection(dropped));
       else output().line(name + " dropped, " + PluralFormatter.of(dropped.documents(), "document"));
       return ExitCode.OK;
     }
@@ -242,7 +241,7 @@ public final class CollectionCommand extends CommandGroup {
 
   private static void print(Output output, CollectionInfo collection) {
     if (output.json()) {
-      output.document(DocumentParser.json(collection));
+      output.response(ApiRecords.collection(collection));
       return;
     }
     var options = collection.options();

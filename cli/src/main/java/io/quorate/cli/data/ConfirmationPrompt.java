@@ -1,7 +1,6 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.ExitCode;
 import io.quorate.cli.Terminal;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -32,6 +31,6 @@ final class ConfirmationPrompt {
   }
 
   private static CommandFailure refused(String message) {
-    return CommandFailure.of(ExitCode.REFUSED, "REFUSED", message);
+    return CommandFailure.refused(message);
   }
 }

@@ -19,6 +19,10 @@ import io.quorate.client.SearchResult;
 import io.quorate.client.WriteDocumentsResult;
 import io.quorate.harness.text.Table;
 import io.quorate.json.Json;
+import io.quorate.server.http.v1.DocumentReadRoutes.DocumentPage;
+import io.quorate.server.http.v1.DocumentReadRoutes.SearchHits;
+import io.quorate.server.http.v1.DocumentWriteRoutes.DocumentWritten;
+import io.quorate.server.http.v1.TransactionRoutes.DeletedDocumentCount;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -107,8 +111,7 @@ public final class DocCommand extends CommandGroup {
 
     float @Nullable [] get(DocumentCollection collection) throws IOException {
       if (Stream.of(vector, file, text).filter(Objects::nonNull).count() > 1) {
-        throw CommandFailure.of(
-            ExitCode.USAGE, "USAGE", "--vector, --vector-file and --embed are mutually exclusive");
+        throw CommandFailure.usage("--vector, --vector-file and --embed are mutually exclusive");
       }
       if (file != null) return DocumentParser.vector(Files.readString(file));
       if (text != null) return embedder(collection).embed(text);
@@ -165,8 +168,8 @@ public final class DocCommand extends CommandGroup {
 
   private static void print(Output output, String id, WriteDocumentsResult written) {
     if (output.json()) {
-      var fields = Json.fields().add("id", id).add("version", written.version().orElse(0));
-      output.document(WriteOptions.add(fields, written.write()));
+      var receipt = ApiRecords.receipt(written.write());
+      output.response(new DocumentWritten(id, written.version().orElse(0), receipt));
     } else {
       var version = written.version().isPresent() ? written.version().getAsLong() : "not known yet";
       output.line("version " + version + ", " + WriteOptions.text(written.write()));
@@ -206,9 +209,7 @@ public final class DocCommand extends CommandGroup {
         DocumentCollection target, Document document, boolean vectorSpecified) {
       if (!vectorSpecified
           && target.get(document.id()).filter(stored -> stored.vector().length > 0).isPresent()) {
-        throw CommandFailure.of(
-            ExitCode.REFUSED,
-            "REFUSED",
+        throw CommandFailure.refused(
             "document \"%s\" has a vector that this upsert would erase; use `quorate doc update` to change only metadata, or pass --vector ('[]' removes it)"
                 .formatted(document.id()));
       }
@@ -274,10 +275,11 @@ public final class DocCommand extends CommandGroup {
     @Override
     protected int run(QuorateClient client) {
       var found = read.applyTo(client.collection(collection)).get(id);
-      found.ifPresentOrElse(
-          document -> output().document(DocumentParser.json(document)),
-          () -> output().note("quorate: document " + id + " not found in " + collection));
-      return found.isPresent() ? ExitCode.OK : ExitCode.FAILED;
+      var document =
+          found.orElseThrow(
+              () -> CommandFailure.notFound("document " + id + " not found in " + collection));
+      output().response(ApiRecords.document(document));
+      return ExitCode.OK;
     }
   }
 
@@ -322,7 +324,7 @@ public final class DocCommand extends CommandGroup {
         throw usage(String.valueOf(e.getMessage()).replace("Filter.all()", "--all"));
       }
       if (output().json()) {
-        output().document(Json.fields().add("deleted", deleted.deleted()));
+        output().response(new DeletedDocumentCount(deleted.deleted()));
       } else {
         output().line(PluralFormatter.of(deleted.deleted(), "document") + " deleted");
       }
@@ -387,15 +389,12 @@ public final class DocCommand extends CommandGroup {
       var found =
           read.applyTo(client.collection(collection))
               .query(new DocumentQuery(predicate, orderBy, descending, limit, page, vectors));
+      var documents = found.documents().stream().map(ApiRecords::document).toList();
       if (output().json()) {
-        output()
-            .document(
-                Json.fields()
-                    .add("documents", found.documents().stream().map(DocumentParser::json).toList())
-                    .add("next_page", found.next().orElse(null))
-                    .add("evidence", ResponseHeaderJson.of(found.header())));
+        var header = ApiRecords.header(found.header());
+        output().response(new DocumentPage(documents, found.next().orElse(null), header));
       } else {
-        found.documents().forEach(document -> output().document(DocumentParser.json(document)));
+        documents.forEach(output()::response);
         found.next().ifPresent(token -> output().note("more: --page " + token));
       }
       return ExitCode.OK;
@@ -506,12 +505,8 @@ public final class DocCommand extends CommandGroup {
               ? target.searchSimilar(serverText.text(), text, options)
               : target.search(numbers == null ? new float[0] : numbers, text, options);
       if (output().json()) {
-        output()
-            .document(
-                Json.fields()
-                    .add("hits", found.hits().stream().map(this::hitJson).toList())
-                    .add("evidence", ResponseHeaderJson.of(found.header()))
-                    .add("exact", found.exact()));
+        var hits = found.hits().stream().map(ApiRecords::hit).toList();
+        output().response(new SearchHits(hits, found.exact(), ApiRecords.header(found.header())));
       } else if (idsOnly) {
         var table = new Table("ID", "SCORE");
         found.hits().forEach(hit -> table.row(id(hit), "%.4f".formatted(hit.score())));
@@ -529,18 +524,6 @@ public final class DocCommand extends CommandGroup {
         output().text(table.toString());
       }
       return ExitCode.OK;
-    }
-
-    private Json.Fields hitJson(SearchResult.Hit hit) {
-      var json =
-          Json.fields()
-              .add("id", hit.document().id())
-              .add("score", hit.score())
-              .add("distance", hit.distance());
-      return idsOnly
-          ? json
-          : json.add("metadata", hit.document().metadata())
-              .add("excerpts", hit.highlights().stream().map(DocSearchCommand::json).toList());
     }
 
     private static String id(SearchResult.Hit hit) {
@@ -561,16 +544,6 @@ public final class DocCommand extends CommandGroup {
           .findFirst()
           .map(each -> each.format("[", "]").replaceAll("\\s+", " ").strip())
           .orElse("");
-    }
-
-    private static Json.Fields json(SearchResult.Highlight excerpt) {
-      return Json.fields()
-          .add("field", excerpt.field())
-          .add(
-              "pieces",
-              excerpt.fragments().stream()
-                  .map(piece -> Json.fields().add("text", piece.text()).add("match", piece.match()))
-                  .toList());
     }
   }
 }

@@ -2,23 +2,15 @@ package io.quorate.cli.data;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.ExitCode;
-import io.quorate.client.CollectionInfo;
 import io.quorate.client.Document;
-import io.quorate.client.EmbedderConfig;
 import io.quorate.client.Filter;
 import io.quorate.json.Json;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Parses documents, vectors and filters from user-supplied JSON, and converts documents and
- * collections to JSON.
- */
+/** Parses documents, vectors and filters from user-supplied JSON. */
 final class DocumentParser {
   private DocumentParser() {}
 
@@ -38,13 +30,9 @@ final class DocumentParser {
   }
 
   static Map<String, ?> metadata(String text) {
-    return metadata("the metadata", parse("the metadata", text));
-  }
-
-  /** Validates parsed metadata. {@code label} identifies the input in error messages. */
-  static Map<String, ?> metadata(String label, @Nullable Object json) {
+    var label = "the metadata";
     try {
-      return Document.of("", new float[0], object(label, json)).metadata();
+      return Document.of("", new float[0], object(label, text)).metadata();
     } catch (IllegalArgumentException e) {
       throw invalid(label, "is invalid: " + e.getMessage());
     }
@@ -74,11 +62,8 @@ final class DocumentParser {
 
   /** Parses a document of the form {@code {"id", "metadata", "vector"}}. */
   static Document document(String location, String text) {
-    return document(location, parse(location, text));
-  }
 
-  static Document document(String location, @Nullable Object json) {
-    var fields = object(location, json);
+    var fields = object(location, text);
     if (fields.containsKey("vector_omitted")) {
       throw invalid(
           location,
@@ -112,53 +97,6 @@ final class DocumentParser {
   }
 
   private static CommandFailure invalid(String label, String reason) {
-    return CommandFailure.of(ExitCode.USAGE, "USAGE", label + " " + reason);
-  }
-
-  static Json.Fields json(CollectionInfo collection) {
-    return Json.fields()
-        .add("name", collection.name())
-        .add("dimension", collection.options().dimension())
-        .add("metric", collection.options().metric().name().toLowerCase(Locale.ROOT))
-        .add("indexes", collection.options().indexes())
-        .add("building_indexes", collection.buildingIndexes())
-        .add("embedder", collection.options().embedder().map(DocumentParser::json).orElse(null))
-        .add("texts", collection.options().textFields())
-        .add("analyzer", collection.analyzer())
-        .add("documents", collection.documents())
-        .add(
-            "indexing",
-            collection.indexing().stream()
-                .map(
-                    index ->
-                        Json.fields()
-                            .add("kind", index.kind())
-                            .add("documents", index.documents())
-                            .add("remaining_ms", index.remaining().toMillis()))
-                .toList());
-  }
-
-  private static Json.Fields json(EmbedderConfig embedder) {
-    return Json.fields()
-        .add("url", embedder.url())
-        .add("model", embedder.model())
-        .add("field", embedder.field());
-  }
-
-  static Json.Fields json(Document document) {
-    var fields =
-        Json.fields()
-            .add("id", document.id())
-            .add("metadata", document.metadata())
-            .add("version", document.version())
-            .add("revision", Long.toString(document.revision()));
-    var vector = document.vector();
-    if (vector.length > 0) {
-      var numbers = new ArrayList<Double>();
-      for (var number : vector) numbers.add(Double.valueOf(Float.toString(number)));
-      fields.add("vector", numbers);
-    }
-    if (document.vectorOmitted()) fields.add("vector_omitted", true);
-    return fields;
+    return CommandFailure.usage(label + " " + reason);
   }
 }

@@ -1,7 +1,6 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.ExitCode;
 import io.quorate.client.Document;
 import java.io.BufferedInputStream;
 import java.io.BufferedReader;
@@ -97,15 +96,13 @@ interface DocumentSource extends Closeable {
       case IDX -> Idx.open(name, new DataInputStream(new BufferedInputStream(in)));
       case NPY -> new NpyVectorReader(name, new BufferedInputStream(in));
       case PARQUET ->
-          throw CommandFailure.of(
-              ExitCode.USAGE,
-              "USAGE",
+          throw CommandFailure.usage(
               "Parquet requires random access; specify a file instead of " + name);
     };
   }
 
   private static CommandFailure malformed(String name, long number, String reason) {
-    return CommandFailure.of(ExitCode.USAGE, "USAGE", "%s:%d: %s".formatted(name, number, reason));
+    return CommandFailure.usage("%s:%d: %s".formatted(name, number, reason));
   }
 
   /** Reads JSON Lines, skipping blank lines. */

@@ -1,7 +1,6 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.ExitCode;
 import io.quorate.client.EmbedderConfig;
 import java.util.Objects;
 import java.util.Optional;
@@ -36,7 +35,7 @@ final class EmbedderOptions {
               Objects.requireNonNullElse(field, "text")));
     }
     if (model != null || field != null) {
-      throw CommandFailure.of(ExitCode.USAGE, "USAGE", "--model and --embed-field need --embedder");
+      throw CommandFailure.usage("--model and --embed-field need --embedder");
     }
     return Optional.empty();
   }

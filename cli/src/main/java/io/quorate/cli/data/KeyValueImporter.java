@@ -1,7 +1,6 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.ExitCode;
 import io.quorate.cli.data.ImportJournal.Checkpoint;
 import io.quorate.cli.data.KeyValueSource.Pair;
 import io.quorate.cli.output.PluralFormatter;
@@ -81,9 +80,7 @@ final class KeyValueImporter {
     for (var i = 0L; i < resumedFrom.pairs(); i++) cursor.next().ifPresent(checksum::add);
     if (checksum.value() != resumedFrom.checksum()) {
       checkpoint = resumedFrom;
-      throw CommandFailure.of(
-          ExitCode.USAGE,
-          "USAGE",
+      throw CommandFailure.usage(
           "the first %,d pairs of %s do not match the progress recorded in %s; use --restart to start over"
               .formatted(resumedFrom.pairs(), name, journal));
     }

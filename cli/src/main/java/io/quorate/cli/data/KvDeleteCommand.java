@@ -4,7 +4,8 @@ import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.DeleteOptions;
 import io.quorate.client.QuorateClient;
-import io.quorate.json.Json;
+import io.quorate.server.http.v1.KeyRoutes.DeleteKeyResponse;
+import io.quorate.server.http.v1.KeyRoutes.KeyDeleteResult;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -67,21 +68,19 @@ final class KvDeleteCommand extends ClientCommand {
     if (all) {
       if (key != null || prefix) throw usage("--all cannot be combined with KEY or --prefix");
       if (!yes) ConfirmationPrompt.require(terminal(), "This deletes every key in the cluster.");
-      DeleteRangeOutput.print(output(), kv.deleteAll());
+      KvDeleteRangeCommand.print(output(), kv.deleteAll());
       return ExitCode.OK;
     }
     if (key == null) throw usage("specify KEY or --all");
     var bytes = encoding.key(key);
     if (prefix) {
-      DeleteRangeOutput.print(output(), kv.deletePrefix(bytes));
+      KvDeleteRangeCommand.print(output(), kv.deletePrefix(bytes));
       return ExitCode.OK;
     }
     var result = kv.delete(bytes, options());
     if (output().json()) {
-      var fields = encoding.addKey(Json.fields(), bytes).add("deleted", result.deleted());
-      WriteOptions.add(fields, result.write());
-      result.previous().ifPresent(old -> fields.add("previous", encoding.record(old, false)));
-      output().document(fields);
+      var deleted = new KeyDeleteResult(result.deleted(), ApiRecords.previous(result.previous()));
+      output().response(new DeleteKeyResponse(deleted, ApiRecords.receipt(result.write())));
     } else {
       output()
           .line(

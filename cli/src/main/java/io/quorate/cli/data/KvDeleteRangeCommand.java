@@ -2,7 +2,12 @@ package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
+import io.quorate.cli.output.Output;
+import io.quorate.cli.output.PluralFormatter;
+import io.quorate.client.DeleteRangeResult;
 import io.quorate.client.QuorateClient;
+import io.quorate.server.http.v1.KeyRoutes.DeleteKeysResponse;
+import io.quorate.server.http.v1.KeyRoutes.RangeDeleteResult;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -43,8 +48,17 @@ final class KvDeleteRangeCommand extends ClientCommand {
     if ((end == null) != toLast) throw usage("specify either END or --to-last");
     var kv = write.applyTo(client.kv());
     var first = encoding.key(start);
-    DeleteRangeOutput.print(
-        output(), end == null ? kv.deleteFrom(first) : kv.deleteRange(first, encoding.key(end)));
+    print(output(), end == null ? kv.deleteFrom(first) : kv.deleteRange(first, encoding.key(end)));
     return ExitCode.OK;
+  }
+
+  static void print(Output output, DeleteRangeResult result) {
+    if (output.json()) {
+      var deleted = new RangeDeleteResult(result.deleted(), false);
+      output.response(new DeleteKeysResponse(deleted, ApiRecords.receipt(result.write())));
+    } else {
+      var keys = PluralFormatter.of(result.deleted(), "key");
+      output.line("deleted " + keys + ", " + WriteOptions.text(result.write()));
+    }
   }
 }

@@ -1,13 +1,13 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
+import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.Bytes;
-import io.quorate.client.GetResult;
-import io.quorate.client.KeyValue;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ScanOptions;
-import io.quorate.json.Json;
+import io.quorate.server.http.v1.KeyRecord;
+import io.quorate.server.http.v1.KeyRoutes.GetKeyResponse;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -20,8 +20,7 @@ import picocli.CommandLine.Parameters;
       "Prints the value of a key.",
       "The value is printed byte for byte, followed by a newline. On a terminal, control characters"
           + " are shown as \\xNN.",
-      "If the key does not exist, exits with 1 and prints nothing to stdout; with -o json, prints"
-          + " an object with \"found\":false."
+      "If the key does not exist, exits with 1 and prints nothing to stdout."
     },
     footer = {
       "",
@@ -57,18 +56,19 @@ final class KvGetCommand extends ClientCommand {
   protected int run(QuorateClient client) {
     if (prefix) {
       if (raw) throw usage("--prefix cannot be combined with --raw");
-      var kv = read.applyTo(client.kv());
-      new ScanPrinter(output(), encoding, ScanOptions.prefix(encoding.key(key))).print(kv, null);
+      new ScanPrinter(output(), encoding, ScanOptions.prefix(encoding.key(key)))
+          .print(read.applyTo(client.kv()), null);
       return ExitCode.OK;
     }
     var result = read.applyTo(client.kv()).get(encoding.key(key));
+    var kv = result.kv().orElseThrow(() -> CommandFailure.notFound("key " + key + " not found"));
     if (output().json()) {
-      output().document(json(result));
+      var record = KeyRecord.of(ApiRecords.encode(kv));
+      output().response(new GetKeyResponse(record, ApiRecords.header(result.header())));
     } else {
-      result.value().ifPresent(this::print);
-      if (!result.found()) output().note("quorate: key " + key + " not found");
+      print(kv.value());
     }
-    return result.found() ? ExitCode.OK : ExitCode.FAILED;
+    return ExitCode.OK;
   }
 
   private void print(Bytes value) {
@@ -79,18 +79,5 @@ final class KvGetCommand extends ClientCommand {
       else output().text(escaped);
     } else output().text(encoding.valueEncoding().encode(value));
     if (!raw) output().text("\n");
-  }
-
-  private Json.Fields json(GetResult result) {
-    var fields = encoding.addKey(Json.fields(), encoding.key(key));
-    result
-        .value()
-        .ifPresentOrElse(
-            value -> encoding.addValue(fields, value), () -> fields.add("value", null));
-    fields
-        .add("version", result.kv().map(KeyValue::version).orElse(0L))
-        .add("found", result.found());
-    result.kv().ifPresent(kv -> ByteEncodingOptions.addMetadata(fields, kv));
-    return fields.add("evidence", ResponseHeaderJson.of(result.header()));
   }
 }

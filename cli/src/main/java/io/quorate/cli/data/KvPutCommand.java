@@ -1,13 +1,17 @@
 package io.quorate.cli.data;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.DurationConverter;
 import io.quorate.cli.EmptyArgumentCheck;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.Bytes;
 import io.quorate.client.PutOptions;
+import io.quorate.client.PutResult;
 import io.quorate.client.QuorateClient;
-import io.quorate.json.Json;
+import io.quorate.server.http.v1.KeyRoutes.KeyPutResult;
+import io.quorate.server.http.v1.KeyRoutes.PutKeyResponse;
+import io.quorate.server.http.v1.WriteReceipt;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -109,15 +113,7 @@ final class KvPutCommand extends ClientCommand {
   protected int run(QuorateClient client) throws IOException {
     var result = write.applyTo(client.kv()).put(encoding.key(key), value(), options());
     if (output().json()) {
-      var fields = encoding.addKey(Json.fields(), encoding.key(key));
-      fields.add("version", result.tentative() ? null : result.version());
-      WriteOptions.add(fields, result.write())
-          .add(
-              "create_revision",
-              result.tentative() ? null : Long.toString(result.createRevision()));
-      if (result.tentative()) fields.add("tentative", true);
-      result.previous().ifPresent(kv -> fields.add("previous", encoding.record(kv, false)));
-      output().document(fields);
+      output().response(toResponse(result));
     } else if (result.tentative()) {
       output()
           .line(
@@ -139,6 +135,17 @@ final class KvPutCommand extends ClientCommand {
               kv -> output().line("replaced version " + kv.version() + ": " + encoding.line(kv)));
     }
     return ExitCode.OK;
+  }
+
+  /** The JSON of a tentative put, which has no version yet. The HTTP API never returns one. */
+  record TentativePut(boolean tentative, @JsonUnwrapped WriteReceipt receipt) {}
+
+  private static Record toResponse(PutResult put) {
+    var receipt = ApiRecords.receipt(put.write());
+    if (put.tentative()) return new TentativePut(true, receipt);
+    var previous = ApiRecords.previous(put.previous());
+    return new PutKeyResponse(
+        new KeyPutResult(put.version(), Long.toString(put.createRevision()), previous), receipt);
   }
 
   private Bytes value() throws IOException {

@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
     description = {
       "Lists the keys that start with PREFIX, in order, from a consistent snapshot.",
       "Prints one tab-separated key and value per line. With -o json, prints one object:"
-          + " {\"pairs\":[…],\"count\",\"next_page\",\"evidence\"}."
+          + " {\"items\":[…],\"next_page\",\"header\"}."
     },
     footer = {
       "",

@@ -5,12 +5,17 @@ import io.quorate.cli.CommandGroup;
 import io.quorate.cli.DurationConverter;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Output;
+import io.quorate.cli.output.PluralFormatter;
 import io.quorate.client.Lease;
+import io.quorate.client.LeaseInfo;
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.text.DurationFormat;
 import io.quorate.harness.text.Table;
 import io.quorate.json.Json;
+import io.quorate.server.http.v1.LeaseRoutes;
+import io.quorate.server.http.v1.LeaseRoutes.LeaseState;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -94,10 +99,12 @@ public final class LeaseCommand extends CommandGroup {
     protected int run(QuorateClient client) {
       var deleted = client.leases().revoke(id);
       if (output().json()) {
-        output().document(Json.fields().add("lease", id).add("keys_deleted", deleted));
+        output()
+            .document(
+                Json.fields().add("id", Long.toUnsignedString(id)).add("keys_deleted", deleted));
       } else {
-        var keys = deleted == 1 ? " key" : " keys";
-        output().line("lease " + id + " revoked, " + deleted + keys + " deleted");
+        var keys = PluralFormatter.of(deleted, "key");
+        output().line("lease " + id + " revoked, " + keys + " deleted");
       }
       return ExitCode.OK;
     }
@@ -112,9 +119,7 @@ public final class LeaseCommand extends CommandGroup {
     protected int run(QuorateClient client) {
       var leases = client.leases().list();
       if (output().json()) {
-        output()
-            .document(
-                leases.stream().map(info -> json(info.lease()).add("keys", info.keys())).toList());
+        output().response(Map.of("items", leases.stream().map(LeaseCommand::json).toList()));
       } else {
         var table = new Table("LEASE", "TTL", "REMAINING", "KEYS");
         for (var info : leases) {
@@ -132,14 +137,16 @@ public final class LeaseCommand extends CommandGroup {
   }
 
   private static void print(Output output, Lease lease) {
-    if (output.json()) output.document(json(lease));
+    if (output.json()) output.response(json(lease));
     else output.line("lease " + lease.id() + ", " + DurationFormat.of(lease.ttl()));
   }
 
-  private static Json.Fields json(Lease lease) {
-    return Json.fields()
-        .add("lease", lease.id())
-        .add("ttl_ms", lease.ttl().toMillis())
-        .add("remaining_ms", lease.remaining().toMillis());
+  private static LeaseState json(Lease lease) {
+    return new LeaseState(
+        Long.toUnsignedString(lease.id()), lease.ttl().toMillis(), lease.remaining().toMillis());
+  }
+
+  private static LeaseRoutes.Lease json(LeaseInfo info) {
+    return new LeaseRoutes.Lease(json(info.lease()), info.keys());
   }
 }

@@ -1,13 +1,13 @@
 package io.quorate.cli.data;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.ExitCode;
-import io.quorate.cli.data.JsonInput.Field;
 import io.quorate.client.Bytes;
-import io.quorate.json.Json;
-import java.io.IOException;
+import io.quorate.server.http.route.ApiJson;
+import io.quorate.server.http.route.HttpException;
+import io.quorate.server.http.route.JsonFields;
 import java.time.Duration;
-import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Function;
@@ -55,42 +55,42 @@ enum LineFormat {
    */
   JSONL {
     @Override
-    KeyValueSource.Pair read(String file, long number, String line) throws IOException {
-      try (var input = new JsonInput(file, line, Math.toIntExact(number))) {
-        var key = new OptionalJsonField<Bytes>();
-        var value = new OptionalJsonField<Bytes>();
-        var ttlMs = new OptionalJsonField<Long>();
-        var start = input.currentPosition();
-        input.object(
-            "a line",
-            List.of(
-                new Field("key", () -> key.set(Bytes.utf8(input.string()))),
-                new Field("key_base64", () -> key.set(ByteEncoding.BASE64.decode(input.string()))),
-                new Field("value", () -> value.set(Bytes.utf8(input.string()))),
-                new Field(
-                    "value_base64", () -> value.set(ByteEncoding.BASE64.decode(input.string()))),
-                new Field("ttl_ms", () -> ttlMs.set(input.number()))));
-        input.expectEnd();
+    KeyValueSource.Pair read(String file, long number, String line) {
+      try {
+        var json = ApiJson.parse("a line", line.getBytes(UTF_8), JsonLine.class);
+        var key = JsonFields.bytes("key", json.key, json.keyBase64);
+        var value = JsonFields.bytes("value", json.value, json.valueBase64);
         var pair =
             new KeyValueSource.Pair(
                 number,
-                key.get().orElseThrow(() -> input.error(start, "a line needs a \"key\"")),
-                value.get().orElseThrow(() -> input.error(start, "a line needs a \"value\"")));
-        return ttlMs.get().map(pair::withTtlMs).orElse(pair);
-      } catch (IllegalArgumentException e) {
+                Bytes.copyOf(key.asReadOnlyByteBuffer()),
+                Bytes.copyOf(value.asReadOnlyByteBuffer()));
+        return json.ttlMs == null ? pair : pair.withTtlMs(json.ttlMs);
+      } catch (HttpException | IllegalArgumentException e) {
         throw malformed(file, number, String.valueOf(e.getMessage()));
       }
     }
 
     @Override
     String write(Bytes key, Bytes value, Optional<Duration> ttl) {
-      var fields = Json.fields();
-      add(fields, "key", key);
-      add(fields, "value", value);
-      ttl.ifPresent(remaining -> fields.add("ttl_ms", remaining.toMillis()));
-      return Json.text(fields);
+      var keyBytes = ApiRecords.encode(key);
+      var valueBytes = ApiRecords.encode(value);
+      return ApiJson.toText(
+          new JsonLine(
+              JsonFields.text(keyBytes),
+              JsonFields.base64(keyBytes),
+              JsonFields.text(valueBytes),
+              JsonFields.base64(valueBytes),
+              ttl.map(Duration::toMillis).orElse(null)));
     }
   };
+
+  record JsonLine(
+      @Nullable String key,
+      @Nullable String keyBase64,
+      @Nullable String value,
+      @Nullable String valueBase64,
+      @Nullable Long ttlMs) {}
 
   private static final Pattern TTL_COLUMN = Pattern.compile("\tttl_ms=([0-9]{1,18})");
 
@@ -99,7 +99,7 @@ enum LineFormat {
    *
    * @throws CommandFailure if the line is malformed; the message includes the file and line number
    */
-  abstract KeyValueSource.Pair read(String file, long number, String line) throws IOException;
+  abstract KeyValueSource.Pair read(String file, long number, String line);
 
   /** Formats a pair as one line, without a line terminator. */
   abstract String write(Bytes key, Bytes value, Optional<Duration> ttl);
@@ -132,14 +132,7 @@ enum LineFormat {
   }
 
   static CommandFailure malformed(String file, long number, String message) {
-    return CommandFailure.of(ExitCode.USAGE, "USAGE", file + ":" + number + ": " + message);
-  }
-
-  private static void add(Json.Fields fields, String name, Bytes bytes) {
-    ByteEncoding.decodeUtf8(bytes)
-        .ifPresentOrElse(
-            text -> fields.add(name, text),
-            () -> fields.add(name + "_base64", ByteEncoding.BASE64.encode(bytes)));
+    return CommandFailure.usage(file + ":" + number + ": " + message);
   }
 
   /** The values that {@code --format} accepts. */

@@ -1,7 +1,6 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.ExitCode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -99,7 +98,7 @@ final class NpyVectorReader implements DocumentSource {
   }
 
   private CommandFailure invalid(String problem) {
-    return CommandFailure.of(ExitCode.USAGE, "USAGE", name + " " + problem);
+    return CommandFailure.usage(name + " " + problem);
   }
 
   @Override

@@ -14,7 +14,6 @@ import dev.hardwood.schema.ColumnSchema;
 import dev.hardwood.schema.SchemaNode.GroupNode;
 import dev.hardwood.schema.SchemaNode.PrimitiveNode;
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.ExitCode;
 import io.quorate.client.Document;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -179,7 +178,7 @@ final class ParquetDocumentReader implements DocumentSource {
   }
 
   private CommandFailure invalid(String reason) {
-    return CommandFailure.of(ExitCode.USAGE, "USAGE", name + " " + reason);
+    return CommandFailure.usage(name + " " + reason);
   }
 
   @Override

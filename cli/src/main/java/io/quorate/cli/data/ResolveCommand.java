@@ -5,7 +5,14 @@ import io.quorate.cli.ExitCode;
 import io.quorate.client.OperationId;
 import io.quorate.client.OperationOutcome;
 import io.quorate.client.QuorateClient;
-import io.quorate.json.Json;
+import io.quorate.proto.v1.WriteReply;
+import io.quorate.server.http.route.ApiJson;
+import io.quorate.server.http.v1.CollectionRoutes.CollectionInfo;
+import io.quorate.server.http.v1.LeaseRoutes.LeaseState;
+import io.quorate.server.http.v1.TransactionRoutes.StepResult;
+import io.quorate.server.http.v1.TransactionRoutes.TransactionOutcome;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -32,38 +39,55 @@ public final class ResolveCommand extends ClientCommand {
   @Override
   protected int run(QuorateClient client) {
     var resolution = client.resolve(OperationId.parse(operation));
-    if (output().json()) output().document(json(resolution));
+    if (output().json()) output().response(json(resolution));
     else output().line(text(resolution));
     return ExitCode.OK;
   }
 
-  private static Json.Fields json(OperationOutcome resolution) {
-    var fields =
-        Json.fields()
-            .add("operation_id", resolution.operation().toString())
-            .add("outcome", resolution.outcome().name())
-            .add("applied", resolution.applied())
-            .add("index", resolution.index());
-    resolution.result().ifPresent(result -> fields.add("result", OpResultJson.of(result)));
-    resolution
-        .rejection()
-        .ifPresent(
-            rejection ->
-                fields.add(
-                    "rejection",
-                    Json.fields()
-                        .add("code", rejection.code().name())
-                        .add("message", rejection.getMessage())));
-    return fields;
+  record Resolution(
+      String operationId,
+      String outcome,
+      boolean applied,
+      long index,
+      @Nullable Object result,
+      @Nullable Rejection rejection) {}
+
+  record Rejection(String code, String message) {}
+
+  private Resolution json(OperationOutcome resolution) {
+    return new Resolution(
+        resolution.operation().toString(),
+        resolution.outcome().name(),
+        resolution.applied(),
+        resolution.index(),
+        resolution.result().isPresent() ? result() : null,
+        resolution
+            .rejection()
+            .map(e -> new Rejection(e.code().name(), String.valueOf(e.getMessage())))
+            .orElse(null));
   }
 
-  private static String text(OperationOutcome resolution) {
+  /** Returns an object whose only field is named after the operation, as in a transaction. */
+  private Object result() {
+    var result = lastReply(WriteReply.class).getResult().getResolve().getResult();
+    if (result.hasTransaction()) {
+      return Map.of("transaction", TransactionOutcome.of(result.getTransaction()));
+    }
+    if (result.hasCollection()) {
+      return Map.of("collection", CollectionInfo.of(result.getCollection().getCollection()));
+    }
+    return result.hasLease()
+        ? Map.of("lease", LeaseState.of(result.getLease()))
+        : StepResult.of(result);
+  }
+
+  private String text(OperationOutcome resolution) {
     var id = resolution.operation();
     if (resolution.applied()) {
       return id
           + " was applied at index "
           + resolution.index()
-          + resolution.result().map(result -> ": " + Json.text(OpResultJson.of(result))).orElse("");
+          + (resolution.result().isPresent() ? ": " + ApiJson.toText(result()) : "");
     }
     return id
         + resolution

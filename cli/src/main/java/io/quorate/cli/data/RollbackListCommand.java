@@ -5,7 +5,8 @@ import io.quorate.cli.ExitCode;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.Rollback;
 import io.quorate.harness.text.Table;
-import io.quorate.json.Json;
+import io.quorate.proto.v1.RollbackReply;
+import io.quorate.server.http.v1.NodeRoutes.RollbackList;
 import java.time.temporal.ChronoUnit;
 import picocli.CommandLine.Command;
 
@@ -23,9 +24,7 @@ final class RollbackListCommand extends ClientCommand {
   protected int run(QuorateClient client) {
     var all = client.replication().rollbacks();
     if (output().json()) {
-      output()
-          .document(
-              Json.fields().add("rollbacks", all.stream().map(RollbackListCommand::json).toList()));
+      output().response(new RollbackList(lastReply(RollbackReply.class).getRollbacksList()));
     } else if (all.isEmpty()) {
       output().line("No reachable node has rolled-back writes.");
     } else {
@@ -51,22 +50,5 @@ final class RollbackListCommand extends ClientCommand {
   private static String writes(Rollback rollback) {
     if (!rollback.incomplete()) return Long.toString(rollback.operations());
     return rollback.operations() == 0 ? "unknown" : "at least " + rollback.operations();
-  }
-
-  private static Json.Fields json(Rollback rollback) {
-    return Json.fields()
-        .add("name", rollback.name())
-        .add("node", rollback.node())
-        .add("epoch", rollback.epoch())
-        .add("new_epoch", rollback.newEpoch())
-        .add("index", rollback.index())
-        .add("written", rollback.written().toString())
-        .add("operations", rollback.operations())
-        .add("keys", rollback.keys())
-        .add("documents", rollback.documents())
-        .add("collections", rollback.collections())
-        .add("incomplete", rollback.incomplete())
-        .add("replayed", rollback.replayed())
-        .add("file", rollback.file());
   }
 }

@@ -9,7 +9,6 @@ import io.quorate.client.Rollback;
 import io.quorate.client.RolledBackDocument;
 import io.quorate.client.RolledBackKey;
 import io.quorate.client.RolledBackRecord;
-import io.quorate.json.Json;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -56,6 +55,8 @@ final class RollbackReplayCommand extends RollbackSubcommand {
   private long written;
   private long collections;
 
+  record Result(long written, Records skipped, long collections, List<String> errors) {}
+
   @Override
   protected int run(QuorateClient client) {
     if (keys.isEmpty() && documents.isEmpty()) {
@@ -64,13 +65,7 @@ final class RollbackReplayCommand extends RollbackSubcommand {
       replayOnly(client, selectRollbacks(client, true));
     }
     if (output().json()) {
-      output()
-          .document(
-              Json.fields()
-                  .add("written", written)
-                  .add("skipped", json(skipped))
-                  .add("collections", collections)
-                  .add("errors", errors));
+      output().response(new Result(written, json(skipped), collections, errors));
     } else {
       printResult();
     }

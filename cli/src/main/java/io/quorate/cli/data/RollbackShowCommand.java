@@ -25,7 +25,7 @@ final class RollbackShowCommand extends RollbackSubcommand {
     selectRollbacks(client, false)
         .forEach(rollback -> client.replication().forEachRolledBack(rollback, records::add));
     if (output().json()) {
-      output().document(json(records));
+      output().response(json(records));
     } else {
       var table = new Table("KEY", "LOST", "NOW", "REPLAY");
       records.forEach(

@@ -4,16 +4,19 @@ import io.quorate.cli.ClientCommand;
 import io.quorate.client.Bytes;
 import io.quorate.client.Document;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.ReplayStatus;
 import io.quorate.client.Rollback;
 import io.quorate.client.RolledBackDocument;
 import io.quorate.client.RolledBackKey;
 import io.quorate.client.RolledBackRecord;
 import io.quorate.json.Json;
+import io.quorate.server.http.route.JsonFields;
+import io.quorate.server.http.v1.DocumentReadRoutes.StoredDocument;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
@@ -96,54 +99,70 @@ abstract class RollbackSubcommand extends ClientCommand {
     return rollback.keys() + rollback.documents() + rollback.collections() == 0;
   }
 
-  /**
-   * Converts rolled-back keys and documents to a JSON object that has one list for each of the two
-   * kinds.
-   */
-  final Json.Fields json(List<RolledBackRecord> records) {
-    return Json.fields()
-        .add(
-            "keys",
-            records.stream().filter(RolledBackKey.class::isInstance).map(this::json).toList())
-        .add(
-            "documents",
-            records.stream().filter(RolledBackDocument.class::isInstance).map(this::json).toList());
+  /** The JSON of rolled-back keys and documents. A value is absent if the record does not exist. */
+  record Records(List<Key> keys, List<Doc> documents) {
+    record Key(
+        @Nullable String key,
+        @Nullable String keyBase64,
+        @Nullable Value lost,
+        @Nullable Value current,
+        @Nullable String lease,
+        boolean conflict,
+        ReplayStatus status,
+        String reason) {}
+
+    record Value(@Nullable String value, @Nullable String valueBase64) {}
+
+    record Doc(
+        String collection,
+        String id,
+        @Nullable StoredDocument lost,
+        @Nullable StoredDocument current,
+        boolean conflict,
+        ReplayStatus status,
+        String reason) {}
   }
 
-  private Json.Fields json(RolledBackRecord record) {
-    return switch (record) {
-      case RolledBackKey key -> json(key);
-      case RolledBackDocument document ->
-          Json.fields()
-              .add("collection", document.collection())
-              .add("id", document.id())
-              .add("lost", document.rolledBack().map(DocumentParser::json).orElse(null))
-              .add("current", document.current().map(DocumentParser::json).orElse(null))
-              .add("conflict", document.conflict())
-              .add("status", status(document))
-              .add("reason", reason(document));
-    };
+  static Records json(List<RolledBackRecord> records) {
+    var json = new Records(new ArrayList<>(), new ArrayList<>());
+    for (var record : records) {
+      switch (record) {
+        case RolledBackKey key -> json.keys.add(json(key));
+        case RolledBackDocument document -> json.documents.add(json(document));
+      }
+    }
+    return json;
   }
 
-  private Json.Fields json(RolledBackKey key) {
-    var fields = encoding.addKey(Json.fields(), key.key());
-    return fields
-        .add("lost", value(key.rolledBack()))
-        .add("current", value(key.current()))
-        .add("lease", key.leaseId().orElse(0))
-        .add("conflict", key.conflict())
-        .add("status", status(key))
-        .add("reason", reason(key));
+  private static Records.Doc json(RolledBackDocument document) {
+    return new Records.Doc(
+        document.collection(),
+        document.id(),
+        document.rolledBack().map(ApiRecords::document).orElse(null),
+        document.current().map(ApiRecords::document).orElse(null),
+        document.conflict(),
+        document.status(),
+        reason(document));
   }
 
-  private static String status(RolledBackRecord record) {
-    return record.status().name().toLowerCase(Locale.ROOT);
+  private static Records.Key json(RolledBackKey key) {
+    var bytes = ApiRecords.encode(key.key());
+    return new Records.Key(
+        JsonFields.text(bytes),
+        JsonFields.base64(bytes),
+        value(key.rolledBack()),
+        value(key.current()),
+        JsonFields.unsignedUnlessZero(key.leaseId().orElse(0)),
+        key.conflict(),
+        key.status(),
+        reason(key));
   }
 
-  private Json.Fields value(Optional<Bytes> value) {
-    var fields = Json.fields().add("exists", value.isPresent());
-    value.ifPresent(bytes -> encoding.addValue(fields, bytes));
-    return fields;
+  private static Records.@Nullable Value value(Optional<Bytes> value) {
+    return value
+        .map(ApiRecords::encode)
+        .map(bytes -> new Records.Value(JsonFields.text(bytes), JsonFields.base64(bytes)))
+        .orElse(null);
   }
 
   final String name(RolledBackRecord record) {

@@ -6,7 +6,10 @@ import io.quorate.client.Kv;
 import io.quorate.client.ResponseHeader;
 import io.quorate.client.ScanOptions;
 import io.quorate.client.ScanPage;
-import io.quorate.json.Json;
+import io.quorate.server.http.route.ApiJson;
+import io.quorate.server.http.v1.KeyRecord;
+import io.quorate.server.http.v1.KeyRoutes.ListKeysResponse;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +31,7 @@ final class ScanPrinter {
    * first key if the token is null.
    */
   void print(Kv kv, @Nullable String page) {
-    if (output.json()) output.text("{\"pairs\":[");
+    if (output.json()) output.text("{\"items\":[");
     if (options.limit() == 0 && page == null) scanAll(kv);
     else scanPages(kv, page);
   }
@@ -63,21 +66,22 @@ final class ScanPrinter {
 
   private void show(KeyValue pair) {
     var keysOnly = options.keysOnly();
-    if (output.json())
-      output.text((printed == 0 ? "" : ",") + Json.text(encoding.record(pair, keysOnly)));
-    else output.line(keysOnly ? encoding.keyLine(pair.key()) : encoding.line(pair));
+    if (output.json()) {
+      var record = KeyRecord.of(ApiRecords.encode(pair), !keysOnly);
+      output.text((printed == 0 ? "" : ",") + ApiJson.toText(record));
+    } else {
+      output.line(keysOnly ? encoding.keyLine(pair.key()) : encoding.line(pair));
+    }
     printed++;
   }
 
   private void finish(Optional<String> next, ResponseHeader header) {
     if (output.json()) {
-      var end =
-          Json.text(
-              Json.fields()
-                  .add("count", printed)
-                  .add("next_page", next.orElse(null))
-                  .add("evidence", ResponseHeaderJson.of(header)));
-      output.line("]," + end.substring(1));
+      // The items have been printed, so only the end of the response remains.
+      var response =
+          ApiJson.toText(
+              new ListKeysResponse(List.of(), next.orElse(null), ApiRecords.header(header)));
+      output.line(response.substring(response.indexOf(']')));
     } else {
       next.ifPresent(token -> output.note("more: --page " + token));
     }

@@ -7,7 +7,6 @@ import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ScrubReport;
 import io.quorate.harness.text.Table;
-import io.quorate.json.Json;
 import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -49,7 +48,7 @@ public final class ScrubCommand extends ClientCommand {
   @Override
   protected int run(QuorateClient client) throws InterruptedException {
     var scrub = last ? client.admin().scrubReport() : runScrub(client);
-    if (output().json()) output().document(json(scrub));
+    if (output().json()) output().response(lastReply(io.quorate.proto.v1.ScrubReport.class));
     else print(scrub);
     return switch (scrub.result()) {
       case MATCH, RUNNING -> ExitCode.OK;
@@ -68,39 +67,6 @@ public final class ScrubCommand extends ClientCommand {
       }
     }
     return scrub;
-  }
-
-  private Json.Fields json(ScrubReport scrub) {
-    return Json.fields()
-        .add("result", label(scrub.result()))
-        .add("index", scrub.index())
-        .add("keys_checked", scrub.keys())
-        .add("records_checked", scrub.records())
-        .add("bytes_checked", scrub.bytes())
-        .add("duration_ms", scrub.duration().toMillis())
-        .add("differences", scrub.differences().stream().map(this::json).toList())
-        .add("more", scrub.truncated())
-        .add(
-            "nodes",
-            scrub.nodes().stream()
-                .map(
-                    each ->
-                        Json.fields()
-                            .add("id", each.name())
-                            .add("result", label(each.result()))
-                            .add("reason", each.reason()))
-                .toList());
-  }
-
-  private Json.Fields json(ScrubReport.Difference difference) {
-    return encoding
-        .addKey(
-            Json.fields().add("kind", difference.kind()).add("collection", difference.collection()),
-            difference.key())
-        .add("divergent", difference.divergent())
-        .add("absent", difference.absent())
-        .add("corrupt", difference.corrupt())
-        .add("same", difference.groups());
   }
 
   private void print(ScrubReport scrub) {

@@ -11,12 +11,12 @@ import java.util.regex.Pattern;
  * \t \n \r}; other control characters and bytes that are not valid UTF-8 become {@code \xNN}. Any
  * byte string round-trips unchanged.
  */
-final class TsvEscaper {
+public final class TsvEscaper {
   private static final Pattern CONTROL = Pattern.compile("[\\p{Cntrl}\u0080-\u009f&&[^\n\t]]");
 
   private TsvEscaper() {}
 
-  static String escape(Bytes bytes) {
+  public static String escape(Bytes bytes) {
     var text = ByteEncoding.decodeUtf8(bytes);
     return text.map(TsvEscaper::escapeText).orElseGet(() -> escapeBytes(bytes));
   }

@@ -1,11 +1,18 @@
 package io.quorate.cli.data;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import io.quorate.cli.ClientCommand;
+import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.QuorateClient;
-import io.quorate.json.Json;
+import io.quorate.client.internal.ClientImpl;
+import io.quorate.proto.v1.Transaction;
+import io.quorate.proto.v1.WriteReply;
+import io.quorate.server.http.route.ApiJson;
+import io.quorate.server.http.route.HttpException;
+import io.quorate.server.http.v1.TransactionRoutes.RunTransaction;
+import io.quorate.server.http.v1.TransactionRoutes.TransactionResponse;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
@@ -16,7 +23,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "txn",
     description = {
-      "Runs a transaction.",
+      "Runs a transaction, which has the same JSON as for POST /v1/transactions.",
       "If all comparisons are true, applies the \"then\" operations; otherwise, applies the"
           + " \"else\" operations. Exits with 0 in both cases; \"succeeded\" shows which branch"
           + " ran.",
@@ -32,7 +39,7 @@ import picocli.CommandLine.Parameters;
       "  {\"put_documents\":{\"collection\",\"documents\"}} "
           + " {\"delete_documents\":{\"collection\",\"ids\"}}",
       "  {\"update_documents\":{\"collection\",\"ids\",\"set\",\"unset\"}}",
-      "If a comparison has a \"collection\", its key is a document ID.",
+      "Revisions are strings. If a comparison has a \"collection\", its key is a document ID.",
       "For binary keys and values, use \"key_base64\", \"value_base64\" and so on."
     },
     footer = {
@@ -50,23 +57,37 @@ public final class TxnCommand extends ClientCommand {
 
   @Override
   protected int run(QuorateClient client) throws IOException {
-    var transaction = TransactionJsonParser.parse(file.equals("-") ? "stdin" : file, text());
-    var result = write.applyTo(client.kv()).transaction(transaction);
-    var results = result.results().stream().map(OpResultJson::of).toList();
+    var transaction =
+        file.equals("-")
+            ? parse("stdin", terminal().in().readAllBytes())
+            : parse(file, Files.readAllBytes(Path.of(file)));
+    var result = ((ClientImpl) client).transaction(transaction, write.concern());
+    var response = TransactionResponse.of(lastReply(WriteReply.class));
     if (output().json()) {
-      var fields = Json.fields().add("succeeded", result.succeeded()).add("results", results);
-      output().document(WriteOptions.add(fields, result.write()));
+      output().response(response);
     } else {
       var branch = result.succeeded() ? "succeeded: then" : "comparison failed: else";
       output().line(branch + " branch applied, " + WriteOptions.text(result.write()));
-      results.forEach(each -> output().line("  " + Json.text(each)));
+      response.outcome().results().forEach(each -> output().line("  " + ApiJson.toText(each)));
     }
     return ExitCode.OK;
   }
 
-  private String text() throws IOException {
-    return file.equals("-")
-        ? new String(terminal().in().readAllBytes(), StandardCharsets.UTF_8)
-        : Files.readString(Path.of(file));
+  /**
+   * Parses a transaction.
+   *
+   * @throws CommandFailure if it is invalid; the message starts with the name of the file
+   */
+  static Transaction parse(String name, byte[] json) {
+    try {
+      var request = ApiJson.parse("a transaction", json, RunTransaction.class);
+      return ApiJson.requireComplete(request).toProto();
+    } catch (HttpException e) {
+      var line =
+          e.getCause() instanceof JsonProcessingException cause && cause.getLocation() != null
+              ? ":" + cause.getLocation().getLineNr()
+              : "";
+      throw CommandFailure.usage(name + line + ": " + e.getMessage());
+    }
   }
 }

@@ -1,7 +1,6 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.CommandFailure;
-import io.quorate.cli.ExitCode;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
@@ -123,7 +122,7 @@ final class ValidatingDocumentSource implements DocumentSource {
 
   private CommandFailure invalid(Document document, String problem) {
     var message = "%s: document \"%s\" %s".formatted(position(), document.id(), problem);
-    return CommandFailure.of(ExitCode.USAGE, "USAGE", message)
+    return CommandFailure.usage(message)
         .withContext("", "To skip this document, rerun with --skip %d.".formatted(consumed));
   }
 

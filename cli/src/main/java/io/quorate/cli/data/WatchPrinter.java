@@ -6,6 +6,9 @@ import io.quorate.cli.output.Output;
 import io.quorate.client.Bytes;
 import io.quorate.client.WatchEvent;
 import io.quorate.json.Json;
+import io.quorate.server.http.route.ApiJson;
+import io.quorate.server.http.v1.WatchEventSource.WatchChange;
+import io.quorate.server.http.v1.WatchEventSource.WatchMark;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.StringJoiner;
@@ -55,7 +58,7 @@ final class WatchPrinter {
     try {
       if (stopped.get()) return;
       if (progress || event.type() != WatchEvent.Type.PROGRESS) {
-        output.line(output.json() ? Json.text(json(event)) : line(event));
+        output.line(output.json() ? ApiJson.toText(json(event)) : line(event));
       }
       if (!terminal.out().checkError()) cursor = event.cursor();
       if (!isMarker(event)) changes++;
@@ -104,35 +107,20 @@ final class WatchPrinter {
     return line.toString();
   }
 
-  private Json.Fields json(WatchEvent event) {
-    // A script that handles only "put" and "delete" must not miss an expiry.
-    var expired = event.type() == WatchEvent.Type.EXPIRE;
-    var fields =
-        Json.fields()
-            .add("type", expired ? "delete" : event.type().name().toLowerCase(Locale.ROOT));
-    event
-        .kv()
-        .ifPresent(
-            kv -> {
-              encoding.addKey(fields, kv.key());
-              if (hasValue(event)) encoding.addValue(fields, kv.value());
-              else fields.add("value", null);
-              fields.add("version", kv.version()).add("expired", expired);
-            });
-    event
-        .document()
-        .ifPresent(
-            document ->
-                fields
-                    .add("id", document.id())
-                    .add("metadata", hasValue(event) ? document.metadata() : null)
-                    .add("version", document.version()));
-    fields.add("revision", Long.toString(event.revision()));
-    if (!isMarker(event)) {
-      fields
-          .add("last_in_transaction", event.lastInTransaction())
-          .add("snapshot", event.snapshot());
+  private Record json(WatchEvent event) {
+    if (isMarker(event)) {
+      var type = event.type().name().toLowerCase(Locale.ROOT);
+      return new WatchMark(type, Long.toString(event.revision()), null, event.cursor());
     }
-    return fields.add("cursor", event.cursor());
+    var message =
+        io.quorate.proto.v1.WatchEvent.newBuilder()
+            .setType(io.quorate.proto.v1.WatchEvent.Type.valueOf(event.type().name()))
+            .setRevision(event.revision())
+            .setLastInTransaction(event.lastInTransaction())
+            .setSnapshot(event.snapshot())
+            .setCursor(event.cursor());
+    event.kv().map(ApiRecords::encode).ifPresent(message::setKv);
+    event.document().map(ApiRecords::encode).ifPresent(message::setDocument);
+    return WatchChange.of(message.build(), keysOnly);
   }
 }

@@ -4,7 +4,6 @@ import io.quorate.client.DocumentCollection;
 import io.quorate.client.Kv;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WriteInfo;
-import io.quorate.json.Json;
 import picocli.CommandLine.Option;
 
 /**
@@ -25,6 +24,10 @@ final class WriteOptions {
       })
   private WriteConcern concern = WriteConcern.DEFAULT;
 
+  WriteConcern concern() {
+    return concern;
+  }
+
   Kv applyTo(Kv kv) {
     return kv.withWriteConcern(concern);
   }
@@ -41,17 +44,6 @@ final class WriteOptions {
 
   DocumentCollection applyTo(DocumentCollection collection) {
     return collection.withWriteConcern(concern);
-  }
-
-  static Json.Fields add(Json.Fields fields, WriteInfo write) {
-    return fields
-        .add("revision", Long.toString(write.revision()))
-        .add("token", write.token().toString())
-        .add("concern", write.concern().toString())
-        .add("acknowledged_by", write.acknowledgedBy())
-        .add("operation_id", write.operationId().toString())
-        .add("duplicate", write.duplicate())
-        .add("node", write.node());
   }
 
   /** Formats an acknowledgment, such as {@code replicated to n1, n2 (majority)}. */

@@ -4,14 +4,15 @@ import static io.quorate.cli.debug.BundleItem.redactJson;
 import static io.quorate.cli.debug.BundleItem.redactLines;
 
 import com.google.common.net.HostAndPort;
+import com.google.protobuf.Message;
 import io.quorate.cli.cluster.ElectionCommand;
-import io.quorate.cli.cluster.StatusJson;
 import io.quorate.cli.cluster.StatusTable;
 import io.quorate.client.Admin;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateException;
 import io.quorate.json.Json;
+import io.quorate.server.http.route.ApiJson;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -26,8 +27,10 @@ import java.util.stream.Collectors;
 /**
  * Finds the nodes of a cluster and collects the files of a debug bundle. Requests run concurrently,
  * so the time taken does not grow with the number of unresponsive nodes.
+ *
+ * @param statusReply supplies the message behind the latest status that {@code admin} returned
  */
-record BundleCollector(Admin admin, DebugHttpClient http) {
+record BundleCollector(Admin admin, Supplier<Message> statusReply, DebugHttpClient http) {
   /** The distance from the gRPC port to the HTTP port, unless the ports are set individually. */
   private static final int HTTP_PORT_OFFSET = 2;
 
@@ -91,7 +94,7 @@ record BundleCollector(Admin admin, DebugHttpClient http) {
       ClusterStatus status = admin.statusFromAllEndpoints();
       cluster.add(BundleItem.collect("status.txt", () -> redactLines(StatusTable.of(status))));
       cluster.add(
-          BundleItem.collect("status.json", () -> redactJson(Json.text(StatusJson.of(status)))));
+          BundleItem.collect("status.json", () -> redactJson(ApiJson.toText(statusReply.get()))));
       status.nodes().forEach(node -> byGrpcAddress.put(node.address(), target(node)));
       for (var mirror : status.mirrors()) {
         byGrpcAddress.put(

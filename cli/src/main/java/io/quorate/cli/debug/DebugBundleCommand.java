@@ -11,6 +11,7 @@ import io.quorate.cli.debug.BundleCollector.Contents;
 import io.quorate.cli.output.PluralFormatter;
 import io.quorate.client.QuorateClient;
 import io.quorate.json.Json;
+import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.server.node.Version;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -112,7 +113,8 @@ final class DebugBundleCommand extends ClientCommand {
   private Contents collect(QuorateClient client) throws GeneralSecurityException {
     try (var http = new DebugHttpClient(root().security(), root().timeoutOr(HTTP_TIMEOUT))) {
       var contents =
-          new BundleCollector(client.admin(), http).collect(root().endpoints(), httpEndpoints);
+          new BundleCollector(client.admin(), () -> lastReply(ClusterStatus.class), http)
+              .collect(root().endpoints(), httpEndpoints);
       if (contents.items().stream().noneMatch(BundleItem::collected)) {
         throw CommandFailure.of(
             ExitCode.UNHEALTHY,

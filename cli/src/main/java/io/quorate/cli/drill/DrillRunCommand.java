@@ -179,9 +179,7 @@ final class DrillRunCommand extends Subcommand {
                 + " (use --data to specify another directory)"
             : "the endpoints %s do not belong to the local cluster in %s"
                 .formatted(String.join(",", given.orElse(List.of())), root().dataDirectory());
-    return CommandFailure.of(
-        ExitCode.REFUSED,
-        "REFUSED",
+    return CommandFailure.refused(
         "%s requires a local cluster started with `quorate up`, but %s. Drills that work on any cluster: %s"
             .formatted(drill, reason, String.join(", ", Drill.withoutHost())));
   }

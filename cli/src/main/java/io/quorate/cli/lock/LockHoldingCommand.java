@@ -92,7 +92,7 @@ abstract class LockHoldingCommand extends ClientCommand {
         .add("name", name)
         .add("value", holder.value())
         .add("fencing_token", Long.toString(holder.fencingToken()))
-        .add("lease", holder.leaseId());
+        .add("lease", Long.toUnsignedString(holder.leaseId()));
   }
 
   private CommandFailure busy(String name) {

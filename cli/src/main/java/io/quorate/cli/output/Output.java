@@ -2,6 +2,7 @@ package io.quorate.cli.output;
 
 import io.quorate.cli.Terminal;
 import io.quorate.json.Json;
+import io.quorate.server.http.route.ApiJson;
 import java.util.Locale;
 
 /** Prints a command's result to stdout, either as human-readable text or as JSON, never both. */
@@ -29,7 +30,12 @@ public final class Output {
     return format == Format.JSON;
   }
 
-  /** Prints one JSON document on one line. */
+  /** Prints a record or a message of the HTTP API on one line, as that API would send it. */
+  public void response(Object value) {
+    line(ApiJson.toText(value));
+  }
+
+  /** Prints {@link Json} values on one line, for a result that the HTTP API does not have. */
   public void document(Object value) {
     line(Json.text(value));
   }

@@ -1,8 +1,7 @@
 package io.quorate.cli.recover;
 
-import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.replication.PromotionOutput;
+import io.quorate.cli.replication.PromotionSubcommand;
 import io.quorate.client.DataLoss;
 import io.quorate.client.QuorateClient;
 import picocli.CommandLine.Command;
@@ -18,7 +17,7 @@ import picocli.CommandLine.Option;
           + " lost."
     },
     footer = {"", "Example:", "  quorate recover plan && quorate recover apply --accept-loss"})
-final class RecoverApplyCommand extends ClientCommand {
+final class RecoverApplyCommand extends PromotionSubcommand {
   @Option(
       names = "--accept-loss",
       description = "Accepts that writes stored only on the missing members may be lost.")
@@ -28,7 +27,7 @@ final class RecoverApplyCommand extends ClientCommand {
   protected int run(QuorateClient client) {
     var admin = client.admin();
     var dataLoss = acceptLoss ? DataLoss.ACCEPT : DataLoss.REJECT;
-    PromotionOutput.execute(output(), admin.planRecovery(), () -> admin.recover(dataLoss));
+    execute(admin.planRecovery(), () -> admin.recover(dataLoss));
     return ExitCode.OK;
   }
 }

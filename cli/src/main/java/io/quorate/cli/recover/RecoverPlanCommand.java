@@ -1,8 +1,7 @@
 package io.quorate.cli.recover;
 
-import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.replication.PromotionOutput;
+import io.quorate.cli.replication.PromotionSubcommand;
 import io.quorate.client.QuorateClient;
 import picocli.CommandLine.Command;
 
@@ -15,10 +14,10 @@ import picocli.CommandLine.Command;
           + " acknowledged."
     },
     footer = {"", "Example:", "  quorate recover plan"})
-final class RecoverPlanCommand extends ClientCommand {
+final class RecoverPlanCommand extends PromotionSubcommand {
   @Override
   protected int run(QuorateClient client) {
-    PromotionOutput.print(output(), client.admin().planRecovery());
+    print(client.admin().planRecovery());
     if (!output().json()) {
       output()
           .line(

@@ -1,6 +1,5 @@
 package io.quorate.cli.replication;
 
-import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.QuorateClient;
 import picocli.CommandLine.Command;
@@ -17,7 +16,7 @@ import picocli.CommandLine.Parameters;
       "Changing this setting loses no writes. Automatic failover requires three reachable members."
     },
     footer = {"", "Example:", "  quorate replication auto-failover on"})
-final class ReplicationAutoFailoverCommand extends ClientCommand {
+final class ReplicationAutoFailoverCommand extends PromotionSubcommand {
   /** The accepted arguments, {@code on} and {@code off}. */
   enum Switch {
     ON,
@@ -29,7 +28,7 @@ final class ReplicationAutoFailoverCommand extends ClientCommand {
 
   @Override
   protected int run(QuorateClient client) {
-    PromotionOutput.print(output(), client.replication().setAutoFailover(setting == Switch.ON));
+    print(client.replication().setAutoFailover(setting == Switch.ON));
     return ExitCode.OK;
   }
 }

@@ -5,7 +5,7 @@ import io.quorate.cli.DurationConverter;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ReplicationSettings;
-import io.quorate.json.Json;
+import io.quorate.proto.v1.ReplicationConfigured;
 import java.time.Duration;
 import java.util.Locale;
 import picocli.CommandLine.Command;
@@ -90,7 +90,7 @@ final class ReplicationConfigureCommand extends ClientCommand {
                     logSize,
                     reconnect));
     if (output().json()) {
-      output().document(Json.fields().add("node", address).add("message", message));
+      output().response(lastReply(ReplicationConfigured.class));
     } else {
       output().line(message);
     }

@@ -1,6 +1,5 @@
 package io.quorate.cli.replication;
 
-import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.DataLoss;
 import io.quorate.client.QuorateClient;
@@ -23,7 +22,7 @@ import picocli.CommandLine.Parameters;
       "  quorate replication mode semi-sync",
       "  quorate replication mode sync --sync-quorum 2"
     })
-final class ReplicationModeCommand extends ClientCommand {
+final class ReplicationModeCommand extends PromotionSubcommand {
   @Parameters(
       paramLabel = "async|semi-sync|sync",
       description =
@@ -50,7 +49,7 @@ final class ReplicationModeCommand extends ClientCommand {
     }
     var quorum = syncQuorum == null ? 0 : syncQuorum;
     var dataLoss = acceptLoss ? DataLoss.ACCEPT : DataLoss.REJECT;
-    PromotionOutput.print(output(), client.replication().setMode(parseMode(), quorum, dataLoss));
+    print(client.replication().setMode(parseMode(), quorum, dataLoss));
     return ExitCode.OK;
   }
 

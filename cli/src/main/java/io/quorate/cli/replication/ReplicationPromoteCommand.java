@@ -1,6 +1,5 @@
 package io.quorate.cli.replication;
 
-import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.DataLoss;
 import io.quorate.client.QuorateClient;
@@ -21,7 +20,7 @@ import picocli.CommandLine.Option;
       "  quorate replication promote --node n2 --dry-run   # show the impact first",
       "  quorate replication promote --node n2"
     })
-final class ReplicationPromoteCommand extends ClientCommand {
+final class ReplicationPromoteCommand extends PromotionSubcommand {
   @Option(
       names = "--node",
       paramLabel = "NODE",
@@ -43,10 +42,10 @@ final class ReplicationPromoteCommand extends ClientCommand {
     var replication = client.replication();
     var promotion = replication.planPromotion(node);
     if (dryRun) {
-      PromotionOutput.print(output(), promotion);
+      print(promotion);
     } else {
       var dataLoss = acceptLoss ? DataLoss.ACCEPT : DataLoss.REJECT;
-      PromotionOutput.execute(output(), promotion, () -> replication.promote(node, dataLoss));
+      execute(promotion, () -> replication.promote(node, dataLoss));
     }
     return ExitCode.OK;
   }

@@ -6,9 +6,9 @@ import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ReplicaState;
 import io.quorate.harness.text.Table;
-import io.quorate.json.Json;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.server.http.v1.ClusterRoutes.ReplicationOverview;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -39,44 +39,11 @@ final class ReplicationReplicasCommand extends ClientCommand {
   protected int run(QuorateClient client) {
     var replication = client.admin().statusFromAllEndpoints().replication();
     if (output().json()) {
-      output()
-          .document(
-              Json.fields()
-                  .add(
-                      "replicas",
-                      replication.replicas().stream()
-                          .map(ReplicationReplicasCommand::json)
-                          .toList())
-                  .add("count", replication.replicas().size()));
+      output().response(ReplicationOverview.of(lastReply(ClusterStatus.class)));
     } else {
       output().text(table(replication.replicas()).toString());
     }
     return check && !replication.upToDate() ? ExitCode.UNHEALTHY : ExitCode.OK;
-  }
-
-  private static Json.Fields json(NodeStatus replica) {
-    var colon = replica.address().lastIndexOf(':');
-    var progress = replica.progress();
-    var isKnown = replica.reachable() || progress.lag().operations().isPresent();
-    var operations = isKnown ? replica.storage().operations() : null;
-    return Json.fields()
-        .add("id", replica.id())
-        .add("name", replica.name())
-        .add("host", replica.address().substring(0, Math.max(0, colon)))
-        .add("port", colon < 0 ? null : Integer.valueOf(replica.address().substring(colon + 1)))
-        .add("address", replica.address())
-        .add("status", capitalize(progress.state()))
-        .add("reachable", replica.reachable())
-        .add("serves_reads", replica.receivesReads())
-        .add("lag_ms", progress.lag().time().map(Duration::toMillis))
-        .add("lag_operations", progress.lag().operations())
-        .add("lag_bytes", progress.lag().bytes())
-        .add("catch_up_ms", progress.catchUp().map(Duration::toMillis))
-        .add("last_heartbeat", progress.lastContact().map(Instant::getEpochSecond))
-        .add("operations_synced", operations)
-        .add("offset", operations)
-        .add("bytes_sent", replica.traffic().logBytesSent())
-        .add("reason", replica.reason().orElse(""));
   }
 
   private static Table table(List<NodeStatus> replicas) {
@@ -102,7 +69,7 @@ final class ReplicationReplicasCommand extends ClientCommand {
     return state.name().charAt(0) + state.toString().substring(1);
   }
 
-  private static String format(OptionalLong count) {
+  static String format(OptionalLong count) {
     return count.isPresent() ? Long.toString(count.getAsLong()) : "?";
   }
 

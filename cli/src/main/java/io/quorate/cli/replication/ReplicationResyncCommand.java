@@ -6,7 +6,7 @@ import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ResyncStatus;
-import io.quorate.json.Json;
+import io.quorate.proto.v1.ResyncReply;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -41,7 +41,7 @@ final class ReplicationResyncCommand extends ClientCommand {
       throw CommandFailure.failed(node + ": " + resync.message());
     }
     if (output().json()) {
-      output().document(Json.fields().add("node", node).add("message", resync.message()));
+      output().response(lastReply(ResyncReply.class));
     } else {
       output().line(node + ": " + resync.message());
     }

@@ -1,10 +1,12 @@
 package io.quorate.cli.replication;
 
+import static io.quorate.cli.replication.ReplicationReplicasCommand.format;
+
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.text.Table;
-import io.quorate.json.Json;
+import io.quorate.proto.v1.ClusterStatus;
 import java.time.Instant;
 import picocli.CommandLine.Command;
 
@@ -18,21 +20,19 @@ final class ReplicationStatsCommand extends ClientCommand {
   protected int run(QuorateClient client) {
     var replication = client.admin().statusFromAllEndpoints().replication();
     var primary = replication.primary();
-    var stats =
-        Json.fields()
-            .add("role", "primary")
-            .add("bytes_sent", replication.stats().bytesSent())
-            .add("bytes_received", primary.map(node -> node.traffic().logBytesReceived()))
-            .add("last_sync", replication.stats().lastContact().map(Instant::getEpochSecond))
-            .add("operations_pending", replication.stats().operationsPending())
-            .add("snapshot_size", replication.stats().snapshotBytes())
-            .add("connected_replicas", replication.connectedReplicas())
-            .add("current_offset", primary.map(node -> node.storage().operations()));
     if (output().json()) {
-      output().document(stats);
+      output().response(lastReply(ClusterStatus.class).getSummary());
     } else {
+      var stats = replication.stats();
       var table = new Table("STATISTIC", "VALUE");
-      stats.asMap().forEach((name, value) -> table.row(name, value == null ? "?" : value));
+      table.row("bytes_sent", stats.bytesSent());
+      table.row("bytes_received", stats.bytesReceived());
+      table.row("last_sync", stats.lastContact().map(Instant::toString).orElse("?"));
+      table.row("operations_pending", format(stats.operationsPending()));
+      table.row("snapshot_size", format(stats.snapshotBytes()));
+      table.row("connected_replicas", replication.connectedReplicas());
+      table.row(
+          "current_offset", primary.map(node -> "" + node.storage().operations()).orElse("?"));
       output().text(table.toString());
     }
     return primary.isPresent() ? ExitCode.OK : ExitCode.UNHEALTHY;

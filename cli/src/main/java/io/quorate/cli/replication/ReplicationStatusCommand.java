@@ -2,10 +2,9 @@ package io.quorate.cli.replication;
 
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
-import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
-import io.quorate.json.Json;
-import java.time.Duration;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.server.http.v1.ClusterRoutes.ReplicationOverview;
 import picocli.CommandLine.Command;
 
 /** Implements {@code quorate replication status}. */
@@ -24,20 +23,7 @@ final class ReplicationStatusCommand extends ClientCommand {
     var primary = replication.primary();
     var reason = cluster.health().reason().orElse("");
     if (output().json()) {
-      output()
-          .document(
-              Json.fields()
-                  .add("enabled", !replication.replicas().isEmpty())
-                  .add("mode", cluster.mode())
-                  .add("role", "primary")
-                  .add("primary", primary.map(NodeStatus::name))
-                  .add("primary_address", primary.map(NodeStatus::address))
-                  .add("replicas", replication.replicas().size())
-                  .add("connected_replicas", replication.connectedReplicas())
-                  .add("replication_lag_ms", replication.maxLag().map(Duration::toMillis))
-                  .add("current_offset", primary.map(node -> node.storage().operations()))
-                  .add("writable", cluster.writable())
-                  .add("reason", reason));
+      output().response(ReplicationOverview.of(lastReply(ClusterStatus.class)));
     } else {
       output()
           .line(

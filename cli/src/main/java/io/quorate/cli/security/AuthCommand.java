@@ -6,6 +6,8 @@ import io.quorate.cli.ExitCode;
 import io.quorate.client.Auth;
 import io.quorate.client.QuorateClient;
 import io.quorate.json.Json;
+import io.quorate.proto.v1.WhoAmIReply;
+import io.quorate.server.http.v1.AuthRoutes.CallerIdentity;
 import picocli.CommandLine.Command;
 
 /** Groups the {@code quorate auth} subcommands. */
@@ -36,9 +38,9 @@ public final class AuthCommand extends CommandGroup {
   static final class AuthEnableCommand extends AuthChangeCommand {
 
     @Override
-    Result change(Auth auth) {
+    String change(Auth auth) {
       auth.enable();
-      return new Result("Access control is enabled.", Json.fields().add("enabled", true));
+      return "Access control is enabled.";
     }
   }
 
@@ -52,9 +54,9 @@ public final class AuthCommand extends CommandGroup {
   static final class AuthDisableCommand extends AuthChangeCommand {
 
     @Override
-    Result change(Auth auth) {
+    String change(Auth auth) {
       auth.disable();
-      return new Result("Access control is disabled.", Json.fields().add("enabled", false));
+      return "Access control is disabled.";
     }
   }
 
@@ -104,14 +106,7 @@ public final class AuthCommand extends CommandGroup {
     protected int run(QuorateClient client) {
       var caller = client.admin().auth().whoAmI();
       if (output().json()) {
-        output()
-            .document(
-                Json.fields()
-                    .add("name", caller.name())
-                    .add("method", caller.method())
-                    .add("roles", caller.roles())
-                    .add("grants", GrantFormat.json(caller.grants()))
-                    .add("enforced", caller.enforced()));
+        output().response(CallerIdentity.of(lastReply(WhoAmIReply.class)));
       } else {
         output().line("Name:      " + orNone(caller.name()));
         output().line("Method:    " + caller.method());

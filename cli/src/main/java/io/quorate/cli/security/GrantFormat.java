@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.quorate.client.Bytes;
 import io.quorate.client.Grant;
 import io.quorate.json.Json;
-import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
@@ -14,23 +13,6 @@ import java.util.stream.Collectors;
 /** Formats grants for output. */
 final class GrantFormat {
   private GrantFormat() {}
-
-  static List<Json.Fields> json(List<Grant> grants) {
-    return grants.stream().map(GrantFormat::json).toList();
-  }
-
-  private static Json.Fields json(Grant grant) {
-    var fields = Json.fields().add("permission", permission(grant));
-    return switch (grant) {
-      case Grant.Keys(var _, var prefix) ->
-          isText(prefix)
-              ? fields.add("prefix", prefix.utf8())
-              : fields.add(
-                  "prefix_base64", Base64.getEncoder().encodeToString(prefix.toByteArray()));
-      case Grant.Collections collections -> fields.add("collection", collections.pattern());
-      case Grant.Cluster _ -> fields.add("cluster", true);
-    };
-  }
 
   /** Returns text such as {@code read on prefix "app/", admin on the cluster}. */
   static String text(List<Grant> grants) {

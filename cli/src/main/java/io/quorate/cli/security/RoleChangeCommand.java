@@ -1,15 +1,9 @@
 package io.quorate.cli.security;
 
-import io.quorate.json.Json;
 import picocli.CommandLine.Parameters;
 
 /** The base class of the commands that change one role, which is their first argument. */
 abstract class RoleChangeCommand extends AuthChangeCommand {
   @Parameters(index = "0", paramLabel = "ROLE", description = "Name of the role.")
   String role = "";
-
-  /** Returns the fields with which each JSON result begins. */
-  final Json.Fields subject() {
-    return Json.fields().add("role", role);
-  }
 }

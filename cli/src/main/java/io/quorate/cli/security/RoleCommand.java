@@ -8,8 +8,10 @@ import io.quorate.client.AuthUser;
 import io.quorate.client.Grant;
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.text.Table;
-import io.quorate.json.Json;
+import io.quorate.proto.v1.AuthPolicy;
+import io.quorate.server.http.v1.AuthRoutes.AccessPolicy;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 
 /** Groups the {@code quorate role} subcommands. */
@@ -31,9 +33,9 @@ public final class RoleCommand extends CommandGroup {
       footer = {"", "Example:", "  quorate role create app"})
   static final class RoleCreateCommand extends RoleChangeCommand {
     @Override
-    Result change(Auth auth) {
+    String change(Auth auth) {
       auth.createRole(role, List.of());
-      return new Result("Created role " + role + ".", subject());
+      return "Created role " + role + ".";
     }
   }
 
@@ -43,7 +45,7 @@ public final class RoleCommand extends CommandGroup {
       footer = {"", "Example:", "  quorate role delete app"})
   static final class RoleDeleteCommand extends RoleChangeCommand {
     @Override
-    Result change(Auth auth) {
+    String change(Auth auth) {
       var users =
           auth.policy().users().stream()
               .filter(user -> user.roles().contains(role))
@@ -54,9 +56,7 @@ public final class RoleCommand extends CommandGroup {
           users.isEmpty()
               ? "No user had it."
               : "It was removed from these users: " + String.join(", ", users) + ".";
-      return new Result(
-          "Deleted role " + role + ". " + effect,
-          subject().add("deleted", true).add("users", users));
+      return "Deleted role " + role + ". " + effect;
     }
   }
 
@@ -70,15 +70,7 @@ public final class RoleCommand extends CommandGroup {
     protected int run(QuorateClient client) {
       var roles = client.admin().auth().policy().roles();
       if (output().json()) {
-        output()
-            .document(
-                roles.stream()
-                    .map(
-                        role ->
-                            Json.fields()
-                                .add("role", role.name())
-                                .add("grants", GrantFormat.json(role.grants())))
-                    .toList());
+        output().response(Map.of("roles", AccessPolicy.of(lastReply(AuthPolicy.class)).roles()));
       } else {
         var table = new Table("ROLE", "PERMISSION", "RESOURCE");
         for (var role : roles) {
@@ -105,12 +97,10 @@ public final class RoleCommand extends CommandGroup {
       })
   static final class RoleGrantCommand extends RoleGrantsCommand {
     @Override
-    Result change(Auth auth, List<Grant> grants) {
+    String change(Auth auth, List<Grant> grants) {
       rejectWildcards();
       auth.addGrants(role, grants);
-      return new Result(
-          "Granted to role %s: %s.".formatted(role, GrantFormat.text(grants)),
-          subject().add("granted", GrantFormat.json(grants)));
+      return "Granted to role %s: %s.".formatted(role, GrantFormat.text(grants));
     }
   }
 
@@ -121,11 +111,9 @@ public final class RoleCommand extends CommandGroup {
       footer = {"", "Example:", "  quorate role revoke app write --prefix app/"})
   static final class RoleRevokeCommand extends RoleGrantsCommand {
     @Override
-    Result change(Auth auth, List<Grant> grants) {
+    String change(Auth auth, List<Grant> grants) {
       auth.removeGrants(role, grants);
-      return new Result(
-          "Revoked from role %s: %s.".formatted(role, GrantFormat.text(grants)),
-          subject().add("revoked", GrantFormat.json(grants)));
+      return "Revoked from role %s: %s.".formatted(role, GrantFormat.text(grants));
     }
   }
 }

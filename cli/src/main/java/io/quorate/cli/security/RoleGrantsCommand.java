@@ -46,10 +46,10 @@ abstract class RoleGrantsCommand extends RoleChangeCommand {
               + " everything.")
   private boolean cluster;
 
-  abstract Result change(Auth auth, List<Grant> grants);
+  abstract String change(Auth auth, List<Grant> grants);
 
   @Override
-  Result change(Auth auth) {
+  String change(Auth auth) {
     var grants = new ArrayList<Grant>();
     for (var name : permissions.split(",", -1)) {
       var permission = permission(name);

@@ -8,9 +8,10 @@ import io.quorate.cli.ExitCode;
 import io.quorate.client.Auth;
 import io.quorate.client.IssuedToken;
 import io.quorate.client.QuorateClient;
-import io.quorate.client.TokenInfo;
 import io.quorate.harness.text.Table;
-import io.quorate.json.Json;
+import io.quorate.proto.v1.AuthPolicy;
+import io.quorate.server.http.v1.AuthRoutes;
+import io.quorate.server.http.v1.AuthRoutes.AccessPolicy;
 import io.quorate.tls.BearerToken;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -20,6 +21,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -48,7 +50,7 @@ public final class TokenCommand extends CommandGroup {
         "  quorate token create orders --ttl 30d --file orders.token",
         "  quorate kv get app/config --token-file orders.token"
       })
-  static final class TokenCreateCommand extends AuthChangeCommand {
+  static final class TokenCreateCommand extends ClientCommand {
     @Parameters(index = "0", paramLabel = "USER", description = "Name of the user.")
     private String user = "";
 
@@ -72,12 +74,22 @@ public final class TokenCommand extends CommandGroup {
                 + " it.")
     private @Nullable Path file;
 
+    /** The JSON of a token whose secret was written to a file. */
+    record TokenFile(String id, @Nullable Long expiresMs, String file) {}
+
     @Override
-    Result change(Auth auth) throws IOException {
+    protected int run(QuorateClient client) throws IOException {
+      var auth = client.admin().auth();
       if (file == null) {
         var token = create(auth);
         output().note(describe(token) + " It will not be shown again.");
-        return new Result(token.secret(), json(token).add("token", token.secret()));
+        if (output().json()) {
+          output()
+              .response(new AuthRoutes.IssuedToken(token.id(), token.secret(), expiresMs(token)));
+        } else {
+          output().line(token.secret());
+        }
+        return ExitCode.OK;
       }
       // Create the file first, so that an unusable path does not leave an unused token behind.
       createPrivateFile(file);
@@ -89,8 +101,10 @@ public final class TokenCommand extends CommandGroup {
         throw e;
       }
       Files.writeString(file, token.secret() + "\n");
-      return new Result(
-          describe(token) + " It is in " + file + ".", json(token).add("file", file.toString()));
+      if (output().json())
+        output().response(new TokenFile(token.id(), expiresMs(token), file.toString()));
+      else output().line(describe(token) + " It is in " + file + ".");
+      return ExitCode.OK;
     }
 
     private IssuedToken create(Auth auth) {
@@ -128,11 +142,8 @@ public final class TokenCommand extends CommandGroup {
                   .orElse("it never expires"));
     }
 
-    private Json.Fields json(IssuedToken token) {
-      return Json.fields()
-          .add("id", token.id())
-          .add("user", user)
-          .add("expires", token.expires().map(Instant::toString).orElse(null));
+    private static @Nullable Long expiresMs(IssuedToken token) {
+      return token.expires().map(Instant::toEpochMilli).orElse(null);
     }
   }
 
@@ -148,10 +159,13 @@ public final class TokenCommand extends CommandGroup {
     protected int run(QuorateClient client) {
       var tokens =
           client.admin().auth().policy().tokens().stream()
-              .filter(token -> user == null || token.user().equals(user))
+              .filter(token -> isSelected(token.user()))
               .toList();
       if (output().json()) {
-        output().document(tokens.stream().map(TokenListCommand::json).toList());
+        var all = AccessPolicy.of(lastReply(AuthPolicy.class)).tokens();
+        output()
+            .response(
+                Map.of("tokens", all.stream().filter(token -> isSelected(token.user())).toList()));
       } else {
         var table = new Table("ID", "USER", "CREATED", "EXPIRES", "DESCRIPTION");
         for (var token : tokens) {
@@ -170,13 +184,8 @@ public final class TokenCommand extends CommandGroup {
       return ExitCode.OK;
     }
 
-    private static Json.Fields json(TokenInfo token) {
-      return Json.fields()
-          .add("id", token.id())
-          .add("user", token.user())
-          .add("created", token.created().toString())
-          .add("expires", token.expires().map(Instant::toString).orElse(null))
-          .add("description", token.description());
+    private boolean isSelected(String owner) {
+      return user == null || owner.equals(user);
     }
   }
 
@@ -192,13 +201,11 @@ public final class TokenCommand extends CommandGroup {
     private String id = "";
 
     @Override
-    Result change(Auth auth) {
+    String change(Auth auth) {
       // Accept a whole token, such as a leaked one, without ever printing its secret.
       var publicId = BearerToken.parse(id).map(BearerToken::id).orElse(id);
       auth.revokeToken(publicId);
-      return new Result(
-          "Revoked token " + publicId + ".",
-          Json.fields().add("id", publicId).add("revoked", true));
+      return "Revoked token " + publicId + ".";
     }
   }
 

@@ -8,9 +8,11 @@ import io.quorate.client.AuthUser;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.UserLimits;
 import io.quorate.harness.text.Table;
-import io.quorate.json.Json;
+import io.quorate.proto.v1.AuthPolicy;
+import io.quorate.server.http.v1.AuthRoutes.AccessPolicy;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -47,12 +49,10 @@ public final class UserCommand extends CommandGroup {
     private List<String> roles = new ArrayList<>();
 
     @Override
-    Result change(Auth auth) {
+    String change(Auth auth) {
       auth.createUser(user, roles);
-      return new Result(
-          "Created user %1$s. Any valid certificate with the common name %1$s authenticates as this user, even one that was issued to a deleted user."
-              .formatted(user),
-          subject().add("roles", roles));
+      return "Created user %1$s. Any valid certificate with the common name %1$s authenticates as this user, even one that was issued to a deleted user."
+          .formatted(user);
     }
   }
 
@@ -65,12 +65,10 @@ public final class UserCommand extends CommandGroup {
       footer = {"", "Example:", "  quorate user delete orders"})
   static final class UserDeleteCommand extends UserChangeCommand {
     @Override
-    Result change(Auth auth) {
+    String change(Auth auth) {
       auth.deleteUser(user);
-      return new Result(
-          "Deleted user %s. Its certificates would work again if you created a user with the same name before they expire."
-              .formatted(user),
-          subject().add("deleted", true));
+      return "Deleted user %s. Its certificates would work again if you created a user with the same name before they expire."
+          .formatted(user);
     }
   }
 
@@ -84,11 +82,7 @@ public final class UserCommand extends CommandGroup {
     protected int run(QuorateClient client) {
       var users = client.admin().auth().policy().users();
       if (output().json()) {
-        output()
-            .document(
-                users.stream()
-                    .map(user -> json(user.name(), user.limits()).add("roles", user.roles()))
-                    .toList());
+        output().response(Map.of("users", AccessPolicy.of(lastReply(AuthPolicy.class)).users()));
       } else {
         var table = new Table("USER", "ROLES", "REQUESTS/S", "STREAMS");
         for (var user : users) {
@@ -118,10 +112,9 @@ public final class UserCommand extends CommandGroup {
       footer = {"", "Example:", "  quorate user grant orders app"})
   static final class UserGrantCommand extends UserRoleCommand {
     @Override
-    Result change(Auth auth) {
+    String change(Auth auth) {
       auth.grantRole(user, role);
-      return new Result(
-          "Granted role %s to user %s.".formatted(role, user), subject().add("granted", role));
+      return "Granted role %s to user %s.".formatted(role, user);
     }
   }
 
@@ -131,10 +124,9 @@ public final class UserCommand extends CommandGroup {
       footer = {"", "Example:", "  quorate user revoke orders app"})
   static final class UserRevokeCommand extends UserRoleCommand {
     @Override
-    Result change(Auth auth) {
+    String change(Auth auth) {
       auth.revokeRole(user, role);
-      return new Result(
-          "Revoked role %s from user %s.".formatted(role, user), subject().add("revoked", role));
+      return "Revoked role %s from user %s.".formatted(role, user);
     }
   }
 
@@ -163,7 +155,7 @@ public final class UserCommand extends CommandGroup {
     private @Nullable Integer streams;
 
     @Override
-    Result change(Auth auth) {
+    String change(Auth auth) {
       if (rate == null && streams == null) {
         throw usage("specify --requests-per-second, --max-streams or both");
       }
@@ -178,21 +170,12 @@ public final class UserCommand extends CommandGroup {
               rate == null ? current.requestsPerSecond() : rate,
               streams == null ? current.maxStreams() : streams);
       auth.setLimits(user, limits);
-      return new Result(
-          "Set the limits of user %s: requests per second %s, streams %s."
-              .formatted(user, limit(limits.requestsPerSecond()), limit(limits.maxStreams())),
-          json(user, limits));
+      return "Set the limits of user %s: requests per second %s, streams %s."
+          .formatted(user, limit(limits.requestsPerSecond()), limit(limits.maxStreams()));
     }
   }
 
   private static String limit(int value) {
     return value == 0 ? "default" : Integer.toString(value);
-  }
-
-  private static Json.Fields json(String user, UserLimits limits) {
-    return Json.fields()
-        .add("user", user)
-        .add("requests_per_second", limits.requestsPerSecond())
-        .add("max_streams", limits.maxStreams());
   }
 }

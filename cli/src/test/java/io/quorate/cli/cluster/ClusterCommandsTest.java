@@ -65,7 +65,7 @@ class ClusterCommandsTest {
     for (var name : cluster.split(" ", -1)) status.get(name);
     var node =
         "id address role voter state reachable term applied_index durable_index"
-            + " lag_entries lag_operations lag_bytes lag_ms version";
+            + " lag_entries lag_ms version";
     for (var name : node.split(" ", -1)) status.get("nodes.0." + name);
   }
 
@@ -78,7 +78,7 @@ class ClusterCommandsTest {
     assertTrue(table.out().contains("unreachable"), table::toString);
     var json = cluster.run("status", "-o", "json");
     assertEquals(ExitCode.UNHEALTHY, json.code());
-    assertTrue(json.out().contains("\"leader\":null"), json::toString);
+    assertTrue(json.out().contains("\"leader\":\"\""), json::toString);
     assertEquals(ExitCode.UNHEALTHY, cluster.run("leader", "show").code());
   }
 
@@ -106,11 +106,10 @@ class ClusterCommandsTest {
 
   @Test
   void electionListShowsCauseAndDowntime() {
-    assertEquals(
-        "[{\"time\":\"2025-06-15T15:06:40Z\",\"term\":3,\"from\":\"n3\",\"to\":\"n1\",\"trigger\":\"process_lost\",\"cause\":\"the"
-            + " process of n3"
-            + " ended\",\"detected_ms\":12,\"elected_ms\":80,\"unavailable_ms\":95,\"kind\":\"process_exit\",\"votes\":2,\"inherited_entries\":4,\"unknown_entries\":-1,\"reported\":false}]\n",
-        runOk("election", "list", "-o", "json").out());
+    var json = JsonDocument.of(runOk("election", "list", "-o", "json").out());
+    assertEquals(1_750_000_000_000L, json.get("elections.0.time_ms"));
+    assertEquals("the process of n3 ended", json.get("elections.0.cause"));
+    assertEquals(95L, json.get("elections.0.unavailable_ms"));
     var explained = runOk("election", "list", "--explain").out();
     assertTrue(explained.contains("n1 became leader, replacing n3"), explained);
     assertTrue(explained.contains("writes were unavailable for 95ms"), explained);
@@ -135,9 +134,11 @@ class ClusterCommandsTest {
     assertEquals(ExitCode.FAILED, found.code(), found::toString);
     assertTrue(
         found.out().contains("user:1  n2        n1, n3 | n2  absent on n2"), found::toString);
-    var json = cluster.run("scrub", "--last", "-o", "json").out();
-    assertTrue(json.startsWith("{\"result\":\"differ\",\"index\":7,\"keys_checked\":3,"), json);
-    assertTrue(json.contains("\"key\":\"user:1\",\"wrong\":[\"n2\"]"), json);
+    var json = JsonDocument.of(cluster.run("scrub", "--last", "-o", "json").out());
+    assertEquals("differ", json.get("result"));
+    assertEquals(3L, json.get("keys"));
+    assertEquals("user:1", json.get("differences.0.key"));
+    assertEquals("n2", json.get("differences.0.divergent.0"));
   }
 
   @Test
@@ -183,7 +184,7 @@ class ClusterCommandsTest {
     var out = runOk("member", "list").out();
     assertTrue(out.contains("n1    " + cluster.address(0)), out);
     var json = JsonDocument.of(runOk("node", "list", "-o", "json").out());
-    assertEquals("follower", json.get("2.role"));
+    assertEquals("follower", json.get("nodes.2.role"));
   }
 
   @Test

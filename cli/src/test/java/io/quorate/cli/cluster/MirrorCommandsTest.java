@@ -110,7 +110,7 @@ class MirrorCommandsTest {
   @Test
   void listsMirrorsAsTextAndJson() {
     assertEquals("The cluster has no mirrors.\n", cluster.run("mirror", "list").out());
-    assertEquals("[]\n", cluster.run("mirror", "list", "-o", "json").out());
+    assertEquals("{\"mirrors\":[]}\n", cluster.run("mirror", "list", "-o", "json").out());
     cluster.admin().addMirror(mirror("m1", "n2").setRegion("eu-west"));
     assertEquals(
         """
@@ -121,6 +121,7 @@ class MirrorCommandsTest {
     var json = cluster.run("mirror", "list", "-o", "json").out().strip();
     assertTrue(json.contains("\"upstream\":\"n2\""), json);
     assertTrue(json.contains("\"lag_entries\":2,\"lag_ms\":81,\"staleness_ms\":130"), json);
-    assertTrue(cluster.run("status", "-o", "json").out().contains("\"mirrors\":" + json));
+    assertTrue(
+        cluster.run("status", "-o", "json").out().contains(json.substring(1, json.length() - 1)));
   }
 }

@@ -39,7 +39,7 @@ class DataCommandsTest {
   }
 
   private static String withoutRevisions(String json) {
-    return json.replaceAll(",\"revision\":\"\\d+\"", "");
+    return json.replaceAll(",\"(create_)?revision\":\"\\d+\"", "");
   }
 
   private CliResult runOk(String... args) {
@@ -55,12 +55,9 @@ class DataCommandsTest {
   @Test
   void putReportsTheAcknowledgingNodes() {
     var put = json(runOk("kv", "put", "user:1", "Ada", "-o", "json"));
-    assertEquals("user:1", put.get("key"));
     assertEquals(1L, put.get("version"));
-    assertEquals("majority", put.get("concern"));
     assertEquals(List.of("n1", "n2"), put.get("acknowledged_by"));
     assertTrue(put.get("token") instanceof String, put::toString);
-    assertTrue(put.get("operation_id").toString().matches("\\d+-\\d+"), put::toString);
   }
 
   @Test
@@ -70,11 +67,9 @@ class DataCommandsTest {
     assertEquals("Ada", runOk("kv", "get", "user:1", "--raw").out());
     var get = json(runOk("-o", "json", "kv", "get", "user:1"));
     assertEquals("Ada", get.get("value"));
-    assertEquals("utf-8", get.get("encoding"));
     assertEquals(1L, get.get("version"));
-    assertEquals(true, get.get("found"));
-    var headerFields = "node role epoch term applied_index read_index method staleness_ms";
-    for (var name : headerFields.split(" ", -1)) get.get("evidence." + name);
+    var headerFields = "node role epoch term applied_index method revision token";
+    for (var name : headerFields.split(" ", -1)) get.get("header." + name);
   }
 
   @Test
@@ -84,8 +79,8 @@ class DataCommandsTest {
     assertEquals("", table.out());
     var json = cluster.run("kv", "get", "nobody", "-o", "json");
     assertEquals(ExitCode.FAILED, json.code());
-    assertEquals(false, json(json).get("found"));
-    assertEquals("", json.err());
+    assertEquals("", json.out());
+    assertEquals("NOT_FOUND", JsonDocument.of(json.err()).get("code"));
   }
 
   @Test
@@ -95,7 +90,6 @@ class DataCommandsTest {
     assertEquals("AP8=\n", runOk("kv", "get", "k", "--base64").out());
     var get = json(runOk("kv", "get", "k", "-o", "json"));
     assertEquals("AP8=", get.get("value_base64"));
-    assertEquals("base64", get.get("encoding"));
     var file = Files.write(directory.resolve("v"), new byte[] {1, -2, 3});
     runOk("kv", "put", "f", "--value-file", file.toString());
     assertEquals("01fe03\n", runOk("kv", "get", "f", "--hex").out());
@@ -116,9 +110,9 @@ class DataCommandsTest {
     assertTrue(result.err().contains("version 1"), result::toString);
     var json = cluster.run("kv", "put", "k", "w", "--if-version", "7", "-o", "json");
     assertEquals(ExitCode.FAILED, json.code());
-    assertEquals("PRECONDITION_FAILED", JsonDocument.of(json.err()).get("error.code"));
-    assertEquals("NOT_APPLIED", JsonDocument.of(json.err()).get("error.outcome"));
-    assertEquals(1L, JsonDocument.of(json.err()).get("error.current_version"));
+    assertEquals("PRECONDITION_FAILED", JsonDocument.of(json.err()).get("code"));
+    assertEquals("NOT_APPLIED", JsonDocument.of(json.err()).get("outcome"));
+    assertEquals(1L, JsonDocument.of(json.err()).get("current_version"));
     runOk("kv", "put", "k", "w", "--if-version", "1");
   }
 
@@ -161,28 +155,27 @@ class DataCommandsTest {
     assertEquals("k10\tv10", runOk("kv", "scan", "k").out().lines().findFirst().orElseThrow());
     assertEquals("k10", runOk("kv", "scan", "--keys-only").out().lines().findFirst().orElseThrow());
     var first = json(runOk("kv", "scan", "k", "--limit", "15", "-o", "json"));
-    assertEquals(15L, first.get("count"));
-    assertEquals(15, first.size("pairs"));
+
+    assertEquals(15, first.size("items"));
     var token = first.get("next_page").toString();
     var second = json(runOk("kv", "scan", "k", "--limit", "15", "--page", token, "-o", "json"));
-    assertEquals(5L, second.get("count"));
-    assertEquals("null", second.get("next_page"));
-    assertEquals(20L, json(runOk("kv", "scan", "k", "-o", "json")).get("count"));
-    assertEquals(0L, json(runOk("kv", "scan", "none", "-o", "json")).get("count"));
+    assertEquals(5, second.size("items"));
+    assertFalse(second.toString().contains("next_page"), second::toString);
+    assertEquals(20, json(runOk("kv", "scan", "k", "-o", "json")).size("items"));
+    assertEquals(0, json(runOk("kv", "scan", "none", "-o", "json")).size("items"));
   }
 
   @Test
   void grantsRenewsAndRevokesALease() {
     var lease = json(runOk("lease", "grant", "30s", "-o", "json"));
     assertEquals(30_000L, lease.get("ttl_ms"));
-    var id = lease.get("lease").toString();
+    var id = lease.get("id").toString();
     runOk("kv", "put", "k", "v", "--lease", id);
     assertTrue(runOk("lease", "list").out().contains(id));
-    assertEquals(
-        lease.get("lease"), json(runOk("lease", "keep-alive", id, "-o", "json")).get("lease"));
+    assertEquals(lease.get("id"), json(runOk("lease", "keep-alive", id, "-o", "json")).get("id"));
     assertEquals(1L, json(runOk("lease", "revoke", id, "-o", "json")).get("keys_deleted"));
     assertEquals(ExitCode.FAILED, cluster.run("lease", "keep-alive", id).code());
-    assertEquals("[]\n", runOk("lease", "list", "-o", "json").out());
+    assertEquals(0, json(runOk("lease", "list", "-o", "json")).size("items"));
   }
 
   @Test
@@ -206,9 +199,8 @@ class DataCommandsTest {
     assertEquals(true, json(cluster.run(text, "txn", "-", "-o", "json")).get("succeeded"));
     var second = json(cluster.run(text, "txn", "-", "-o", "json"));
     assertEquals(false, second.get("succeeded"));
-    assertEquals(
-        "[{\"get\":{\"key\":\"stock\",\"value\":\"2\",\"encoding\":\"utf-8\",\"version\":2",
-        Json.text(second.get("results")).split(",\"create_revision\"", -1)[0]);
+    assertEquals("2", second.get("results.0.get.value"));
+    assertEquals(2L, second.get("results.0.get.version"));
   }
 
   @Test
@@ -230,7 +222,7 @@ class DataCommandsTest {
     assertTrue(Json.text(hits.get("hits")).startsWith("[{\"id\":\"a\""), hits::toString);
     var found = runOk("doc", "query", "c", "--filter", "{\"tags\":5}", "--vectors").out().strip();
     assertEquals(
-        "{\"id\":\"b\",\"metadata\":{\"lang\":\"de\",\"tags\":[\"x\",5,0.5,true,null]},\"version\":1,\"vector\":[0.0,1.0]}",
+        "{\"id\":\"b\",\"metadata\":{\"lang\":\"de\",\"tags\":[\"x\",5,0.5,true,null]},\"vector\":[0.0,1.0],\"version\":1}",
         withoutRevisions(found));
     var text =
         """
@@ -247,7 +239,7 @@ class DataCommandsTest {
             .get("deleted"));
     assertEquals(
         2L, json(runOk("collection", "drop", "c", "--yes", "-o", "json")).get("documents"));
-    assertEquals("", runOk("collection", "list", "-o", "json").out().replaceAll("[\\[\\]\\s]", ""));
+    assertEquals(0, json(runOk("collection", "list", "-o", "json")).size("collections"));
   }
 
   @Test
@@ -316,7 +308,7 @@ class DataCommandsTest {
     assertEquals(
         """
         {"id":"a","metadata":{"at":"2024-02-29T12:00:00.005000000Z","day":"2024-02-29","draft":true,"lang":"en",\
-        "score":0.5,"tags":["x","y"],"year":2024},"version":1,"vector":[1.0,0.5]}
+        "score":0.5,"tags":["x","y"],"year":2024},"vector":[1.0,0.5],"version":1}
         {"id":"b","metadata":{"draft":false,"score":2.0,"tags":[],"year":-1},"version":1}
         """,
         withoutRevisions(runOk("doc", "query", "c", "--vectors").out()));
@@ -376,8 +368,8 @@ class DataCommandsTest {
     cluster.failWith(DataCommandsTest::failPuts);
     var result = cluster.run("kv", "put", "k", "v", "--timeout", "500ms", "-o", "json");
     assertEquals(ExitCode.UNKNOWN, result.code(), result::toString);
-    assertEquals("UNKNOWN", JsonDocument.of(result.err()).get("error.outcome"));
-    var id = JsonDocument.of(result.err()).get("error.operation_id").toString();
+    assertEquals("UNKNOWN", JsonDocument.of(result.err()).get("outcome"));
+    var id = JsonDocument.of(result.err()).get("operation_id").toString();
     cluster.failWith(request -> Optional.empty());
     var resolved = json(runOk("resolve", id, "-o", "json"));
     assertEquals(false, resolved.get("applied"));
@@ -389,8 +381,10 @@ class DataCommandsTest {
           return failure;
         });
     result = cluster.run("kv", "put", "k", "v", "--timeout", "500ms", "-o", "json");
-    id = JsonDocument.of(result.err()).get("error.operation_id").toString();
-    assertEquals(true, json(runOk("resolve", id, "-o", "json")).get("applied"));
+    id = JsonDocument.of(result.err()).get("operation_id").toString();
+    resolved = json(runOk("resolve", id, "-o", "json"));
+    assertEquals(true, resolved.get("applied"));
+    assertEquals(1L, resolved.get("result.put.version"));
   }
 
   private static Optional<Error> failPuts(Request request) {

@@ -67,7 +67,7 @@ class DocImportCommandTest {
   private String all() {
     return runOk("query", "--vectors", "--limit", "1000")
         .replace('"', '\'')
-        .replaceAll(",'revision':'\\d+'", "");
+        .replaceAll(",'(create_)?revision':'\\d+'", "");
   }
 
   private static String file(String name) throws Exception {
@@ -86,7 +86,7 @@ class DocImportCommandTest {
     assertContains("key, embedding", doc(ExitCode.USAGE, "import", file, "--id-column", "x"));
     assertEquals("", all());
     runOk("import", file, "--vector-column", "embedding", "--id-column", "key");
-    assertContains("{'id':'b','metadata':{},'version':1,'vector':[3.0,4.0]}", all());
+    assertContains("{'id':'b','metadata':{},'vector':[3.0,4.0],'version':1}", all());
     assertContains("2 documents have no vector", runOk("import", file, "--allow-missing-vectors"));
   }
 
@@ -109,7 +109,7 @@ class DocImportCommandTest {
   @Test
   void float16VectorsAreRead() throws Exception {
     runOk("import", file("float16.parquet"));
-    assertContains("{'id':'b','metadata':{},'version':1,'vector':[-2.0,4.0]}", all());
+    assertContains("{'id':'b','metadata':{},'vector':[-2.0,4.0],'version':1}", all());
   }
 
   @Test
@@ -223,7 +223,7 @@ class DocImportCommandTest {
   void updateKeepsTheVector() {
     runOk("insert", "a", "--vector", "[1,2]", "--metadata", "{\"x\":1,\"y\":2}");
     runOk("update", "a", "--metadata", "{\"z\":3}", "--remove", "x");
-    assertEquals("{'id':'a','metadata':{'y':2,'z':3},'version':2,'vector':[1.0,2.0]}\n", all());
+    assertEquals("{'id':'a','metadata':{'y':2,'z':3},'vector':[1.0,2.0],'version':2}\n", all());
     doc(ExitCode.FAILED, "update", "b", "--remove", "x");
   }
 

@@ -65,11 +65,10 @@ class WatchCommandTest {
     var result = cluster.run("watch", "--key=a", "--from=c0", "--progress", "--limit=2", "-ojson");
     var events = result.out().lines().map(JsonDocument::of).toList();
     assertEquals(
-        List.of("progress", "put", "delete"), events.stream().map(it -> it.get("type")).toList());
+        List.of("progress", "put", "expire"), events.stream().map(it -> it.get("type")).toList());
     assertEquals(
         List.of("a", "1", "1", "c1"),
         List.of("key", "value", "revision", "cursor").stream().map(events.get(1)::get).toList());
-    assertEquals(true, events.get(2).get("expired"));
     assertEquals("c2", JsonDocument.of(result.err()).get("cursor"));
     assertEquals("c0", cluster.watch().requests.getFirst().getCursor());
   }

@@ -144,7 +144,7 @@ class DrillCommandsTest {
     cluster.admin().loseQuorum();
     var ran = drill("step-down", "-o", "json");
     assertEquals(ExitCode.REFUSED, ran.code(), ran::toString);
-    assertEquals("REFUSED", JsonDocument.of(ran.err()).text("error.code"));
+    assertEquals("REFUSED", JsonDocument.of(ran.err()).text("code"));
   }
 
   @Test

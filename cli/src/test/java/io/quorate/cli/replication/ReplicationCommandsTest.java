@@ -37,14 +37,14 @@ class ReplicationCommandsTest {
     cluster.admin().disconnect("n2");
     assertEquals(ExitCode.UNHEALTHY, cluster.run("replication", "replicas", "--check").code());
     var status = JsonDocument.of(cluster.run("replication", "status", "-o", "json").out());
-    assertEquals("1", String.valueOf(status.get("connected_replicas")));
+    assertEquals("1", String.valueOf(status.get("summary.connected_replicas")));
   }
 
   @Test
   void aLaggingReplicaCountsAsConnected() {
     cluster.admin().lag("n3");
     var status = JsonDocument.of(cluster.run("replication", "status", "-o", "json").out());
-    assertEquals("2", String.valueOf(status.get("connected_replicas")));
+    assertEquals("2", String.valueOf(status.get("summary.connected_replicas")));
   }
 
   @Test
@@ -62,21 +62,13 @@ class ReplicationCommandsTest {
   }
 
   @Test
-  void jsonHasEveryFieldThatTheGuidesUse() {
+  void jsonHasTheFieldsOfTheHttpApi() {
     var replicas = JsonDocument.of(cluster.run("replication", "replicas", "-o", "json").out());
-    for (var name :
-        "id host port status lag_ms last_heartbeat operations_synced address offset lag_operations"
-            .split(" ", -1)) {
-      replicas.get("replicas.0." + name);
-    }
-    assertEquals("Connected", replicas.get("replicas.0.status"));
-    replicas.get("count");
+    assertEquals("n1", replicas.get("primary"));
+    assertEquals("connected", replicas.get("replicas.0.replica_state"));
     var stats = JsonDocument.of(cluster.run("replication", "stats", "-o", "json").out());
-    for (var name :
-        "role bytes_sent bytes_received last_sync operations_pending snapshot_size connected_replicas current_offset"
-            .split(" ", -1)) {
-      stats.get(name);
-    }
+    assertEquals(2L, stats.get("connected_replicas"));
+    assertTrue(cluster.run("replication", "stats").out().contains("bytes_sent"));
   }
 
   @Test
@@ -111,7 +103,7 @@ class ReplicationCommandsTest {
     var table = cluster.run("replication", "replicas").out();
     assertTrue(table.matches("(?s).*n2 +Connected +yes .*n3 +Connected +no .*"), table);
     var json = JsonDocument.of(cluster.run("replication", "replicas", "-o", "json").out());
-    assertEquals("false", String.valueOf(json.get("replicas.1.serves_reads")));
+    assertEquals(0L, json.get("replicas.1.read_weight"));
     var status = cluster.run("status").out();
     assertTrue(status.contains("standbys: n2 (hot), n3 (warm)\n"), status);
     var nodes = JsonDocument.of(cluster.run("status", "-o", "json").out());

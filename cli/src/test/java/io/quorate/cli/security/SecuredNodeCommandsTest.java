@@ -93,17 +93,17 @@ class SecuredNodeCommandsTest {
     assertEquals(4, caller.size("grants"));
     local(ExitCode.OK, "kv put app/a 1" + asOrders);
     var denied = local(ExitCode.FAILED, "kv put other 1 -o json" + asOrders);
-    assertEquals("PERMISSION_DENIED", JsonDocument.of(denied.err()).text("error.code"));
+    assertEquals("PERMISSION_DENIED", JsonDocument.of(denied.err()).text("code"));
     local(ExitCode.OK, "role revoke app write --prefix app/");
     local(ExitCode.FAILED, "kv put app/a 2" + asOrders);
     local(ExitCode.OK, "kv get app/a" + asOrders);
     assertTrue(local(ExitCode.OK, "role list").out().contains("prefix \"app/\""));
 
-    assertEquals(id, json("token list --user orders").text("0.id"));
+    assertEquals(id, json("token list --user orders").text("tokens.0.id"));
     var secret = Files.readString(file).strip();
     assertFalse(local(ExitCode.OK, "token revoke " + secret).out().contains(secret));
     var revoked = local(ExitCode.FAILED, "kv get app/a -o json" + asOrders);
-    assertEquals("UNAUTHENTICATED", JsonDocument.of(revoked.err()).text("error.code"));
+    assertEquals("UNAUTHENTICATED", JsonDocument.of(revoked.err()).text("code"));
   }
 
   @Test
@@ -111,9 +111,10 @@ class SecuredNodeCommandsTest {
     local(ExitCode.OK, "user create batch");
     var token = local(ExitCode.OK, "token create batch --ttl never").out().strip();
     assertTrue(BearerToken.parse(token).isPresent());
-    assertEquals("null", json("token list --user batch").text("0.expires"));
+    assertFalse(json("token list --user batch").text("tokens.0").contains("expires"));
     local(ExitCode.OK, "user limit batch --max-streams 7");
-    assertEquals("7", json("user limit batch --requests-per-second 9").text("max_streams"));
+    json("user limit batch --requests-per-second 9").get("index");
+    assertTrue(json("user list").text("users").contains("requests_per_second=9, max_streams=7"));
     local(ExitCode.OK, "user delete batch");
 
     var file = directory.resolve("batch.token");
@@ -141,7 +142,7 @@ class SecuredNodeCommandsTest {
   @Test
   void anExplicitCaTurnsOffTheLocalAdministratorCertificate() {
     var result = local(ExitCode.FAILED, "kv get ready -o json --cacert " + tls.ca());
-    assertEquals("UNAUTHENTICATED", JsonDocument.of(result.err()).text("error.code"));
+    assertEquals("UNAUTHENTICATED", JsonDocument.of(result.err()).text("code"));
   }
 
   @Test

@@ -55,7 +55,7 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout, String clientName) impl
 
   @Override
   public ClusterStatus statusFromAllEndpoints() {
-    return StatusDecoder.cluster(new StatusCollector(unary, timeout).run());
+    return StatusDecoder.cluster(unary.report(new StatusCollector(unary, timeout).run()));
   }
 
   @Override

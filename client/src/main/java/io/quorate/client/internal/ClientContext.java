@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +49,9 @@ final class ClientContext {
 
   /** The watches that are still running, so that closing the client can end them. */
   final Set<WatchCall> watches = ConcurrentHashMap.newKeySet();
+
+  /** See {@link ClientImpl#setReplyListener}. */
+  volatile Consumer<Object> replyListener = reply -> {};
 
   private final InFlightLimiter limiter;
   private final @Nullable CallTracer tracer;

@@ -19,6 +19,8 @@ import io.quorate.client.ReadPreference;
 import io.quorate.client.Replication;
 import io.quorate.client.RequestListener;
 import io.quorate.client.Topology;
+import io.quorate.client.TransactionResult;
+import io.quorate.client.WriteConcern;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +28,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,6 +73,27 @@ public final class ClientImpl implements QuorateClient {
   public ManagedChannel openChannel(String address) {
     context.channels.security.refresh();
     return context.channels.open(address, context.settings.timeout().toMillis());
+  }
+
+  /**
+   * Sets a listener for the protocol messages from which the results of administrative calls,
+   * transactions and {@link #resolve} are decoded. The CLI prints these messages in the JSON form
+   * of the HTTP API. The listener is called before the call returns, on any thread.
+   */
+  public void setReplyListener(Consumer<Object> listener) {
+    context.replyListener = listener;
+  }
+
+  /**
+   * Runs a transaction that the CLI has parsed into a protocol message. It is not recorded in the
+   * operation history.
+   */
+  public TransactionResult transaction(
+      io.quorate.proto.v1.Transaction transaction, WriteConcern concern) {
+    return context.block(
+        callOptions.timeout(),
+        transaction.getSerializedSize(),
+        scope -> kvCalls.transaction(callOptions.with(concern), transaction, scope));
   }
 
   @Override

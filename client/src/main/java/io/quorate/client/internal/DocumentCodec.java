@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Converts documents, metadata and filters between the client's API types and protobuf messages.
  */
-final class DocumentCodec {
+public final class DocumentCodec {
   /**
    * The maximum nesting depth of a filter. Protobuf cannot parse messages that are nested much more
    * deeply. Metadata never reaches this limit, because {@link Document} has a lower one.
@@ -156,7 +156,7 @@ final class DocumentCodec {
    * Encodes metadata or a filter. Throws {@link IllegalArgumentException} for content that cannot
    * be encoded.
    */
-  static Fields fields(Map<?, ?> fields) {
+  public static Fields fields(Map<?, ?> fields) {
     return fields(fields, 0);
   }
 

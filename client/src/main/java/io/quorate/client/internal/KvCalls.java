@@ -193,11 +193,15 @@ class KvCalls {
 
   CompletableFuture<TransactionResult> transaction(
       CallOptions callOptions, Transaction transaction, CallScope scope) {
-    var operation =
-        Operation.newBuilder().setTransaction(ProtoEncoder.transaction(transaction)).build();
-    return write(callOptions, operation, scope)
+    return transaction(callOptions, ProtoEncoder.transaction(transaction), scope);
+  }
+
+  CompletableFuture<TransactionResult> transaction(
+      CallOptions callOptions, io.quorate.proto.v1.Transaction transaction, CallScope scope) {
+    return write(callOptions, Operation.newBuilder().setTransaction(transaction).build(), scope)
         .thenApply(
             written -> {
+              context.replyListener.accept(written.reply());
               var result = written.reply().getResult().getTransaction();
               return new TransactionResult(
                   result.getSucceeded(),
@@ -245,6 +249,7 @@ class KvCalls {
               // Switch to the event loop explicitly. If the future was already complete, this
               // callback is running on the caller's thread.
               context.loop.run(() -> context.calls.sessions().onResolved(id));
+              context.replyListener.accept(response.reply().getWrite());
               return toOutcome(id, response.reply().getWrite());
             });
   }

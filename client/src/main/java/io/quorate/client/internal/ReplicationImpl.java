@@ -14,6 +14,7 @@ import io.quorate.client.RolledBackRecord;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.LeaderSelection;
 import io.quorate.proto.v1.PromotionRequest;
+import io.quorate.proto.v1.RollbackReply;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -112,9 +113,11 @@ record ReplicationImpl(UnaryRpcClient unary, KvImpl kv, Duration timeout) implem
 
   @Override
   public List<Rollback> rollbacks() {
-    return listRollbacks().stream()
-        .map(entry -> decode(entry.address(), entry.rollback()))
-        .toList();
+    var found = listRollbacks();
+    var all = RollbackReply.newBuilder();
+    found.forEach(entry -> all.addRollbacks(entry.rollback()));
+    unary.report(all.build());
+    return found.stream().map(entry -> decode(entry.address(), entry.rollback())).toList();
   }
 
   /** Returns the sets of rolled-back writes that the reachable nodes have saved, newest first. */

@@ -279,10 +279,15 @@ final class UnaryRpcClient {
     return context.block(remaining, 0, inner -> context.calls.submit(request, inner)).connection();
   }
 
-  private static <Q, A> A callOnce(
-      Channel channel, MethodDescriptor<Q, A> method, Q request, long nanos) {
+  private <Q, A> A callOnce(Channel channel, MethodDescriptor<Q, A> method, Q request, long nanos) {
     var options = CallOptions.DEFAULT.withDeadlineAfter(Math.max(1, nanos), TimeUnit.NANOSECONDS);
-    return ClientCalls.blockingUnaryCall(channel, method, options, request);
+    return report(ClientCalls.blockingUnaryCall(channel, method, options, request));
+  }
+
+  /** Passes a reply, or the combination of several replies, to the listener, and returns it. */
+  <A> A report(A reply) {
+    context.replyListener.accept(reply);
+    return reply;
   }
 
   private static Optional<Duration> retryAfter(@Nullable Error error) {

@@ -1,9 +1,7 @@
 package io.quorate.server.http;
 
-import com.google.protobuf.Message;
 import io.quorate.server.http.route.ApiJson;
 import io.quorate.server.http.route.EventSource;
-import io.quorate.server.http.route.ProtoJson;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -52,7 +50,6 @@ record HttpReply(
               null);
       case EventSource events ->
           new HttpReply(status, UNBUFFERED, EventStreamWriter.MEDIA_TYPE, List.of(), events);
-      case Message message -> json(status, Map.of(), ProtoJson.of(message), reserve);
       case WithStatus fields -> json(fields.status(), Map.of(), fields, reserve);
       default -> json(status, Map.of(), content, reserve);
     };

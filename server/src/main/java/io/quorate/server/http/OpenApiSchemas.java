@@ -12,7 +12,6 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Internal;
 import com.google.protobuf.Message;
 import io.quorate.server.http.route.ApiJson;
-import io.quorate.server.http.route.ProtoJson;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -129,7 +128,7 @@ final class OpenApiSchemas {
     }
   }
 
-  /** Describes a protobuf message in the JSON form that {@link ProtoJson} produces. */
+  /** Describes a protobuf message in the JSON form that {@link ApiJson} produces. */
   private ObjectNode message(Descriptor message) {
     Descriptor owner = message.getContainingType();
     return reference(
@@ -146,11 +145,15 @@ final class OpenApiSchemas {
                   case STRING, BYTE_STRING, ENUM -> scalar("string");
                   case MESSAGE -> message(field.getMessageType());
                 };
+            boolean bytes = field.getType() == FieldDescriptor.Type.BYTES && !field.isRepeated();
             addField(
                 schema,
                 field.getName(),
                 field.isRepeated() ? array(value) : value,
-                !field.hasPresence());
+                !field.hasPresence() && !bytes);
+            if (bytes) {
+              addField(schema, field.getName() + "_base64", value, false);
+            }
           }
         });
   }

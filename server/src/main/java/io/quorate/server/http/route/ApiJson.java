@@ -33,6 +33,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -40,8 +41,9 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts between records and JSON. Record components map to snake_case fields, and null
- * components are omitted. Parsing is strict: unknown fields and mismatched types are rejected.
+ * Converts between records and JSON, for the HTTP API and for the CLI. Record components map to
+ * snake_case fields, and null components are omitted. Parsing is strict: unknown fields and
+ * mismatched types are rejected.
  */
 public final class ApiJson {
   private static final JsonMapper BODIES =
@@ -213,17 +215,27 @@ public final class ApiJson {
    * @throws HttpException if the body is not valid JSON or does not match the record
    */
   public static <T> T parseBody(byte[] json, Class<T> type) {
-    requireUnicode(json);
+    return parse("the body", json, type);
+  }
+
+  /**
+   * Works like {@link #parseBody} for other JSON. The cause of an exception has the position, if it
+   * is known.
+   *
+   * @param subject the name of the input in error messages
+   */
+  public static <T> T parse(String subject, byte[] json, Class<T> type) {
+    requireUnicode(subject, json);
     try {
       T fields = BODIES.readValue(json, type);
       if (fields == null) {
-        throw HttpException.invalid("the body must be a JSON object; found null");
+        throw HttpException.invalid(subject + " must be a JSON object; found null");
       }
       return fields;
     } catch (JsonMappingException e) {
-      throw HttpException.invalid(describeMismatch(e));
+      throw HttpException.invalid(describeMismatch(subject, e), e);
     } catch (IOException e) {
-      throw HttpException.invalid("the body must be a JSON object: " + reason(e));
+      throw HttpException.invalid(subject + " must be a JSON object: " + reason(e), e);
     }
   }
 
@@ -231,7 +243,7 @@ public final class ApiJson {
    * Rejects JSON that contains unpaired UTF-16 surrogates. JSON escapes can express them, but
    * encoding them as UTF-8 would silently replace them with "?".
    */
-  private static void requireUnicode(byte[] json) {
+  private static void requireUnicode(String subject, byte[] json) {
     if (isAsciiWithoutEscapes(json)) {
       return;
     }
@@ -245,7 +257,7 @@ public final class ApiJson {
               "%s%s is not valid Unicode: it contains an unpaired surrogate"
                   .formatted(
                       isName ? "a field name in " : "",
-                      path.isEmpty() ? "the body" : "\"" + path.substring(1) + "\""));
+                      path.isEmpty() ? subject : "\"" + path.substring(1) + "\""));
         }
       }
     } catch (IOException e) {
@@ -279,7 +291,7 @@ public final class ApiJson {
       return QUERIES.convertValue(fields, type);
     } catch (IllegalArgumentException e) {
       throw e.getCause() instanceof JsonMappingException cause
-          ? HttpException.invalid(describeMismatch(cause))
+          ? HttpException.invalid(describeMismatch("the query string", cause))
           : e;
     }
   }
@@ -334,7 +346,7 @@ public final class ApiJson {
     }
   }
 
-  private static String describeMismatch(JsonMappingException e) {
+  private static String describeMismatch(String subject, JsonMappingException e) {
     if (e instanceof UnrecognizedPropertyException unknown) {
       return "unknown field \"%s\"; the valid fields are %s"
           .formatted(unknown.getPropertyName(), unknown.getKnownPropertyIds());
@@ -346,7 +358,7 @@ public final class ApiJson {
             .filter(Objects::nonNull)
             .findFirst()
             .map(name -> "\"" + name + "\"")
-            .orElse("the body");
+            .orElse(subject);
     return e instanceof MismatchedInputException mismatch && mismatch.getTargetType() != null
         ? field + " must be " + expected(mismatch.getTargetType())
         : field + " cannot be parsed: " + reason(e);
@@ -360,8 +372,8 @@ public final class ApiJson {
       return "one of "
           + String.join(
               ", ",
-              java.util.Arrays.stream(type.getEnumConstants())
-                  .map(constant -> constant.toString().toLowerCase(java.util.Locale.ROOT))
+              Arrays.stream(type.getEnumConstants())
+                  .map(constant -> constant.toString().toLowerCase(Locale.ROOT))
                   .toList());
     }
     if (type.isRecord() || type == ObjectNode.class) {

@@ -2,6 +2,7 @@ package io.quorate.server.http.route;
 
 import io.quorate.proto.v1.ErrorCode;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Signals that a request was rejected with an HTTP-specific status code. The request had no effect.
@@ -18,7 +19,16 @@ public final class HttpException extends RuntimeException {
   }
 
   public HttpException(int status, ErrorCode code, String message, Map<String, String> headers) {
-    super(message, null, false, false);
+    this(status, code, message, headers, null);
+  }
+
+  private HttpException(
+      int status,
+      ErrorCode code,
+      String message,
+      Map<String, String> headers,
+      @Nullable Throwable cause) {
+    super(message, cause, false, false);
     this.status = status;
     this.code = code;
     this.headers = headers;
@@ -26,6 +36,10 @@ public final class HttpException extends RuntimeException {
 
   public static HttpException invalid(String message) {
     return new HttpException(400, ErrorCode.INVALID_ARGUMENT, message);
+  }
+
+  static HttpException invalid(String message, Throwable cause) {
+    return new HttpException(400, ErrorCode.INVALID_ARGUMENT, message, Map.of(), cause);
   }
 
   public static HttpException tooLarge(int maxBytes) {

@@ -19,9 +19,9 @@ import java.util.List;
  * Converts protobuf messages to JSON. The output uses the snake_case field names of the .proto
  * file, includes fields that have their default value, and prints all integers as JSON numbers.
  * Protobuf's standard JSON format prints 64-bit integers as strings and omits zeros, which is
- * awkward for scripts.
+ * awkward for scripts. A field of bytes follows the convention of {@link JsonFields}.
  */
-public final class ProtoJson {
+final class ProtoJson {
   private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
 
   private ProtoJson() {}
@@ -35,13 +35,23 @@ public final class ProtoJson {
     }
   }
 
-  public static ObjectNode of(Message message) {
+  static ObjectNode of(Message message) {
     ObjectNode object = JSON.objectNode();
     for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
-      if (!field.hasPresence() || message.hasField(field)) {
-        object.set(
-            field.getName(),
-            field.isRepeated() ? array(field, message) : value(field, message.getField(field)));
+      if (field.hasPresence() && !message.hasField(field)) {
+        continue;
+      }
+      if (field.isRepeated()) {
+        object.set(field.getName(), array(field, message));
+      } else if (message.getField(field) instanceof ByteString bytes) {
+        String text = JsonFields.text(bytes);
+        if (text != null) {
+          object.put(field.getName(), text);
+        } else {
+          object.put(field.getName() + "_base64", JsonFields.base64(bytes));
+        }
+      } else {
+        object.set(field.getName(), value(field, message.getField(field)));
       }
     }
     return object;

@@ -45,14 +45,14 @@ public record AuthRoutes(Supplier<AuthApi> api, Authorizer authorizer) {
   private static final String ROLE = "/v1/auth/roles/{role}";
   private static final long MAX_TOKEN_TTL_MS = Duration.ofDays(36_525).toMillis();
 
-  enum Access {
+  public enum Access {
     READ,
     WRITE,
     ADMIN
   }
 
   /** A permission on exactly one kind of resource. */
-  record RoleGrant(
+  public record RoleGrant(
       Access permission,
       @JsonPropertyDescription("the prefix of the keys; empty means all keys")
           @Nullable String keyPrefix,
@@ -85,14 +85,14 @@ public record AuthRoutes(Supplier<AuthApi> api, Authorizer authorizer) {
     }
   }
 
-  record CallerIdentity(
+  public record CallerIdentity(
       @JsonPropertyDescription("the name of the user; absent without credentials")
           @Nullable String name,
       @JsonPropertyDescription("certificate, token, node or none") String method,
       List<String> roles,
       List<RoleGrant> grants,
       @JsonPropertyDescription("whether the node enforces access control") boolean enforced) {
-    static CallerIdentity of(WhoAmIReply reply) {
+    public static CallerIdentity of(WhoAmIReply reply) {
       return new CallerIdentity(
           JsonFields.emptyToNull(reply.getName()),
           reply.getMethod(),
@@ -102,14 +102,14 @@ public record AuthRoutes(Supplier<AuthApi> api, Authorizer authorizer) {
     }
   }
 
-  record RoleInfo(String name, List<RoleGrant> grants) {
+  public record RoleInfo(String name, List<RoleGrant> grants) {
     static RoleInfo of(AuthRole role) {
       return new RoleInfo(
           role.getName(), role.getGrantsList().stream().map(RoleGrant::of).toList());
     }
   }
 
-  record TokenInfo(
+  public record TokenInfo(
       String id,
       String user,
       String description,
@@ -125,9 +125,9 @@ public record AuthRoutes(Supplier<AuthApi> api, Authorizer authorizer) {
     }
   }
 
-  record AccessPolicy(
+  public record AccessPolicy(
       boolean enabled, List<AuthUser> users, List<RoleInfo> roles, List<TokenInfo> tokens) {
-    static AccessPolicy of(AuthPolicy policy) {
+    public static AccessPolicy of(AuthPolicy policy) {
       return new AccessPolicy(
           policy.getEnabled(),
           policy.getUsersList(),
@@ -179,7 +179,7 @@ public record AuthRoutes(Supplier<AuthApi> api, Authorizer authorizer) {
 
   record TokenId(String id) {}
 
-  record IssuedToken(
+  public record IssuedToken(
       String id,
       @JsonPropertyDescription("the bearer token, which cannot be retrieved again") String secret,
       @JsonPropertyDescription("absent if the token never expires") @Nullable Long expiresMs) {}

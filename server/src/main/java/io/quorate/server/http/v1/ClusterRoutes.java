@@ -100,14 +100,14 @@ public record ClusterRoutes(AdminCalls admin) {
       @JsonPropertyDescription("whether the members elect the primary") Boolean enabled,
       @JsonPropertyDescription(DRY_RUN) @Nullable Boolean dryRun) {}
 
-  record ReplicationOverview(
+  public record ReplicationOverview(
       @JsonPropertyDescription("consensus, async, semi-sync or sync") String mode,
       @JsonPropertyDescription("the name of the primary or leader; absent if none is known")
           @Nullable String primary,
       @Nullable ReplicationModeStatus writeQuorum,
       ReplicationSummary summary,
       List<NodeStatus> replicas) {
-    static ReplicationOverview of(ClusterStatus status) {
+    public static ReplicationOverview of(ClusterStatus status) {
       List<String> replicaIds = status.getSummary().getReplicaIdsList();
       return new ReplicationOverview(
           status.hasReplication() ? status.getReplication().getMode() : status.getMode(),

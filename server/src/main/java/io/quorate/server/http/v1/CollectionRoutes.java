@@ -35,13 +35,13 @@ public final class CollectionRoutes {
 
   private CollectionRoutes() {}
 
-  enum Metric {
+  public enum Metric {
     COSINE,
     DOT,
     EUCLIDEAN
   }
 
-  record Embedder(
+  public record Embedder(
       @JsonPropertyDescription(
               "the URL of an OpenAI-compatible embeddings endpoint; only a cluster administrator"
                   + " can set it")
@@ -102,7 +102,7 @@ public final class CollectionRoutes {
 
   record Page(@JsonPropertyDescription(DocumentFields.PAGE) @Nullable String page) {}
 
-  record CollectionInfo(
+  public record CollectionInfo(
       String name,
       @JsonPropertyDescription("the vector dimension, or 0 if the documents have no vectors")
           long dimension,
@@ -114,7 +114,7 @@ public final class CollectionRoutes {
       @Nullable Embedder embedder,
       @JsonPropertyDescription("the number of documents") long documents,
       List<IndexProgress> indexing) {
-    static CollectionInfo of(Collection collection) {
+    public static CollectionInfo of(Collection collection) {
       EmbedderConfig embedder = collection.getEmbedder();
       return new CollectionInfo(
           collection.getName(),

@@ -147,7 +147,7 @@ public final class DocumentReadRoutes {
     }
   }
 
-  record StoredDocument(
+  public record StoredDocument(
       String id,
       @Nullable ObjectNode metadata,
       @Nullable List<Float> vector,
@@ -156,7 +156,7 @@ public final class DocumentReadRoutes {
       @JsonPropertyDescription("the revision of the last write") String revision,
       String createRevision,
       long version) {
-    static StoredDocument of(Document document) {
+    public static StoredDocument of(Document document) {
       return new StoredDocument(
           document.getId(),
           document.getMetadataOmitted() ? null : DocumentJson.of(document.getMetadata()),
@@ -170,7 +170,7 @@ public final class DocumentReadRoutes {
 
   record DocumentResponse(@JsonUnwrapped StoredDocument document, ReadHeader header) {}
 
-  record DocumentPage(
+  public record DocumentPage(
       List<StoredDocument> documents,
       @JsonPropertyDescription(DocumentFields.NEXT_PAGE) @Nullable String nextPage,
       ReadHeader header) {
@@ -184,7 +184,7 @@ public final class DocumentReadRoutes {
 
   record DocumentCount(long count, ReadHeader header) {}
 
-  record SearchHit(
+  public record SearchHit(
       @JsonUnwrapped StoredDocument document,
       @JsonPropertyDescription("the relevance, where higher is better") double score,
       double distance,
@@ -199,7 +199,7 @@ public final class DocumentReadRoutes {
     }
   }
 
-  record SearchHits(
+  public record SearchHits(
       @JsonPropertyDescription("the hits, best match first") List<SearchHit> hits,
       @JsonPropertyDescription("whether the hits are guaranteed to be the best") boolean exact,
       ReadHeader header) {

@@ -107,7 +107,7 @@ public final class DocumentWriteRoutes {
       @JsonPropertyDescription("must be true to delete without IDs and without a filter")
           @Nullable Boolean all) {}
 
-  record DocumentWritten(String id, long version, @JsonUnwrapped WriteReceipt receipt) {}
+  public record DocumentWritten(String id, long version, @JsonUnwrapped WriteReceipt receipt) {}
 
   record DocumentsWritten(
       @JsonPropertyDescription("the new versions, in the order of the request") List<Long> versions,

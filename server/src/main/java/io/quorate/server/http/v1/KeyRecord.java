@@ -6,7 +6,7 @@ import io.quorate.server.http.route.JsonFields;
 import org.jspecify.annotations.Nullable;
 
 /** The JSON form of a stored key. */
-record KeyRecord(
+public record KeyRecord(
     @Nullable String key,
     @JsonPropertyDescription("replaces key if the key is not valid UTF-8")
         @Nullable String keyBase64,
@@ -22,11 +22,11 @@ record KeyRecord(
     @JsonPropertyDescription("the remaining time to live; absent if the key has none")
         @Nullable Long ttlMs) {
 
-  static KeyRecord of(KeyValue kv) {
+  public static KeyRecord of(KeyValue kv) {
     return of(kv, true);
   }
 
-  static KeyRecord of(KeyValue kv, boolean withValue) {
+  public static KeyRecord of(KeyValue kv, boolean withValue) {
     return new KeyRecord(
         JsonFields.text(kv.getKey()),
         JsonFields.base64(kv.getKey()),

@@ -41,7 +41,7 @@ public final class KeyRoutes {
 
   record GetKey(@Nullable String key, @Nullable String keyBase64) {}
 
-  record GetKeyResponse(@JsonUnwrapped KeyRecord record, ReadHeader header) {}
+  public record GetKeyResponse(@JsonUnwrapped KeyRecord record, ReadHeader header) {}
 
   record PutKey(
       @InQuery @Nullable String key,
@@ -56,7 +56,7 @@ public final class KeyRoutes {
       @JsonPropertyDescription("whether the key must not exist") @Nullable Boolean ifAbsent,
       @JsonPropertyDescription(PREVIOUS) @Nullable Boolean returnPrevious) {}
 
-  record KeyPutResult(long version, String createRevision, @Nullable KeyRecord previous) {
+  public record KeyPutResult(long version, String createRevision, @Nullable KeyRecord previous) {
     static KeyPutResult of(PutResult put) {
       return new KeyPutResult(
           put.getVersion(),
@@ -65,7 +65,8 @@ public final class KeyRoutes {
     }
   }
 
-  record PutKeyResponse(@JsonUnwrapped KeyPutResult result, @JsonUnwrapped WriteReceipt receipt) {}
+  public record PutKeyResponse(
+      @JsonUnwrapped KeyPutResult result, @JsonUnwrapped WriteReceipt receipt) {}
 
   record DeleteKey(
       @Nullable String key,
@@ -74,7 +75,7 @@ public final class KeyRoutes {
       @JsonPropertyDescription(IF_VERSION) @Nullable Long ifVersion,
       @JsonPropertyDescription(PREVIOUS) @Nullable Boolean returnPrevious) {}
 
-  record KeyDeleteResult(
+  public record KeyDeleteResult(
       @JsonPropertyDescription("false if the key did not exist") boolean deleted,
       @Nullable KeyRecord previous) {
     static KeyDeleteResult of(DeleteResult delete) {
@@ -83,7 +84,7 @@ public final class KeyRoutes {
     }
   }
 
-  record DeleteKeyResponse(
+  public record DeleteKeyResponse(
       @JsonUnwrapped KeyDeleteResult result, @JsonUnwrapped WriteReceipt receipt) {}
 
   record ListKeys(
@@ -102,7 +103,7 @@ public final class KeyRoutes {
       @JsonPropertyDescription("whether all pages show the same state") @Nullable Boolean snapshot)
       implements KeyRange {}
 
-  record ListKeysResponse(
+  public record ListKeysResponse(
       List<KeyRecord> items,
       @JsonPropertyDescription("absent on the last page") @Nullable String nextPage,
       ReadHeader header) {}
@@ -118,7 +119,7 @@ public final class KeyRoutes {
           @Nullable Long limit)
       implements KeyRange {}
 
-  record RangeDeleteResult(
+  public record RangeDeleteResult(
       long deleted,
       @JsonPropertyDescription("whether keys remain; repeat the request to delete them")
           boolean more) {
@@ -127,7 +128,7 @@ public final class KeyRoutes {
     }
   }
 
-  record DeleteKeysResponse(
+  public record DeleteKeysResponse(
       @JsonUnwrapped RangeDeleteResult result, @JsonUnwrapped WriteReceipt receipt) {}
 
   record BatchGet(

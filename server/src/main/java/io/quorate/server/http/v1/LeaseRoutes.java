@@ -35,15 +35,16 @@ public final class LeaseRoutes {
     }
   }
 
-  record LeaseResponse(
-      String id, long ttlMs, long remainingMs, @JsonUnwrapped WriteReceipt receipt) {
+  public record LeaseState(String id, long ttlMs, long remainingMs) {
+    public static LeaseState of(LeaseResult lease) {
+      return new LeaseState(
+          JsonFields.unsigned(lease.getLeaseId()), lease.getTtlMs(), lease.getRemainingMs());
+    }
+  }
+
+  record LeaseResponse(@JsonUnwrapped LeaseState lease, @JsonUnwrapped WriteReceipt receipt) {
     static LeaseResponse of(WriteReply reply) {
-      LeaseResult lease = reply.getResult().getLease();
-      return new LeaseResponse(
-          JsonFields.unsigned(lease.getLeaseId()),
-          lease.getTtlMs(),
-          lease.getRemainingMs(),
-          WriteReceipt.of(reply));
+      return new LeaseResponse(LeaseState.of(reply.getResult().getLease()), WriteReceipt.of(reply));
     }
   }
 
@@ -54,17 +55,13 @@ public final class LeaseRoutes {
           boolean more,
       @JsonUnwrapped WriteReceipt receipt) {}
 
-  record Lease(
-      String id,
-      long ttlMs,
-      long remainingMs,
+  public record Lease(
+      @JsonUnwrapped LeaseState state,
       @JsonPropertyDescription("the number of keys that are attached to the lease") long keys) {
     static Lease of(LeaseInfo lease) {
+      String id = JsonFields.unsigned(lease.getLeaseId());
       return new Lease(
-          JsonFields.unsigned(lease.getLeaseId()),
-          lease.getTtlMs(),
-          lease.getRemainingMs(),
-          lease.getKeys());
+          new LeaseState(id, lease.getTtlMs(), lease.getRemainingMs()), lease.getKeys());
     }
   }
 
@@ -103,9 +100,9 @@ public final class LeaseRoutes {
     return call.write(Operation.newBuilder().setLeaseGrant(grant))
         .thenApply(
             reply -> {
-              LeaseResponse lease = LeaseResponse.of(reply);
-              call.setResponseHeader("Location", "/v1/leases/" + lease.id);
-              return lease;
+              LeaseResponse response = LeaseResponse.of(reply);
+              call.setResponseHeader("Location", "/v1/leases/" + response.lease.id);
+              return response;
             });
   }
 

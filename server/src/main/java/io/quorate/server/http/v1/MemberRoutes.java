@@ -49,8 +49,8 @@ public record MemberRoutes(AdminCalls admin) {
           @Route.InQuery
           @Nullable Boolean force) {}
 
-  record NodeList(List<NodeStatus> nodes, List<MirrorStatus> mirrors) {
-    static NodeList of(ClusterStatus status) {
+  public record NodeList(List<NodeStatus> nodes, List<MirrorStatus> mirrors) {
+    public static NodeList of(ClusterStatus status) {
       return new NodeList(status.getNodesList(), status.getMirrorsList());
     }
   }

@@ -71,7 +71,7 @@ public record NodeRoutes(AdminCalls admin) {
       String name,
       @JsonPropertyDescription(DocumentFields.PAGE) @Nullable String page) {}
 
-  record RollbackList(List<Rollback> rollbacks) {}
+  public record RollbackList(List<Rollback> rollbacks) {}
 
   /** The last value that the rolled-back writes gave to a key or a document. */
   record RolledBackValue(

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The {@code header} field of every read under {@code /v1}, which reports how fresh the data is.
  */
-record ReadHeader(
+public record ReadHeader(
     @JsonPropertyDescription("the name of the node that served the read") String node,
     @JsonPropertyDescription("the role of that node") String role,
     long epoch,

@@ -22,6 +22,7 @@ import io.quorate.proto.v1.Relation;
 import io.quorate.proto.v1.Transaction;
 import io.quorate.proto.v1.TransactionResult;
 import io.quorate.proto.v1.UpdateDocuments;
+import io.quorate.proto.v1.WriteReply;
 import io.quorate.server.http.route.ApiCall;
 import io.quorate.server.http.route.HttpException;
 import io.quorate.server.http.route.JsonFields;
@@ -36,18 +37,30 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Defines the endpoint for transactions, which have the same JSON form as in {@code quorate txn}.
- */
+/** Defines the endpoint for transactions. {@code quorate txn} reads and prints the same records. */
 public final class TransactionRoutes {
   private TransactionRoutes() {}
 
-  record RunTransaction(
+  public record RunTransaction(
       @Nullable List<Comparison> compare,
       @JsonPropertyDescription("the operations to apply if all comparisons hold")
           @Nullable List<TransactionStep> then,
       @JsonProperty("else") @JsonPropertyDescription("the operations to apply otherwise")
-          @Nullable List<TransactionStep> otherwise) {}
+          @Nullable List<TransactionStep> otherwise) {
+    /**
+     * Converts the request.
+     *
+     * @throws HttpException if a comparison or an operation is invalid
+     */
+    public Transaction toProto() {
+      Transaction.Builder transaction = Transaction.newBuilder();
+      orEmpty(compare)
+          .forEach(comparison -> transaction.addCompares(TransactionRoutes.compare(comparison)));
+      orEmpty(then).forEach(step -> transaction.addThen(operation(step)));
+      orEmpty(otherwise).forEach(step -> transaction.addOtherwise(operation(step)));
+      return transaction.build();
+    }
+  }
 
   record Comparison(
       @Nullable String key,
@@ -99,21 +112,50 @@ public final class TransactionRoutes {
   record DeleteDocumentsStep(
       String collection, @JsonDeserialize(contentUsing = StringOrInteger.class) List<String> ids) {}
 
-  record TransactionResponse(
+  public record TransactionOutcome(
       @JsonPropertyDescription("whether all comparisons held") boolean succeeded,
       @JsonPropertyDescription("one result for each operation of the branch that ran")
-          List<StepResult> results,
-      @JsonUnwrapped WriteReceipt receipt) {}
+          List<StepResult> results) {
+    public static TransactionOutcome of(TransactionResult result) {
+      return new TransactionOutcome(
+          result.getSucceeded(), result.getResultsList().stream().map(StepResult::of).toList());
+    }
+  }
+
+  public record TransactionResponse(
+      @JsonUnwrapped TransactionOutcome outcome, @JsonUnwrapped WriteReceipt receipt) {
+    public static TransactionResponse of(WriteReply reply) {
+      return new TransactionResponse(
+          TransactionOutcome.of(reply.getResult().getTransaction()), WriteReceipt.of(reply));
+    }
+  }
 
   /** The result of one operation. Only the field that is named after the operation is present. */
-  record StepResult(
+  public record StepResult(
       @Nullable KeyPutResult put,
       @Nullable KeyDeleteResult delete,
       @Nullable RangeDeleteResult deleteRange,
       @Nullable GetStepResult get,
       @Nullable DocumentVersions putDocuments,
       @Nullable DocumentVersions updateDocuments,
-      @Nullable DeletedDocumentCount deleteDocuments) {}
+      @Nullable DeletedDocumentCount deleteDocuments) {
+    public static StepResult of(OperationResult result) {
+      return new StepResult(
+          result.hasPut() ? KeyPutResult.of(result.getPut()) : null,
+          result.hasDelete() ? KeyDeleteResult.of(result.getDelete()) : null,
+          result.hasDeleteRange() ? RangeDeleteResult.of(result.getDeleteRange()) : null,
+          result.hasGet() ? GetStepResult.of(result.getGet()) : null,
+          result.hasPutDocuments()
+              ? new DocumentVersions(result.getPutDocuments().getVersionsList())
+              : null,
+          result.hasUpdateDocuments()
+              ? new DocumentVersions(result.getUpdateDocuments().getVersionsList())
+              : null,
+          result.hasDeleteDocuments()
+              ? new DeletedDocumentCount(result.getDeleteDocuments().getDeleted())
+              : null);
+    }
+  }
 
   record GetStepResult(boolean found, @JsonUnwrapped @Nullable KeyRecord record) {
     static GetStepResult of(GetResult get) {
@@ -123,7 +165,7 @@ public final class TransactionRoutes {
 
   record DocumentVersions(List<Long> versions) {}
 
-  record DeletedDocumentCount(long deleted) {}
+  public record DeletedDocumentCount(long deleted) {}
 
   public static List<Route<?, ?>> all() {
     return List.of(
@@ -136,19 +178,8 @@ public final class TransactionRoutes {
   }
 
   private static CompletableFuture<TransactionResponse> run(RunTransaction request, ApiCall call) {
-    Transaction.Builder transaction = Transaction.newBuilder();
-    orEmpty(request.compare).forEach(comparison -> transaction.addCompares(compare(comparison)));
-    orEmpty(request.then).forEach(step -> transaction.addThen(operation(step)));
-    orEmpty(request.otherwise).forEach(step -> transaction.addOtherwise(operation(step)));
-    return call.write(Operation.newBuilder().setTransaction(transaction))
-        .thenApply(
-            reply -> {
-              TransactionResult result = reply.getResult().getTransaction();
-              return new TransactionResponse(
-                  result.getSucceeded(),
-                  result.getResultsList().stream().map(TransactionRoutes::result).toList(),
-                  WriteReceipt.of(reply));
-            });
+    return call.write(Operation.newBuilder().setTransaction(request.toProto()))
+        .thenApply(TransactionResponse::of);
   }
 
   private static void requireOne(String message, @Nullable Object... alternatives) {
@@ -268,22 +299,5 @@ public final class TransactionRoutes {
         .setMetadata(DocumentFields.fields(json.metadata))
         .addAllVector(DocumentFields.vector(json.vector))
         .build();
-  }
-
-  private static StepResult result(OperationResult result) {
-    return new StepResult(
-        result.hasPut() ? KeyPutResult.of(result.getPut()) : null,
-        result.hasDelete() ? KeyDeleteResult.of(result.getDelete()) : null,
-        result.hasDeleteRange() ? RangeDeleteResult.of(result.getDeleteRange()) : null,
-        result.hasGet() ? GetStepResult.of(result.getGet()) : null,
-        result.hasPutDocuments()
-            ? new DocumentVersions(result.getPutDocuments().getVersionsList())
-            : null,
-        result.hasUpdateDocuments()
-            ? new DocumentVersions(result.getUpdateDocuments().getVersionsList())
-            : null,
-        result.hasDeleteDocuments()
-            ? new DeletedDocumentCount(result.getDeleteDocuments().getDeleted())
-            : null);
   }
 }

@@ -46,14 +46,45 @@ public final class WatchEventSource implements EventSource {
       boolean lastInTransaction,
       @JsonPropertyDescription("whether the event reports existing data instead of a change")
           boolean snapshot,
-      String cursor) {}
+      String cursor) {
+    public static WatchChange of(WatchEvent event, boolean keysOnly) {
+      String type = event.getType().name().toLowerCase(Locale.ROOT);
+      boolean hasKey = event.hasKv();
+      boolean hasContent = event.getType() == WatchEvent.Type.PUT && !keysOnly;
+      KeyValue kv = event.getKv();
+      return new WatchChange(
+          type,
+          hasKey ? JsonFields.text(kv.getKey()) : null,
+          JsonFields.base64(kv.getKey()),
+          hasKey && hasContent ? JsonFields.text(kv.getValue()) : null,
+          hasContent ? JsonFields.base64(kv.getValue()) : null,
+          event.hasDocument() ? WatchedDocument.of(event.getDocument(), hasContent) : null,
+          JsonFields.unsigned(event.getRevision()),
+          hasKey ? JsonFields.unsigned(kv.getCreateRevision()) : null,
+          hasKey ? kv.getVersion() : null,
+          JsonFields.unsignedUnlessZero(kv.getLeaseId()),
+          kv.hasTtlMs() ? kv.getTtlMs() : null,
+          event.getLastInTransaction(),
+          event.getSnapshot(),
+          event.getCursor());
+    }
+  }
 
   record WatchedDocument(
       String id,
       @Nullable ObjectNode metadata,
       long version,
       String revision,
-      String createRevision) {}
+      String createRevision) {
+    static WatchedDocument of(Document document, boolean withMetadata) {
+      return new WatchedDocument(
+          document.getId(),
+          withMetadata ? DocumentJson.of(document.getMetadata()) : null,
+          document.getVersion(),
+          JsonFields.unsigned(document.getRevision()),
+          JsonFields.unsigned(document.getCreateRevision()));
+    }
+  }
 
   /** The data of a progress or snapshot_complete event. */
   public record WatchMark(
@@ -109,36 +140,8 @@ public final class WatchEventSource implements EventSource {
   }
 
   private Event change(WatchEvent event) {
-    String type = event.getType().name().toLowerCase(Locale.ROOT);
-    boolean hasKey = event.hasKv();
-    boolean hasContent = event.getType() == WatchEvent.Type.PUT && !keysOnly;
-    KeyValue kv = event.getKv();
-    var change =
-        new WatchChange(
-            type,
-            hasKey ? JsonFields.text(kv.getKey()) : null,
-            JsonFields.base64(kv.getKey()),
-            hasKey && hasContent ? JsonFields.text(kv.getValue()) : null,
-            hasContent ? JsonFields.base64(kv.getValue()) : null,
-            event.hasDocument() ? document(event.getDocument(), hasContent) : null,
-            JsonFields.unsigned(event.getRevision()),
-            hasKey ? JsonFields.unsigned(kv.getCreateRevision()) : null,
-            hasKey ? kv.getVersion() : null,
-            JsonFields.unsignedUnlessZero(kv.getLeaseId()),
-            kv.hasTtlMs() ? kv.getTtlMs() : null,
-            event.getLastInTransaction(),
-            event.getSnapshot(),
-            event.getCursor());
-    return new Event(type, event.getCursor(), change);
-  }
-
-  private static WatchedDocument document(Document document, boolean withMetadata) {
-    return new WatchedDocument(
-        document.getId(),
-        withMetadata ? DocumentJson.of(document.getMetadata()) : null,
-        document.getVersion(),
-        JsonFields.unsigned(document.getRevision()),
-        JsonFields.unsigned(document.getCreateRevision()));
+    WatchChange change = WatchChange.of(event, keysOnly);
+    return new Event(change.type, change.cursor, change);
   }
 
   @Override

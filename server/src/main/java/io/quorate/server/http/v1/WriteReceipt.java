@@ -10,7 +10,7 @@ import java.util.List;
  * The fields in the response to every write under {@code /v1}. A response record includes them with
  * a component that is annotated with {@code @JsonUnwrapped}.
  */
-record WriteReceipt(
+public record WriteReceipt(
     @JsonPropertyDescription(
             "the revision of the write, or \"0\" if it changed no key, document or collection")
         String revision,

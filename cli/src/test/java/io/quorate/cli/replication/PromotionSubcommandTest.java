@@ -9,14 +9,14 @@ import io.quorate.client.Outcome;
 import io.quorate.client.UnsafeOperationException;
 import org.junit.jupiter.api.Test;
 
-class PromotionOutputTest {
+class PromotionSubcommandTest {
   private static final String PLAN =
       "n2 will replace n1 as the primary. Acknowledged writes may be lost";
   private static final String ADVICE = ". To accept the loss, repeat with --accept-loss";
 
   @Test
   void rejectionDoesNotRepeatThePrintedPlan() {
-    var shortened = PromotionOutput.withoutPlan(rejection(PLAN + ADVICE), PLAN);
+    var shortened = PromotionSubcommand.withoutPlan(rejection(PLAN + ADVICE), PLAN);
 
     assertEquals("nothing was changed" + ADVICE, shortened.getMessage());
     assertEquals(ErrorCode.REFUSED, shortened.code());
@@ -26,7 +26,7 @@ class PromotionOutputTest {
   void rejectionKeepsAPlanThatHasChanged() {
     var rejection = rejection(PLAN + ". Writes will wait for 1 member instead of 2" + ADVICE);
 
-    assertSame(rejection, PromotionOutput.withoutPlan(rejection, PLAN));
+    assertSame(rejection, PromotionSubcommand.withoutPlan(rejection, PLAN));
   }
 
   private static UnsafeOperationException rejection(String message) {
