@@ -20,9 +20,6 @@ const LIMITED_ROLES = {
   replica: "a replica, which is read-only",
 };
 
-/** Splits the refusal of a node that cannot confirm its policy into the reason and the command. */
-const NODE_COMMAND = /^(.*) `(quorate .* --tls-key .*)`$/;
-
 /** A short label. */
 export function Badge({ tone = "neutral", icon, children }) {
   return html`
@@ -64,12 +61,13 @@ export function ErrorBanner({ error, title, write, onRetry, children }) {
   if (!error) return null;
   const outcome = write && OUTCOMES[error.outcome];
   const retry = onRetry && html`<${Button} small icon="refresh" onClick=${onRetry}>Retry<//>`;
-  const refusal = error.code === "PERMISSION_DENIED" && NODE_COMMAND.exec(error.message);
-  if (refusal) {
+  const command = error.body?.command;
+  if (command) {
+    const reason = error.message.replace(` \`${command}\``, "");
     return html`
       <${Banner} tone="danger" title="The node's own certificate is required" actions=${retry}>
-        <p>${refusal[1]}:</p>
-        <pre>${refusal[2]}</pre>
+        <p>${reason}:</p>
+        <pre>${command}</pre>
         ${outcome && html`<p>${outcome}</p>`} ${children}
       <//>
     `;

@@ -30,7 +30,7 @@ public final class CommandFailure extends RuntimeException {
   private final int exitCode;
   private final String message;
   private final String code;
-  private final @Nullable QuorateException source;
+  private final @Nullable RuntimeException source;
   private final transient List<String> explanation;
 
   /** The JSON of a failure: the error of the HTTP API, and what only the client knows. */
@@ -52,9 +52,9 @@ public final class CommandFailure extends RuntimeException {
       int exitCode,
       String code,
       String message,
-      @Nullable QuorateException source,
+      @Nullable RuntimeException source,
       List<String> explanation) {
-    super(message, source);
+    super(message);
     this.message = message;
     this.exitCode = exitCode;
     this.code = code;
@@ -99,7 +99,7 @@ public final class CommandFailure extends RuntimeException {
   static CommandFailure of(RequestException e) {
     var error = e.error();
     var code = error.getCode().name();
-    return of(exitCode(code), code, error.getMessage());
+    return new CommandFailure(exitCode(code), code, error.getMessage(), e, List.of());
   }
 
   /**
@@ -118,8 +118,11 @@ public final class CommandFailure extends RuntimeException {
 
   /** Converts an exception from the client library, using the given exit code. */
   public static CommandFailure of(int exitCode, QuorateException e) {
-    return new CommandFailure(
-        exitCode, e.code().name(), String.valueOf(e.getMessage()), e, explain(e));
+    var failure =
+        new CommandFailure(
+            exitCode, e.code().name(), String.valueOf(e.getMessage()), e, explain(e));
+    failure.initCause(e);
+    return failure;
   }
 
   /**
@@ -234,7 +237,7 @@ public final class CommandFailure extends RuntimeException {
 
   /** Prints the failure of a command line to stderr, as one JSON object or as plain text. */
   void report(Terminal terminal, boolean json, String... args) {
-    var text = RefusedCommand.complete(message, terminal.environment(), args);
+    var text = RefusedCommand.complete(message, source, terminal.environment(), args);
     if (json) {
       terminal.err().println(ApiJson.toText(toReport(text)));
     } else {
@@ -244,24 +247,25 @@ public final class CommandFailure extends RuntimeException {
   }
 
   private Report toReport(String text) {
-    if (source == null) {
+    if (!(source instanceof QuorateException e)) {
       var outcome = exitCode == ExitCode.UNKNOWN ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
       return new Report(
-          new Failure(text, code, outcome.name(), null, null, null, null), null, null, null);
+          new Failure(text, code, outcome.name(), null, null, null, null, null), null, null, null);
     }
-    var condition = source instanceof PreconditionFailedException failed ? failed : null;
+    var condition = e instanceof PreconditionFailedException failed ? failed : null;
     return new Report(
         new Failure(
             text,
             code,
-            source.outcome().name(),
-            source.node().orElse(null),
+            e.outcome().name(),
+            e.node().orElse(null),
             null,
             condition == null ? null : Long.toString(condition.currentRevision()),
-            condition == null ? null : condition.currentVersion()),
-        source.operationId().map(OperationId::toString).orElse(null),
-        source.attempts().isEmpty() ? null : source.attempts(),
-        source instanceof ConcernNotMetException unmet ? unmetConcern(unmet) : null);
+            condition == null ? null : condition.currentVersion(),
+            null),
+        e.operationId().map(OperationId::toString).orElse(null),
+        e.attempts().isEmpty() ? null : e.attempts(),
+        e instanceof ConcernNotMetException unmet ? unmetConcern(unmet) : null);
   }
 
   private static UnmetConcern unmetConcern(ConcernNotMetException e) {

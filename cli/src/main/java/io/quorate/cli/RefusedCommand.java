@@ -1,29 +1,36 @@
 package io.quorate.cli;
 
+import io.grpc.Status;
 import io.quorate.harness.text.CliCommandName;
+import io.quorate.proto.v1.Error;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.security.CommandText;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Completes the command that a node prints when it accepts only its own certificate. The node knows
  * its address and files, but only the CLI knows all arguments of the refused command.
  */
 final class RefusedCommand {
-  private static final Pattern ADVICE =
-      Pattern.compile("`quorate [^`]*?( --endpoints [^`]* --tls-key [^`]*`)");
 
   private static final Set<String> REPLACED_OPTIONS =
       Set.of("--endpoints", "--cacert", "--tls-cert", "--tls-key", "--token-file");
 
   private RefusedCommand() {}
 
-  /** Returns a message with the user's arguments in place of those that the node has guessed. */
-  static String complete(String message, Map<String, String> environment, String... args) {
-    var advice = ADVICE.matcher(message);
-    if (!advice.find()) return message;
-    var text = new StringBuilder(message.substring(0, advice.start())).append('`');
+  /**
+   * Returns a message with the user's arguments in place of those that the node has guessed.
+   *
+   * @param source the exception from which the message comes
+   */
+  static String complete(
+      String message, @Nullable Throwable source, Map<String, String> environment, String... args) {
+    var error = errorOf(source);
+    if (error == null || error.getCommand().isEmpty()) return message;
+    var text = new StringBuilder();
     // A token would take precedence over the certificate.
     if (environment.containsKey(SecurityOptions.TOKEN_FILE)) {
       text.append("env -u " + SecurityOptions.TOKEN_FILE + " ");
@@ -35,6 +42,12 @@ final class RefusedCommand {
         text.append(' ').append(CommandText.quote(args[i]));
       }
     }
-    return text + message.substring(advice.start(1));
+    return message.replace(error.getCommand(), text + " " + error.getConnectionOptions());
+  }
+
+  private static @Nullable Error errorOf(@Nullable Throwable source) {
+    if (source instanceof RequestException rejection) return rejection.error();
+    var trailers = source == null ? null : Status.trailersFromThrowable(source);
+    return trailers == null ? null : trailers.get(GrpcErrorMapper.TRAILER);
   }
 }

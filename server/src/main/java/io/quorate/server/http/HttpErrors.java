@@ -38,6 +38,7 @@ final class HttpErrors {
               null,
               null,
               null,
+              null,
               null));
     }
     Error error = errors.toError(cause);
@@ -59,7 +60,8 @@ final class HttpErrors {
         emptyToNull(error.getNode()),
         emptyToNull(error.getLeader()),
         condition ? JsonFields.unsigned(error.getCurrentRevision()) : null,
-        condition ? error.getCurrentVersion() : null);
+        condition ? error.getCurrentVersion() : null,
+        emptyToNull(error.getCommand()));
   }
 
   private static Map<String, String> headers(Error error) {

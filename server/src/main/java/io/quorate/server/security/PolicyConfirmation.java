@@ -2,6 +2,8 @@ package io.quorate.server.security;
 
 import io.quorate.cluster.TermHistory;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.Error;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.StatusRequest;
@@ -42,13 +44,22 @@ public record PolicyConfirmation(NodeConfig config, TransportSecurity security, 
         || isCurrent()) {
       return;
     }
-    throw RequestException.permissionDenied(
-        "%1$s cannot confirm with a majority of the members that its users and roles are current, so it accepts this request only with its own certificate. On the machine of %1$s, run `quorate %2$s --endpoints %3$s %4$s`"
+    String options =
+        "--endpoints %s %s"
             .formatted(
-                config.nodeName(),
-                command,
-                CommandText.quote(config.grpcAddress()),
-                security.certificates().cliOptions()));
+                CommandText.quote(config.grpcAddress()), security.certificates().cliOptions());
+    String line = "quorate " + command + " " + options;
+    String message =
+        "%1$s cannot confirm with a majority of the members that its users and roles are current, so it accepts this request only with its own certificate. On the machine of %1$s, run `%2$s`"
+            .formatted(config.nodeName(), line);
+    throw new RequestException(
+        Error.newBuilder()
+            .setCode(ErrorCode.PERMISSION_DENIED)
+            .setOutcome(Outcome.NOT_APPLIED)
+            .setMessage(message)
+            .setCommand(line)
+            .setConnectionOptions(options)
+            .build());
   }
 
   private boolean isCurrent() {

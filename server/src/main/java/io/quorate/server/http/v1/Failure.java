@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param currentRevision for a failed condition, the actual revision, which is "0" if the key or
  *     document does not exist
  * @param currentVersion for a failed condition, the actual version
+ * @param command the command to run on the node's machine, if the node accepts the request only
+ *     with its own certificate
  */
 public record Failure(
     String error,
@@ -21,4 +23,5 @@ public record Failure(
     @Nullable String node,
     @Nullable String leader,
     @Nullable String currentRevision,
-    @Nullable Long currentVersion) {}
+    @Nullable Long currentVersion,
+    @Nullable String command) {}
