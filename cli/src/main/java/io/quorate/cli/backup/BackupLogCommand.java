@@ -76,7 +76,8 @@ final class BackupLogCommand extends Subcommand {
   public Integer call() throws IOException {
     var query = query();
     try (var progress = new BackupProgressPrinter(terminal())) {
-      var printer = new LogEntryPrinter(output(), query, repository.restoreCommand() + cluster);
+      var restore = repository.restoreCommand() + cluster.argument().map(it -> " " + it).orElse("");
+      var printer = new LogEntryPrinter(output(), query, restore);
       var gaps =
           ArchiveLog.read(
               cluster.apply(repository.open(progress)),

@@ -14,6 +14,7 @@ import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
+import java.util.StringJoiner;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
@@ -105,7 +106,7 @@ public final class BackupSelector {
     if (planner.hasArchive()) return select(planner, backups, output);
     noteTime(output);
     if (!isDefault())
-      return RestorePlan.of(new BackupFinder(backups).newestOnTimeline(toString(), this::matches));
+      return RestorePlan.of(new BackupFinder(backups).newestOnTimeline(arguments(), this::matches));
     var backup = new BackupFinder(backups).newest();
     noteSkippedBackups(backups, backup, output);
     return RestorePlan.of(backup);
@@ -130,7 +131,7 @@ public final class BackupSelector {
     return RestorePlan.of(
         new BackupFinder(backups)
             .newest(
-                (isDefault() ? "" : this + " on ") + "the timeline of this cluster",
+                (isDefault() ? "" : arguments() + " on ") + "the timeline of this cluster",
                 backup ->
                     matches(backup)
                         && backup.groupId().equals(groupId)
@@ -160,7 +161,7 @@ public final class BackupSelector {
     var planner = RestorePlanner.from(backups, backup);
     return planner.hasArchive()
         ? select(planner, backups, output)
-        : RestorePlan.of(new BackupFinder(backups).newest(toString(), this::matches));
+        : RestorePlan.of(new BackupFinder(backups).newest(arguments(), this::matches));
   }
 
   private RestorePlan select(RestorePlanner planner, BackupStore backups, Output output)
@@ -218,13 +219,19 @@ public final class BackupSelector {
         && (at == null || backup.time().getEpochSecond() <= at.getEpochSecond());
   }
 
-  @Override
-  public String toString() {
-    var text = new StringBuilder(cluster.toString());
-    if (id != null) text.append(" --id ").append(id);
-    if (latest) text.append(" --latest");
-    if (index != null) text.append(" --index ").append(index);
-    if (at != null) text.append(" --at ").append(at);
-    return text.toString().strip();
+  /** Returns whether any of the options was specified. */
+  public boolean isSpecified() {
+    return !isDefault() || latest || cluster.argument().isPresent();
+  }
+
+  /** Returns the specified options, for messages. */
+  public String arguments() {
+    var text = new StringJoiner(" ");
+    cluster.argument().ifPresent(text::add);
+    if (id != null) text.add("--id " + id);
+    if (latest) text.add("--latest");
+    if (index != null) text.add("--index " + index);
+    if (at != null) text.add("--at " + at);
+    return text.toString();
   }
 }

@@ -2,6 +2,7 @@ package io.quorate.cli.backup;
 
 import io.quorate.server.backup.BackupStore;
 import java.io.IOException;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -24,9 +25,8 @@ final class ClusterOption {
     return id == null || groupId.startsWith(id);
   }
 
-  /** Returns the option with a leading space, or an empty string if it is absent. */
-  @Override
-  public String toString() {
-    return id == null ? "" : " --cluster-id " + id;
+  /** Returns the option with its value, or empty if it is absent. */
+  Optional<String> argument() {
+    return Optional.ofNullable(id).map(value -> "--cluster-id " + value);
   }
 }

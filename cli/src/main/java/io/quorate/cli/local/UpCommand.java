@@ -157,8 +157,8 @@ public final class UpCommand extends Subcommand {
   public Integer call() throws Exception {
     if (mode != null && !MODES.contains(mode))
       throw usage("--mode must be one of %s; found '%s'".formatted(String.join(", ", MODES), mode));
-    if (restore == null && !selector.toString().isEmpty())
-      throw usage(selector + " requires --restore");
+    if (restore == null && selector.isSpecified())
+      throw usage(selector.arguments() + " requires --restore");
     var startedAt = System.nanoTime();
     settings.keySet().forEach(this::requireShared);
     settings.replaceAll(UpCommand::withAbsolutePath);
