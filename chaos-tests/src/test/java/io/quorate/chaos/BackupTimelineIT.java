@@ -50,11 +50,13 @@ class BackupTimelineIT {
     assertEquals(good, id(backup("verify", "--at", "2999-01-01T00:00:00Z", "-o=json")));
     assertEquals(
         good,
-        id(backup("restore", "--in-place", "--plan", "--at", "2999-01-01T00:00:00Z", "-o=json")));
+        id(
+            backup(
+                "restore", "--in-place", "--dry-run", "--at", "2999-01-01T00:00:00Z", "-o=json")));
     var table = backup("list").expect(0).out();
     assertTrue(table.lines().anyMatch(row -> row.matches(bad + ".* manual .* abandoned")), table);
     backup("prune", "--keep", "1").expect(0);
-    assertEquals(good, id(backup("restore", "--in-place", "--plan", "-o=json")));
+    assertEquals(good, id(backup("restore", "--in-place", "--dry-run", "-o=json")));
 
     var quorate = new CliRunner(temp);
     var restored = "--endpoints=127.0.0.1:" + RESTORED_PORT;

@@ -94,7 +94,7 @@ class LogRecoveryIT {
             cluster ->
                 damageAllAndRun(
                     cluster,
-                    "replication promote --node n1 --plan",
+                    "replication promote --node n1 --dry-run",
                     "replication promote --node n1"));
   }
 

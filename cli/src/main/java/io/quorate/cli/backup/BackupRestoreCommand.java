@@ -68,7 +68,7 @@ final class BackupRestoreCommand extends Subcommand {
   private Map<String, String> settings = new TreeMap<>();
 
   @Option(
-      names = {"--dry-run", "--plan"},
+      names = "--dry-run",
       description =
           "Verifies the backup and shows what would be restored, without changing anything.")
   private boolean plan;

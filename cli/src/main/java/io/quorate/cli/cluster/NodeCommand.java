@@ -122,12 +122,9 @@ public final class NodeCommand extends CommandGroup {
     @Parameters(paramLabel = "NODE", description = "Node to drain.")
     private String node = "";
 
-    @Option(names = "--undo", hidden = true, description = "Same as `quorate node undrain`.")
-    private boolean undo;
-
     @Override
     MembershipChange change(Admin admin) {
-      return undo ? admin.undrainNode(node) : admin.drainNode(node);
+      return admin.drainNode(node);
     }
   }
 

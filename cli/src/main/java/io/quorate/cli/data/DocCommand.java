@@ -460,9 +460,6 @@ public final class DocCommand extends CommandGroup {
             "Whether every search term must match (and), or at least one (or, the default).")
     private @Nullable Operator operator;
 
-    @Option(names = "--all-words", hidden = true, description = "Same as --operator and.")
-    private boolean allWords;
-
     @Option(
         names = "--text-weight",
         paramLabel = "W",
@@ -488,7 +485,6 @@ public final class DocCommand extends CommandGroup {
       if (serverText == null && numbers == null && text.isEmpty()) {
         throw usage("specify --text, --vector, --vector-file or --embed");
       }
-      if (allWords && operator == Operator.OR) throw usage("--all-words contradicts --operator or");
       if (!(textWeight > 0)) throw usage("--text-weight must be greater than 0");
       var options =
           new SearchOptions(
@@ -497,7 +493,7 @@ public final class DocCommand extends CommandGroup {
               false,
               exact,
               fields,
-              allWords || operator == Operator.AND,
+              operator == Operator.AND,
               textWeight,
               idsOnly);
       var found =

@@ -27,9 +27,7 @@ final class ReplicationPromoteCommand extends PromotionSubcommand {
       description = "Name, ID or address of the replica (default: the most up-to-date replica).")
   private String node = "";
 
-  @Option(
-      names = {"--dry-run", "--plan"},
-      description = "Shows what would happen, without changing anything.")
+  @Option(names = "--dry-run", description = "Shows what would happen, without changing anything.")
   private boolean dryRun;
 
   @Option(

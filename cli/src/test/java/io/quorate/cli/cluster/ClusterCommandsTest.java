@@ -196,7 +196,6 @@ class ClusterCommandsTest {
   @Test
   void undrainCancelsADrain() {
     assertTrue(runOk("node", "undrain", "n1").out().startsWith("undrained"));
-    assertTrue(runOk("node", "drain", "n1", "--undo").out().startsWith("undrained"));
   }
 
   @ParameterizedTest

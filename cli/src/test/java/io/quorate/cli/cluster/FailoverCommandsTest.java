@@ -46,7 +46,6 @@ class FailoverCommandsTest {
     cluster.admin().appointPrimary();
     expect(ExitCode.OK, "\"done\":false", "switchover --dry-run -o json");
     expect(ExitCode.OK, "\"done\":false", "replication promote --dry-run -o json");
-    expect(ExitCode.OK, "\"done\":false", "replication promote --plan -o json");
     expect(ExitCode.OK, "\"data_loss_possible\":false", "replication promote --dry-run -o json");
     expect(ExitCode.OK, "n3 is now the primary", "switchover n3");
   }

@@ -465,9 +465,9 @@ class DataCommandsTest {
           matchAll.add(request.getRead().getSearchDocuments().getMatchAllTerms());
           return Optional.of(Error.newBuilder().setCode(ErrorCode.NOT_FOUND).build());
         });
-    for (var option : List.of("--operator=and", "--operator=or", "--all-words")) {
+    for (var option : List.of("--operator=and", "--operator=or")) {
       var _ = cluster.run("doc", "search", "c", "--text", "a b", option);
     }
-    assertEquals(List.of(true, false, true), matchAll);
+    assertEquals(List.of(true, false), matchAll);
   }
 }
