@@ -3,7 +3,6 @@ package io.quorate.cli;
 import picocli.AutoComplete;
 import picocli.CommandLine.Command;
 
-/** Implements {@code quorate generate-completion}. */
 @Command(
     name = "generate-completion",
     description = "Prints a shell completion script for bash and zsh.",

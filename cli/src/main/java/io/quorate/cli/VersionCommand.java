@@ -6,7 +6,6 @@ import java.util.Properties;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
 
-/** Implements {@code quorate version}. */
 @Command(
     name = "version",
     description = "Shows the Quorate version, Git commit and Java version.",

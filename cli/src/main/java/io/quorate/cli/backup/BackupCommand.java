@@ -3,7 +3,6 @@ package io.quorate.cli.backup;
 import io.quorate.cli.CommandGroup;
 import picocli.CommandLine.Command;
 
-/** Groups the {@code quorate backup} subcommands. */
 @Command(
     name = "backup",
     description = "Creates, verifies, restores and prunes backups, and searches the archived log.",

@@ -17,7 +17,6 @@ import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** Implements {@code quorate backup list}. */
 @Command(
     name = "list",
     description = {

@@ -14,7 +14,6 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** Implements {@code quorate backup verify}. */
 @Command(
     name = "verify",
     description = {

@@ -7,7 +7,6 @@ import io.quorate.client.DataLoss;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Implements {@code quorate failover}. */
 @Command(
     name = "failover",
     description = {

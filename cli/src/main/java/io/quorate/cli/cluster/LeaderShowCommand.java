@@ -9,7 +9,6 @@ import io.quorate.text.TermFormat;
 import java.time.Duration;
 import picocli.CommandLine.Command;
 
-/** Implements {@code quorate leader show}. */
 @Command(
     name = "show",
     description =

@@ -1,9 +1,17 @@
 package io.quorate.cli.cluster;
 
+import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandGroup;
+import io.quorate.cli.ExitCode;
 import io.quorate.client.Admin;
 import io.quorate.client.MemberRole;
 import io.quorate.client.MembershipChange;
+import io.quorate.client.OkToStopResult;
+import io.quorate.client.QuorateClient;
+import io.quorate.harness.text.Table;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.OkToStopReply;
+import io.quorate.server.http.v1.MemberRoutes.NodeList;
 import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -15,14 +23,14 @@ import picocli.CommandLine.Parameters;
     aliases = "member",
     description = "Manages cluster membership.",
     subcommands = {
-      NodeListCommand.class,
+      NodeCommand.NodeListCommand.class,
       NodeCommand.NodeAddCommand.class,
       NodeCommand.NodeRemoveCommand.class,
       NodeCommand.NodePromoteCommand.class,
       NodeCommand.NodeDemoteCommand.class,
       NodeCommand.NodeDrainCommand.class,
       NodeCommand.NodeUndrainCommand.class,
-      NodeOkToStopCommand.class
+      NodeCommand.NodeOkToStopCommand.class
     })
 public final class NodeCommand extends CommandGroup {
 
@@ -139,6 +147,75 @@ public final class NodeCommand extends CommandGroup {
     @Override
     MembershipChange change(Admin admin) {
       return admin.undrainNode(node);
+    }
+  }
+
+  @Command(
+      name = "list",
+      description =
+          "Lists the members of the cluster. Use `quorate status` for their health and lag.",
+      footer = {"", "Example:", "  quorate node list"})
+  static final class NodeListCommand extends ClientCommand {
+    @Override
+    protected int run(QuorateClient client) {
+      var status = client.admin().status();
+      var table = new Table("NODE", "ADDRESS", "ROLE", "VOTER", "REACHABLE");
+
+      for (var node : members(status)) {
+
+        table.row(
+            node.name(),
+            node.address(),
+            NodeFormatter.role(status, node),
+            node.voter() ? "yes" : "no",
+            node.reachable() ? "yes" : "no");
+      }
+      if (output().json()) output().response(NodeList.of(lastReply(ClusterStatus.class)));
+      else output().text(table.toString());
+      return ExitCode.OK;
+    }
+  }
+
+  @Command(
+      name = "ok-to-stop",
+      description =
+          "Checks whether a node can be stopped safely. Exits with 0 if so; otherwise exits with 5"
+              + " and shows what would be lost or become unavailable.",
+      footer = {
+        "",
+        "Example:",
+        "  quorate node ok-to-stop n2 --explain && ssh n2 systemctl stop quorate"
+      })
+  static final class NodeOkToStopCommand extends ClientCommand {
+    @Parameters(paramLabel = "NODE", description = "Node to check.")
+    private String node = "";
+
+    @Option(
+        names = "--explain",
+        description = "Shows the consequences even if the node can be stopped safely.")
+    private boolean explain;
+
+    @Override
+    protected int run(QuorateClient client) {
+      var result = client.admin().okToStop(node);
+      if (output().json()) {
+        output().response(lastReply(OkToStopReply.class));
+      } else {
+        print(result);
+      }
+      return result.ok() ? ExitCode.OK : ExitCode.REFUSED;
+    }
+
+    private void print(OkToStopResult result) {
+      var reason = result.reason().isEmpty() ? "" : ": " + result.reason();
+      output()
+          .line(
+              (result.ok() ? "yes, " + node + " may be stopped" : "NO, do not stop " + node)
+                  + reason);
+      if (explain || !result.ok()) {
+        result.consequences().forEach(line -> output().line("  " + line));
+        output().line("  voter failures tolerated afterward: " + result.failureToleranceAfter());
+      }
     }
   }
 }

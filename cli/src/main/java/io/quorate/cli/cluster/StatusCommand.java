@@ -11,7 +11,6 @@ import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Implements {@code quorate status}. */
 @Command(
     name = "status",
     description = {

@@ -1,5 +1,6 @@
 package io.quorate.cli.cluster;
 
+import io.quorate.client.ArchiveStatus;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.MirrorStatus;
 import io.quorate.client.NodeStatus;
@@ -8,6 +9,7 @@ import io.quorate.client.ReplicationMode;
 import io.quorate.harness.text.Table;
 import io.quorate.text.TermFormat;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -215,12 +217,30 @@ public final class StatusTable {
         .ifPresent(risk -> text.append(unreplicated(status.leader().orElse("the leader"), risk)));
     SecuritySummary.of(status.nodes()).ifPresent(line -> text.append(line).append('\n'));
     status.backup().ifPresent(backup -> text.append(backup(backup)).append('\n'));
-    status.archive().map(ArchiveReport::text).ifPresent(text::append);
+    status.archive().map(StatusTable::archive).ifPresent(text::append);
     status.health().warnings().forEach(warning -> text.append(warning).append('\n'));
     for (var node : status.nodes()) {
       node.reason().ifPresent(reason -> text.append(node.name() + ": " + reason + "\n"));
     }
     text.append(MirrorFormatter.notes(status.mirrors(), status.health().warnings()));
     return text.isEmpty() ? "" : "\n" + text;
+  }
+
+  /** Returns complete lines. A current error is not among them, because it is a warning. */
+  private static String archive(ArchiveStatus archive) {
+    String point =
+        archive
+            .recoveryPoint()
+            .map(
+                it ->
+                    String.format(
+                        Locale.ROOT,
+                        "recovery point %s (%.1f s ago, index %d)",
+                        it.time().truncatedTo(ChronoUnit.SECONDS),
+                        it.age().toMillis() / 1e3,
+                        it.index()))
+            .orElse("no recovery point is known yet");
+    return "archive: %s in %s\n".formatted(point, archive.repository())
+        + archive.lastGap().map(gap -> "latest gap in the archive: " + gap + "\n").orElse("");
   }
 }

@@ -6,7 +6,6 @@ import io.quorate.client.ClusterStatus;
 import io.quorate.client.DataLoss;
 import picocli.CommandLine.Command;
 
-/** Implements {@code quorate switchover}. */
 @Command(
     name = "switchover",
     description = {

@@ -10,6 +10,7 @@ import io.quorate.client.CollectionChanges;
 import io.quorate.client.CollectionInfo;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
+import io.quorate.client.EmbedderConfig;
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.text.Table;
 import java.io.IOException;
@@ -19,13 +20,15 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Groups the {@code quorate collection} subcommands. */
 @Command(
     name = "collection",
     description = "Manages document collections.",
@@ -282,6 +285,43 @@ public final class CollectionCommand extends CommandGroup {
                         : ", complete in about %,d s"
                             .formatted(1 + index.remaining().toSeconds())));
       }
+    }
+  }
+
+  /** The options that set the embedder of a collection. */
+  static final class EmbedderOptions {
+    @Option(
+        names = "--embedder",
+        paramLabel = "URL",
+        description =
+            "Endpoint compatible with OpenAI's /v1/embeddings, which the nodes call to compute"
+                + " vectors from text. Needs the admin permission on the cluster.")
+    private @Nullable String url;
+
+    @Option(
+        names = "--model",
+        paramLabel = "NAME",
+        description = "Model to request from --embedder.")
+    private @Nullable String model;
+
+    @Option(
+        names = "--embed-field",
+        paramLabel = "FIELD",
+        description = "Metadata field that contains the text to embed (default: text).")
+    private @Nullable String field;
+
+    Optional<EmbedderConfig> get() {
+      if (url != null) {
+        return Optional.of(
+            new EmbedderConfig(
+                url,
+                Objects.requireNonNullElse(model, ""),
+                Objects.requireNonNullElse(field, "text")));
+      }
+      if (model != null || field != null) {
+        throw CommandFailure.usage("--model and --embed-field need --embedder");
+      }
+      return Optional.empty();
     }
   }
 }

@@ -39,7 +39,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Groups the {@code quorate doc} subcommands. */
 @Command(
     name = "doc",
     description = "Reads, writes and searches documents.",
@@ -50,7 +49,7 @@ import picocli.CommandLine.Parameters;
       DocCommand.DocGetCommand.class,
       DocCommand.DocDeleteCommand.class,
       DocCommand.DocQueryCommand.class,
-      DocCountCommand.class,
+      DocCommand.DocCountCommand.class,
       DocCommand.DocSearchCommand.class,
       DocImportCommand.class
     })
@@ -540,6 +539,35 @@ public final class DocCommand extends CommandGroup {
           .findFirst()
           .map(each -> each.format("[", "]").replaceAll("\\s+", " ").strip())
           .orElse("");
+    }
+  }
+
+  @Command(
+      name = "count",
+      description = "Prints the number of documents that match a filter.",
+      footer = {
+        "",
+        "Example:",
+        "  quorate doc count articles --filter '{\"author.name\": \"Ada\"}'"
+      })
+  static final class DocCountCommand extends ClientCommand {
+    @Parameters(paramLabel = "COLLECTION", description = "Collection name.")
+    private String collection = "";
+
+    @Option(
+        names = "--filter",
+        paramLabel = "JSON",
+        description = "Metadata filter (default: all documents).")
+    private String filter = "{}";
+
+    @Mixin private ReadOptions read = new ReadOptions();
+
+    @Override
+    protected int run(QuorateClient client) {
+      long count = read.applyTo(client.collection(collection)).count(DocumentParser.filter(filter));
+      if (output().json()) output().document(Json.fields().add("count", count));
+      else output().line(Long.toString(count));
+      return ExitCode.OK;
     }
   }
 }

@@ -9,9 +9,11 @@ import io.quorate.client.AsyncKv;
 import io.quorate.client.PutResult;
 import io.quorate.client.QuorateException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.zip.CRC32C;
 
 /**
  * Writes key-value pairs with a bounded number of puts in flight. Results are collected in the
@@ -136,6 +138,25 @@ final class KeyValueImporter {
       var failed = pending.put().handle((result, failure) -> failure != null).join();
       putFailed |= failed;
       if (!putFailed) checkpoint = pending.checkpointAfter();
+    }
+  }
+
+  /**
+   * Computes a running CRC32C checksum over key-value pairs. The checksum also covers the key and
+   * value lengths, so that ("ab", "c") and ("a", "bc") produce different results.
+   */
+  private static final class KeyValueChecksum {
+    private final CRC32C crc = new CRC32C();
+
+    void add(KeyValueSource.Pair pair) {
+      crc.update(
+          ByteBuffer.allocate(8).putInt(pair.key().size()).putInt(pair.value().size()).flip());
+      crc.update(pair.key().asByteBuffer());
+      crc.update(pair.value().asByteBuffer());
+    }
+
+    long value() {
+      return crc.getValue();
     }
   }
 }

@@ -4,7 +4,6 @@ import io.quorate.cli.CommandGroup;
 import io.quorate.cli.Subcommand;
 import picocli.CommandLine.Command;
 
-/** Groups the {@code quorate kv} subcommands. */
 @Command(
     name = "kv",
     description = "Reads and writes keys.",

@@ -11,7 +11,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Implements {@code quorate kv scan}. */
 @Command(
     name = "scan",
     aliases = "list",

@@ -34,7 +34,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Implements {@code quorate debug bundle}. */
 @Command(
     name = "bundle",
     description = {

@@ -3,7 +3,6 @@ package io.quorate.cli.debug;
 import io.quorate.cli.CommandGroup;
 import picocli.CommandLine.Command;
 
-/** Groups the {@code quorate debug} subcommands. */
 @Command(
     name = "debug",
     description = "Collects information for diagnosing a problem.",

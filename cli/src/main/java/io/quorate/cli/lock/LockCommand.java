@@ -18,7 +18,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Implements {@code quorate lock}. */
 @Command(
     name = "lock",
     showEndOfOptionsDelimiterInUsageHelp = true,

@@ -6,7 +6,6 @@ import io.quorate.client.QuorateClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Implements {@code quorate replication promote}. */
 @Command(
     name = "promote",
     description = {

@@ -15,7 +15,6 @@ import java.util.OptionalLong;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Implements {@code quorate replication replicas}. */
 @Command(
     name = "replicas",
     description = {

@@ -10,7 +10,6 @@ import io.quorate.proto.v1.WhoAmIReply;
 import io.quorate.server.http.v1.AuthRoutes.CallerIdentity;
 import picocli.CommandLine.Command;
 
-/** Groups the {@code quorate auth} subcommands. */
 @Command(
     name = "auth",
     description = "Turns access control on or off, and shows the current identity.",

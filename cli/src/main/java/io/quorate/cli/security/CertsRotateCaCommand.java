@@ -23,7 +23,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Implements {@code quorate certs rotate-ca}. */
 @Command(
     name = "rotate-ca",
     description = {

@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
 
-/** Groups the {@code quorate role} subcommands. */
 @Command(
     name = "role",
     description = "Manages roles, which are named sets of permissions.",

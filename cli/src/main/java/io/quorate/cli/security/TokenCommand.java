@@ -27,7 +27,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Groups the {@code quorate token} subcommands. */
 @Command(
     name = "token",
     description = "Manages bearer tokens.",

@@ -18,7 +18,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Groups the {@code quorate user} subcommands. */
 @Command(
     name = "user",
     description = "Manages users, their roles and their limits.",
@@ -177,5 +176,11 @@ public final class UserCommand extends CommandGroup {
 
   private static String limit(int value) {
     return value == 0 ? "default" : Integer.toString(value);
+  }
+
+  /** The base class of the commands that change one user, which is their first argument. */
+  abstract static class UserChangeCommand extends AuthChangeCommand {
+    @Parameters(index = "0", paramLabel = "USER", description = "Name of the user.")
+    String user = "";
   }
 }
