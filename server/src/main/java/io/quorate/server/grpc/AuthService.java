@@ -14,7 +14,6 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.rpc.CallerInterceptor;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.security.Authorizer;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * Implements the gRPC {@code Auth} service of auth.proto. Its methods run on the gRPC server's
@@ -33,9 +32,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
 
   @Override
   public void whoAmI(WhoAmIRequest request, StreamObserver<WhoAmIReply> reply) {
-    replies.send(
-        reply,
-        () -> CompletableFuture.completedFuture(authorizer.whoAmI(CallerInterceptor.caller())));
+    replies.sendResult(reply, () -> authorizer.whoAmI(CallerInterceptor.caller()));
   }
 
   @Override

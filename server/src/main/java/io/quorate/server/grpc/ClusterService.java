@@ -74,28 +74,16 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   @Override
   public void transferLeadership(TransferRequest request, StreamObserver<LeaderChange> reply) {
-    replies.send(
-        reply,
-        () ->
-            clusterApi
-                .get()
-                .transferLeadership(
-                    request,
-                    requestContext(
-                        request.getTimeoutMs(), request.getForwarded(), request.getRequestedBy())));
+    RequestContext context =
+        requestContext(request.getTimeoutMs(), request.getForwarded(), request.getRequestedBy());
+    replies.send(reply, () -> clusterApi.get().transferLeadership(request, context));
   }
 
   @Override
   public void stepDown(StepDownRequest request, StreamObserver<LeaderChange> reply) {
-    replies.send(
-        reply,
-        () ->
-            clusterApi
-                .get()
-                .stepDown(
-                    request,
-                    requestContext(
-                        request.getTimeoutMs(), request.getForwarded(), request.getRequestedBy())));
+    RequestContext context =
+        requestContext(request.getTimeoutMs(), request.getForwarded(), request.getRequestedBy());
+    replies.send(reply, () -> clusterApi.get().stepDown(request, context));
   }
 
   @Override
@@ -105,67 +93,29 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   @Override
   public void addNode(AddNodeRequest request, StreamObserver<MembershipReply> reply) {
-    replies.send(
-        reply,
-        () ->
-            clusterApi
-                .get()
-                .addNode(
-                    request,
-                    requestContext(
-                        request.getTimeoutMs(), request.getForwarded(), request.getRequestedBy())));
+    RequestContext context =
+        requestContext(request.getTimeoutMs(), request.getForwarded(), request.getRequestedBy());
+    replies.send(reply, () -> clusterApi.get().addNode(request, context));
   }
 
   @Override
   public void removeNode(NodeRequest request, StreamObserver<MembershipReply> reply) {
-    replies.send(
-        reply,
-        () ->
-            clusterApi
-                .get()
-                .removeNode(
-                    request,
-                    requestContext(
-                        request.getTimeoutMs(), request.getForwarded(), request.getRequestedBy())));
+    replies.send(reply, () -> clusterApi.get().removeNode(request, requestContext(request)));
   }
 
   @Override
   public void promoteNode(NodeRequest request, StreamObserver<MembershipReply> reply) {
-    replies.send(
-        reply,
-        () ->
-            clusterApi
-                .get()
-                .promoteNode(
-                    request,
-                    requestContext(
-                        request.getTimeoutMs(), request.getForwarded(), request.getRequestedBy())));
+    replies.send(reply, () -> clusterApi.get().promoteNode(request, requestContext(request)));
   }
 
   @Override
   public void demoteNode(NodeRequest request, StreamObserver<MembershipReply> reply) {
-    replies.send(
-        reply,
-        () ->
-            clusterApi
-                .get()
-                .demoteNode(
-                    request,
-                    requestContext(
-                        request.getTimeoutMs(), request.getForwarded(), request.getRequestedBy())));
+    replies.send(reply, () -> clusterApi.get().demoteNode(request, requestContext(request)));
   }
 
   @Override
   public void drainNode(NodeRequest request, StreamObserver<MembershipReply> reply) {
-    replies.send(
-        reply,
-        () ->
-            clusterApi
-                .get()
-                .drainNode(
-                    request,
-                    requestContext(
-                        request.getTimeoutMs(), request.getForwarded(), request.getRequestedBy())));
+    replies.send(reply, () -> clusterApi.get().drainNode(request, requestContext(request)));
   }
 
   @Override
@@ -176,20 +126,13 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   @Override
   public void scrub(ScrubRequest request, StreamObserver<ScrubReport> reply) {
-    replies.send(
-        reply,
-        () ->
-            clusterApi
-                .get()
-                .scrub(
-                    request, requestContext(request.getTimeoutMs(), request.getForwarded(), "")));
+    RequestContext context = requestContext(request.getTimeoutMs(), request.getForwarded(), "");
+    replies.send(reply, () -> clusterApi.get().scrub(request, context));
   }
 
   @Override
   public void promoteReplica(PromotionRequest request, StreamObserver<PromotionReply> reply) {
-    replies.send(
-        reply,
-        () -> CompletableFuture.completedFuture(node.promote(request, CallerInterceptor.caller())));
+    replies.sendResult(reply, () -> node.promote(request, CallerInterceptor.caller()));
   }
 
   @Override
@@ -207,27 +150,18 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   @Override
   public void rollbacks(RollbackRequest request, StreamObserver<RollbackReply> reply) {
-    replies.send(
-        reply,
-        () ->
-            CompletableFuture.completedFuture(node.rollbacks(request, CallerInterceptor.caller())));
+    replies.sendResult(reply, () -> node.rollbacks(request, CallerInterceptor.caller()));
   }
 
   @Override
   public void resync(ResyncRequest request, StreamObserver<ResyncReply> reply) {
-    replies.send(
-        reply,
-        () -> CompletableFuture.completedFuture(node.resync(request, CallerInterceptor.caller())));
+    replies.sendResult(reply, () -> node.resync(request, CallerInterceptor.caller()));
   }
 
   @Override
   public void promoteMirror(
       PromoteMirrorRequest request, StreamObserver<PromoteMirrorReply> reply) {
-    replies.send(
-        reply,
-        () ->
-            CompletableFuture.completedFuture(
-                node.promoteMirror(request, CallerInterceptor.caller())));
+    replies.sendResult(reply, () -> node.promoteMirror(request, CallerInterceptor.caller()));
   }
 
   @Override
@@ -244,6 +178,10 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             throw RequestException.invalid(String.valueOf(e.getMessage()));
           }
         });
+  }
+
+  private static RequestContext requestContext(NodeRequest request) {
+    return requestContext(request.getTimeoutMs(), request.getForwarded(), request.getRequestedBy());
   }
 
   private static RequestContext requestContext(int timeoutMs) {

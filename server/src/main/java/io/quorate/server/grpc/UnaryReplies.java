@@ -24,6 +24,11 @@ final class UnaryReplies {
     forward(AsyncCalls.call(call), observer);
   }
 
+  /** Like {@link #send}, for a call that computes its result on this thread. */
+  <R> void sendResult(StreamObserver<R> observer, Supplier<R> call) {
+    send(observer, () -> CompletableFuture.completedFuture(call.get()));
+  }
+
   /** Like {@link #send}, but cancels the future if the client cancels the call or disconnects. */
   <R> void sendCancelable(StreamObserver<R> observer, CompletableFuture<R> result) {
     ((ServerCallStreamObserver<R>) observer).setOnCancelHandler(() -> result.cancel(false));

@@ -11,8 +11,8 @@
  *
  * <p>Limits apply to the number of in-flight requests per stream ({@link
  * io.quorate.server.grpc.KvStream#MAX_IN_FLIGHT}), the size of the replies queued for a slow
- * client, the buffered pages of a scan (one), and the size of a message. Each constant documents
- * what happens when its limit is reached.
+ * client, and the size of a message. Each constant documents what happens when its limit is
+ * reached.
  */
 @NullMarked
 package io.quorate.server.grpc;

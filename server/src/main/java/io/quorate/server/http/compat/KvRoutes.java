@@ -3,6 +3,7 @@ package io.quorate.server.http.compat;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.google.protobuf.ByteString;
+import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.Delete;
 import io.quorate.proto.v1.Get;
 import io.quorate.proto.v1.KeyValue;
@@ -30,6 +31,12 @@ public final class KvRoutes {
 
   public KvRoutes(KvRequestExecutor requests) {
     this.requests = requests;
+  }
+
+  enum ReadConsistency {
+    LINEARIZABLE,
+    LEASE,
+    EVENTUAL
   }
 
   enum Encoding {
@@ -63,8 +70,11 @@ public final class KvRoutes {
 
   record GetRequest(
       String key,
-      @JsonPropertyDescription(KvRequestExecutor.CONSISTENCY)
-          KvRequestExecutor.@Nullable ReadConsistency consistency) {}
+      @JsonPropertyDescription(
+              "the read consistency: linearizable (default), lease or eventual; any node serves"
+                  + " eventual reads locally, even without a primary, and they are the default on a"
+                  + " file-based replica")
+          @Nullable ReadConsistency consistency) {}
 
   record GetReply(
       boolean found,
@@ -137,8 +147,15 @@ public final class KvRoutes {
     ReadRequest.Builder read =
         ReadRequest.newBuilder()
             .setGet(Get.newBuilder().setKey(ByteString.copyFromUtf8(request.key)));
+    // A read without options gets the node's default consistency level.
+    if (request.consistency != null) {
+      read.getOptionsBuilder().setConsistency(Consistency.valueOf(request.consistency.name()));
+    }
     return requests
-        .read(read, request.consistency, context)
+        .api()
+        .get()
+        .reads()
+        .read(read.build(), context)
         .thenApply(
             reply -> {
               if (!reply.getGet().getFound()) {

@@ -1,14 +1,11 @@
 package io.quorate.server.http.route;
 
 import io.quorate.proto.v1.Concern;
-import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Outcome;
-import io.quorate.proto.v1.ReadReply;
-import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.Rejected;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
@@ -52,20 +49,10 @@ public record KvRequestExecutor(Supplier<KvApi> api, BooleanSupplier isVoter) {
   private static final Executor RETRIES =
       CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS, AsyncCalls.VIRTUAL_THREADS);
 
-  public static final String CONSISTENCY =
-      "the read consistency: linearizable (default), lease or eventual; any node serves eventual"
-          + " reads locally, even without a primary, and they are the default on a file-based"
-          + " replica";
   public static final String CONCERN =
       "the write concern: majority, all, local or a number of members; append :applied to also wait"
           + " until those members have applied the write; default: the write quorum of the"
           + " replication mode";
-
-  public enum ReadConsistency {
-    LINEARIZABLE,
-    LEASE,
-    EVENTUAL
-  }
 
   /** Executes a write. The future fails with a RequestException if the write is rejected. */
   public CompletableFuture<WriteReply> write(
@@ -159,23 +146,6 @@ public record KvRequestExecutor(Supplier<KvApi> api, BooleanSupplier isVoter) {
               .build());
     }
     return reply;
-  }
-
-  public CompletableFuture<ReadReply> read(
-      ReadRequest.Builder read, @Nullable ReadConsistency consistency, RequestContext context) {
-    // A read without options gets the node's default consistency level.
-    if (consistency != null) {
-      read.getOptionsBuilder().setConsistency(consistency(consistency));
-    }
-    return api.get().reads().read(read.build(), context);
-  }
-
-  private static Consistency consistency(ReadConsistency level) {
-    return switch (level) {
-      case LEASE -> Consistency.LEASE;
-      case EVENTUAL -> Consistency.EVENTUAL;
-      case LINEARIZABLE -> Consistency.LINEARIZABLE;
-    };
   }
 
   static Concern concern(String text) {
