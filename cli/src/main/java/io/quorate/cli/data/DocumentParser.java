@@ -71,7 +71,9 @@ final class DocumentParser {
               + " vector; query with --vectors");
     }
     var unknown = new TreeSet<>(fields.keySet());
-    unknown.removeAll(List.of("id", "metadata", "vector"));
+    // The output of `doc query` also has the fields that the cluster assigns.
+    unknown.removeAll(
+        List.of("id", "metadata", "vector", "revision", "create_revision", "version"));
     if (!(fields.get("id") instanceof String id) || !unknown.isEmpty()) {
       throw invalid(
           location,

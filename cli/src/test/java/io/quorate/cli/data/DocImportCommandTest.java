@@ -206,12 +206,20 @@ class DocImportCommandTest {
   void upsertRemovesAVectorOnlyWhenAskedTo() {
     runOk("insert", "a", "--vector", "[1,2]");
     assertContains("doc update", doc(ExitCode.REFUSED, "upsert", "a", "--metadata", "{\"n\":1}"));
-    var withoutVersion = runOk("query").replace(",\"version\":1", "");
-    assertContains("--vectors", importLines(ExitCode.USAGE, withoutVersion));
+
+    assertContains("--vectors", importLines(ExitCode.USAGE, runOk("query")));
     assertContains("'vector':[1.0,2.0]", all());
     runOk("upsert", "a", "--vector", "[]");
     runOk("upsert", "a", "--metadata", "{\"n\":1}");
     assertEquals("{'id':'a','metadata':{'n':1},'version':3}\n", all());
+  }
+
+  @Test
+  void importsTheOutputOfAQuery() {
+    runOk("insert", "a", "--vector", "[0.1,2]", "--metadata", "{\"d\":2.0,\"e\":1e23,\"i\":2}");
+    var before = all();
+    importLines(ExitCode.OK, runOk("query", "--vectors"));
+    assertEquals(before.replace("'version':1", "'version':2"), all());
   }
 
   @Test
