@@ -135,7 +135,7 @@ class ClusterCommandsTest {
     assertTrue(
         found.out().contains("user:1  n2        n1, n3 | n2  absent on n2"), found::toString);
     var json = JsonDocument.of(cluster.run("scrub", "--last", "-o", "json").out());
-    assertEquals("differ", json.get("result"));
+    assertEquals("mismatch", json.get("result"));
     assertEquals(3L, json.get("keys"));
     assertEquals("user:1", json.get("differences.0.key"));
     assertEquals("n2", json.get("differences.0.divergent.0"));

@@ -207,7 +207,7 @@ class KeyApiTest {
 
   @Test
   void aTransactionChangesDocumentsAndAWatchSeesThem() throws Exception {
-    primary.call("collectionsCreate", "{'name':'c','dimension':2}");
+    primary.call("createCollection", "{'collection':'c','dimension':2}");
     try (var events = watch(primaryUrl, "collection=c")) {
       assertFields(
           """
