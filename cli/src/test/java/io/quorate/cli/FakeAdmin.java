@@ -203,6 +203,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
     var status =
         ClusterStatus.newBuilder()
             .setCluster("quorate")
+            .setReportedBy(SERVER.get())
             .setMode("consensus")
             .setEpoch(1)
             .setTerm(term)
