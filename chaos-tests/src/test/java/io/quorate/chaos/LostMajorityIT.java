@@ -161,7 +161,7 @@ class LostMajorityIT {
     assertEquals(
         List.of(
             "Restored 2 keys and documents.",
-            "Skipped taken (written since). Current: newer; lost: lost"),
+            "Skipped taken (superseded). Current: newer; lost: lost"),
         quorate("rollback", "replay").expect(5).out().lines().toList());
     assertEquals("lost", value("new"));
     assertEquals("newer", value("taken"));
