@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * one hour of cluster time. Each user has a separate set of keys.
  *
  * <p>When a quota is used up, new keys are rejected. Evicting old keys instead would let a retry be
- * applied twice. <b>The retention, the quotas and the size accounting are part of entry version
- * 9.</b> Only used by the apply thread.
+ * applied twice. <b>The retention, the quotas and the size accounting are part of the entry
+ * version.</b> Only used by the apply thread.
  */
 public final class IdempotencyTable {
   /** How long a result is kept, in milliseconds. */
