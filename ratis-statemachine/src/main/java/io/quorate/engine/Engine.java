@@ -32,6 +32,7 @@ import io.quorate.store.StateReplacedException;
 import io.quorate.store.StorageException;
 import io.quorate.store.StorageFullException;
 import io.quorate.store.StoreOptions;
+import io.quorate.store.UnknownFormatException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -137,12 +138,17 @@ public final class Engine implements AutoCloseable {
   private Engine(RocksStore store, KvCache cache) {
     this.store = store;
     this.cache = cache;
+    this.entryVersion = entryVersion(store);
+    if (entryVersion > Entry.VERSION) {
+      // Such entries may have left records that this release would misread.
+      throw new UnknownFormatException(
+          "the log that was applied to " + store.directory(), entryVersion, Entry.VERSION);
+    }
     this.applier = new CommandApplier(store);
     this.head = load(applier);
     this.stored = head;
     this.durable = head.applied();
     this.trimmedTo = head.firstChange();
-    this.entryVersion = entryVersion(store);
     List<DigestMark> marks = digestMarks();
     this.lastMark = marks.isEmpty() ? null : marks.getLast();
   }

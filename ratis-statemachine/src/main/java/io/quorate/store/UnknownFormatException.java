@@ -4,7 +4,7 @@ package io.quorate.store;
 public final class UnknownFormatException extends StorageException {
   private static final long serialVersionUID = 1;
 
-  UnknownFormatException(String source, int found, int supported) {
+  public UnknownFormatException(String source, int found, int supported) {
     super(
         "%s has format %d, but this version supports only format %d; use the newer version of Quorate that wrote it"
             .formatted(source, found, supported));

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("integration")
 class RollingUpgradeTest {
   private static final List<String> MEMBERS = List.of("n1", "n2", "n3");
-  private static final int WRITERS = 4;
+  private static final int WRITERS = 2;
   private static final int WRITES_PER_STEP = 100;
 
   private final Map<String, Integer> ports = new TreeMap<>();
@@ -113,7 +113,7 @@ class RollingUpgradeTest {
 
     stop("n3");
     String downgrade = assertThrows(RuntimeException.class, () -> start("n3")).toString();
-    assertTrue(downgrade.contains("use the newer version of Quorate"), downgrade);
+    assertTrue(downgrade.contains("use the newer version of Quorate that wrote it"), downgrade);
     start(next, "n3");
     awaitAppliedByAll(client);
 

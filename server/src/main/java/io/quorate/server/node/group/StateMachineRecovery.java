@@ -23,6 +23,7 @@ import io.quorate.store.RocksLibrary;
 import io.quorate.store.StateDirectory;
 import io.quorate.store.StorageException;
 import io.quorate.store.StoreOptions;
+import io.quorate.store.UnknownFormatException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -201,6 +202,10 @@ public final class StateMachineRecovery implements SnapshotTransfer, AutoCloseab
 
   private static StartupException unreadableState(
       GroupDirectory groupDirectory, StorageException e) {
+    if (e instanceof UnknownFormatException) {
+      // A resync would not help, because the other members have the same format.
+      return new StartupException("the state of this node cannot be opened: " + e.getMessage(), e);
+    }
     return new StartupException(
         "the state of this node cannot be opened: "
             + e.getMessage()
