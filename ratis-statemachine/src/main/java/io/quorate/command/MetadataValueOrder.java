@@ -146,18 +146,6 @@ public final class MetadataValueOrder {
     return count;
   }
 
-  /** Returns whether any field contains an object, or a list within a list. */
-  static boolean isNested(Fields fields) {
-    for (Field field : fields.getFieldsList()) {
-      for (Value element : elements(field.getValue())) {
-        if (element.hasObject() || element.hasList()) {
-          return true;
-        }
-      }
-    }
-    return false;
-  }
-
   private static int count(Value value) {
     if (value.hasObject()) {
       return 1 + count(value.getObject());

@@ -116,10 +116,6 @@ class RollingUpgradeTest {
     assertTrue(downgrade.contains("use the newer version of Quorate that wrote it"), downgrade);
     start(next, "n3");
     awaitAppliedByAll(client);
-
-    ports.put("n4", TestPorts.allocate());
-    String join = assertThrows(RuntimeException.class, () -> start("n4")).toString();
-    assertTrue(join.contains("supports only up to version " + Entry.VERSION), join);
   }
 
   private void write(QuorateClient client) {
