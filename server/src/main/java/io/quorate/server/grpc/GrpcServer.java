@@ -13,12 +13,12 @@ import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.ClientLimits;
-import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.rpc.CallerInterceptor;
 import io.quorate.server.rpc.GroupIdentityInterceptor;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.ClientLimiter;
+import io.quorate.server.security.PeerVerifier;
 import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.disk.FileDescriptorBudget;
 import java.io.IOException;
@@ -49,6 +49,7 @@ public final class GrpcServer {
 
   private final String host;
   private final int port;
+  private final GrpcErrorMapper errors;
   private final Server server;
   private final ServiceRegistry registry;
   private final GroupIdentityInterceptor groupHeader;
@@ -64,26 +65,11 @@ public final class GrpcServer {
   private final HealthStatusManager health = new HealthStatusManager();
 
   /**
-   * Creates the server without binding its port.
+   * Creates the server without binding its port. While a service is unavailable, its calls fail
+   * with the message that {@code unavailableReason} supplies.
    *
    * @param port the port to listen on; 0 picks a free port, for tests
    * @param messageBytes the maximum size of a client message, in bytes
-   */
-  public GrpcServer(String host, int port, int messageBytes, GrpcErrorMapper errors) {
-    this(
-        host,
-        port,
-        messageBytes,
-        NetworkSettings.DEFAULT_CONNECTIONS,
-        errors,
-        () -> "this node is starting",
-        TransportSecurity.DISABLED,
-        Authorizer.DISABLED);
-  }
-
-  /**
-   * Creates the server without binding its port. While a service is unavailable, its calls fail
-   * with the message that {@code unavailableReason} supplies.
    */
   public GrpcServer(
       String host,
@@ -96,6 +82,7 @@ public final class GrpcServer {
       Authorizer authorizer) {
     this.host = host;
     this.port = port;
+    this.errors = errors;
     this.registry = new ServiceRegistry(errors, unavailableReason);
     this.groupHeader = new GroupIdentityInterceptor(errors);
     this.server =
@@ -130,6 +117,11 @@ public final class GrpcServer {
    */
   public void add(BindableService service) {
     registry.add(service);
+  }
+
+  /** Registers a service behind the check of node certificates, which every call must pass. */
+  public void addForPeers(BindableService service, PeerVerifier verifier) {
+    registry.add(service, new PeerAuthInterceptor(verifier, errors));
   }
 
   /**

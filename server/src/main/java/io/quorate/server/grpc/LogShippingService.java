@@ -1,8 +1,6 @@
 package io.quorate.server.grpc;
 
-import io.grpc.BindableService;
 import io.grpc.Context;
-import io.grpc.ServerInterceptors;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
@@ -14,7 +12,6 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.rpc.GrpcErrorMapper;
-import io.quorate.server.security.PeerVerifier;
 import io.quorate.server.shipping.LogShipper;
 import io.quorate.server.shipping.TailStream;
 import java.time.Duration;
@@ -41,11 +38,6 @@ public final class LogShippingService extends LogShippingGrpc.LogShippingImplBas
     this.shipper = shipper;
 
     this.errors = errors;
-  }
-
-  /** Returns this service behind the check of certificates, which every call must pass. */
-  public BindableService verifiedBy(PeerVerifier verifier) {
-    return () -> ServerInterceptors.intercept(this, new PeerAuthInterceptor(verifier, errors));
   }
 
   @Override

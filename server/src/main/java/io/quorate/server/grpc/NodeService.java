@@ -1,7 +1,5 @@
 package io.quorate.server.grpc;
 
-import io.grpc.BindableService;
-import io.grpc.ServerInterceptors;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -21,8 +19,6 @@ import io.quorate.server.cluster.membership.JoinService;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.peer.PeerRequestDispatcher;
 import io.quorate.server.peer.SnapshotRpcErrorCodec;
-import io.quorate.server.rpc.GrpcErrorMapper;
-import io.quorate.server.security.PeerVerifier;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -59,11 +55,6 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
     this.hello = hello;
     this.dispatchers = dispatchers;
     this.promotions = promotions;
-  }
-
-  /** Returns this service behind the check of node certificates, which every call must pass. */
-  public BindableService verifiedBy(PeerVerifier verifier, GrpcErrorMapper errors) {
-    return () -> ServerInterceptors.intercept(this, new PeerAuthInterceptor(verifier, errors));
   }
 
   /**

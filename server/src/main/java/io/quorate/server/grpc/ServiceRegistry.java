@@ -4,6 +4,8 @@ import io.grpc.BindableService;
 import io.grpc.HandlerRegistry;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
@@ -66,8 +68,8 @@ final class ServiceRegistry extends HandlerRegistry {
                     MethodDescriptor::getFullMethodName, this::rejectingMethod));
   }
 
-  void add(BindableService service) {
-    ServerServiceDefinition definition = service.bindService();
+  void add(BindableService service, ServerInterceptor... interceptors) {
+    ServerServiceDefinition definition = ServerInterceptors.intercept(service, interceptors);
     String name = definition.getServiceDescriptor().getName();
     if (service instanceof NonBlockingService) {
       nonBlocking.add(name);

@@ -131,7 +131,7 @@ public final class Node extends AbstractNode {
               admin::onPromotionRequest,
               bootstrapState::onPeerConnected);
       this.servers = new NodeServers(this, authorizer, serving, admin);
-      servers.grpc.add(nodes.verifiedBy(peers, servers.errors));
+      servers.grpc.addForPeers(nodes, peers);
       servers.serveCopies(snapshots, this::shipper, true, peers);
       this.backups = new BackupScheduler(config, snapshots, serving::backupTurn);
       servers.http.enableBackups(new ManualBackups(backups, serving::status));
@@ -214,7 +214,9 @@ public final class Node extends AbstractNode {
     resources.add(backups).start();
     resources.add(archiver).start();
     if (config.get(ElectionSettings.WARM_UP)) {
-      warmUp = resources.add(FailoverJitWarmup.start(directory.warmUpDirectory(), this::canWarmUp));
+      warmUp =
+          resources.add(
+              FailoverJitWarmup.start(directory.warmUpDirectory(), security, this::canWarmUp));
     }
   }
 

@@ -38,12 +38,12 @@ import org.jspecify.annotations.Nullable;
 public final class NodeServers {
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(1);
 
-  public final GrpcErrorMapper errors;
   public final GrpcServer grpc;
   public final HttpServer http;
   final NodeHealth health;
 
   private final AbstractNode node;
+  private final GrpcErrorMapper errors;
   private final NodeConfig config;
   private final Authorizer authorizer;
   private final NodeHandlers handlers;
@@ -108,7 +108,7 @@ public final class NodeServers {
       boolean isMember,
       PeerVerifier peers) {
     grpc.add(node.resources.add(new SnapshotService(snapshots, shipper, isMember, peers, errors)));
-    grpc.add(new LogShippingService(shipper, errors).verifiedBy(peers));
+    grpc.addForPeers(new LogShippingService(shipper, errors), peers);
   }
 
   /** Serves the gRPC Cluster service, whose {@link NodeHandlers} do not depend on the given API. */

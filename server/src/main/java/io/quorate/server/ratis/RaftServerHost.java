@@ -89,11 +89,6 @@ public final class RaftServerHost implements AutoCloseable {
       BooleanSupplier canAppendInline,
       List<ServerInterceptor> interceptors) {}
 
-  /** Creates a server that does not use TLS, without opening its port. */
-  public RaftServerHost(String self, RaftSettings settings) throws IOException {
-    this(self, settings, PeerVerifier.plaintext());
-  }
-
   /**
    * Creates the server without opening its port.
    *

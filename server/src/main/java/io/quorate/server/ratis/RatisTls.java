@@ -82,6 +82,7 @@ final class RatisTls {
     if (!security.mode().dialsTls()) {
       return channel.usePlaintext();
     }
+    security.authority().ifPresent(channel::overrideAuthority);
     InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
         channel, () -> new ClientNegotiator(address));
     return channel;

@@ -5,9 +5,11 @@ import io.quorate.engine.Engine;
 import io.quorate.ratis.StateMachineHost;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
+import io.quorate.server.security.PeerVerifier;
 import io.quorate.store.DurableFiles;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +36,7 @@ public final class WarmupGroup implements AutoCloseable {
    *
    * @param directory the directory for the members' files, which is deleted now and again on close
    */
-  public WarmupGroup(Path directory) throws IOException {
+  public WarmupGroup(Path directory, PeerVerifier verifier) throws IOException {
     this.directory = directory;
     DurableFiles.deleteTree(directory);
     try {
@@ -47,7 +49,7 @@ public final class WarmupGroup implements AutoCloseable {
       GroupSpec group = GroupSpec.bootstrap(UUID.randomUUID().toString(), peers);
       for (PeerAddress peer : peers) {
         Host host = new Host(directory.resolve(peer.id()).resolve("state"));
-        members.add(WarmupMember.start(peer.id(), group, settings(peer), host));
+        members.add(WarmupMember.start(peer.id(), group, settings(peer), host, verifier));
       }
     } catch (IOException | RuntimeException e) {
       close();
@@ -60,7 +62,7 @@ public final class WarmupGroup implements AutoCloseable {
   }
 
   private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0)) {
+    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       return socket.getLocalPort();
     }
   }

@@ -1,7 +1,6 @@
 package io.quorate.server.ratis;
 
 import io.quorate.command.Entry;
-import io.quorate.command.TermIndex;
 import io.quorate.ratis.StateMachineHost;
 import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.Consensus;
@@ -13,6 +12,7 @@ import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.ratis.workaround.DurableAppendInterceptor;
 import io.quorate.server.ratis.workaround.FollowerLog;
+import io.quorate.server.security.PeerVerifier;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -33,7 +33,7 @@ import org.slf4j.helpers.NOPLogger;
  * failover code. It supports only proposing entries and starting elections, and its membership
  * never changes. Thread-safe.
  */
-public final class WarmupMember implements Consensus, ElectionControl {
+public final class WarmupMember implements Consensus {
   private final RaftServerHost host;
   private final RaftServer server;
   private final GroupSpec spec;
@@ -52,12 +52,17 @@ public final class WarmupMember implements Consensus, ElectionControl {
             server, group, this::division, appends, id -> {}, () -> true, NOPLogger.NOP_LOGGER);
   }
 
-  static WarmupMember start(String id, GroupSpec spec, RaftSettings settings, StateMachineHost host)
+  static WarmupMember start(
+      String id,
+      GroupSpec spec,
+      RaftSettings settings,
+      StateMachineHost host,
+      PeerVerifier verifier)
       throws IOException {
     var self = new WarmupMember[1];
     DurableAppendInterceptor appends =
         new DurableAppendInterceptor(FollowerLog.of(() -> division(self[0])), NOPLogger.NOP_LOGGER);
-    RaftServerHost ratis = new RaftServerHost(id, settings);
+    RaftServerHost ratis = new RaftServerHost(id, settings, verifier);
     self[0] = new WarmupMember(ratis, spec, appends);
     try {
       ratis.start();
@@ -148,24 +153,8 @@ public final class WarmupMember implements Consensus, ElectionControl {
     // No notification is needed, because warm-up callers poll for leadership changes.
   }
 
-  @Override
-  public TermIndex lastEntry() {
-    return electionControl.lastEntry();
-  }
-
-  @Override
-  public boolean canBecomeLeader() {
-    return electionControl.canBecomeLeader();
-  }
-
-  @Override
-  public boolean start(String leader, long term) {
-    return electionControl.start(leader, term);
-  }
-
-  @Override
-  public void onPeerReachable(String peer) {
-    electionControl.onPeerReachable(peer);
+  public ElectionControl electionControl() {
+    return electionControl;
   }
 
   void close() throws IOException {

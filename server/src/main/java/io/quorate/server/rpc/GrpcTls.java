@@ -85,6 +85,7 @@ public final class GrpcTls {
     if (!security.mode().dialsTls()) {
       return channel.usePlaintext();
     }
+    security.authority().ifPresent(channel::overrideAuthority);
     InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
         channel, () -> new ClientNegotiator(address));
     return channel;

@@ -54,9 +54,9 @@ public final class PeerVerifier {
     this.listener = listener;
   }
 
-  /** Returns a verifier that accepts every call, for a server without TLS. */
-  public static PeerVerifier plaintext() {
-    return new PeerVerifier(TransportSecurity.DISABLED, List::of, _ -> {});
+  /** Returns a verifier that accepts any node's certificate for any sender, and audits nothing. */
+  public static PeerVerifier withoutMembers(TransportSecurity security) {
+    return new PeerVerifier(security, List::of, _ -> {});
   }
 
   public TransportSecurity security() {

@@ -41,8 +41,8 @@ import org.slf4j.LoggerFactory;
  * certificates, and decides which identity a connection has. Thread-safe.
  */
 public final class TransportSecurity {
-  /** An instance without TLS, for connections within one process and for tests. */
-  public static final TransportSecurity DISABLED = new TransportSecurity(null, null);
+  /** An instance without TLS. */
+  public static final TransportSecurity DISABLED = new TransportSecurity(null, null, null);
 
   private static final Logger LOG = LoggerFactory.getLogger(TransportSecurity.class);
   private static final String SESSION_KEY = Credentials.class.getName();
@@ -51,6 +51,7 @@ public final class TransportSecurity {
       "cannot reload the TLS files, so the previous ones stay in use: ";
 
   private final @Nullable NodeConfig config;
+  private final @Nullable String authority;
   private final List<Runnable> pollListeners = new CopyOnWriteArrayList<>();
   private final TrustedConnections connections = new TrustedConnections();
   private final DialFailures dialFailures = new DialFailures();
@@ -63,8 +64,12 @@ public final class TransportSecurity {
   @GuardedBy("this")
   private List<HashCode> loadedFiles = List.of();
 
-  private TransportSecurity(@Nullable NodeConfig config, @Nullable NodeCertificates certificates) {
+  private TransportSecurity(
+      @Nullable NodeConfig config,
+      @Nullable NodeCertificates certificates,
+      @Nullable String authority) {
     this.config = config;
+    this.authority = authority;
     this.certificates = certificates;
   }
 
@@ -75,7 +80,7 @@ public final class TransportSecurity {
    */
   public static TransportSecurity load(NodeConfig config) {
     if (!config.get(SecuritySettings.TLS_MODE).acceptsTls()) {
-      return new TransportSecurity(null, null);
+      return new TransportSecurity(null, null, null);
     }
     NodeCertificates loaded = NodeCertificates.load(config);
     if (loaded.admitsAnyServerAsNode()) {
@@ -84,7 +89,23 @@ public final class TransportSecurity {
               + " node; give node certificates an O or OU of their own, or set tls.peer_ca_path to"
               + " a separate CA");
     }
-    return new TransportSecurity(config, loaded);
+    return new TransportSecurity(config, loaded, null);
+  }
+
+  /**
+   * Returns an instance for temporary connections from this node to itself on the loopback
+   * interface. It has the same mode and the current certificates, which it does not reload. Its
+   * failures do not appear in this node's status.
+   */
+  public TransportSecurity forLoopback() {
+    return config == null
+        ? DISABLED
+        : new TransportSecurity(config, certificates, config.grpcAddress());
+  }
+
+  /** Returns the address whose host a server's certificate must name, if not the dialed one. */
+  public Optional<String> authority() {
+    return Optional.ofNullable(authority);
   }
 
   public TlsMode mode() {

@@ -1,68 +1,172 @@
 package io.quorate.server.warmup;
 
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
+import io.quorate.command.Entry;
 import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PeerFrame.KindCase;
+import io.quorate.proto.v1.ClientFrame;
+import io.quorate.proto.v1.KvGrpc;
+import io.quorate.proto.v1.Reply;
+import io.quorate.proto.v1.ServerFrame;
+import io.quorate.proto.v1.Topology;
+import io.quorate.server.api.ReadApi;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.TopologySource;
 import io.quorate.server.cluster.failover.FastFailover;
+import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.Ticker;
+import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.grpc.GrpcServer;
+import io.quorate.server.grpc.KvService;
 import io.quorate.server.peer.PeerConnectionListener;
 import io.quorate.server.peer.PeerConnectionManager;
 import io.quorate.server.peer.PeerRequestDispatcher;
-import io.quorate.server.raft.PeerAddress;
+import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.ratis.WarmupMember;
+import io.quorate.server.request.write.Proposer;
+import io.quorate.server.request.write.WriteConcernWaiter;
+import io.quorate.server.request.write.WriteReplyBuilder;
+import io.quorate.server.request.write.WriteService;
+import io.quorate.server.request.write.WriteValidator;
 import io.quorate.server.rpc.Dialer;
 import io.quorate.server.rpc.GrpcErrorMapper;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.PeerVerifier;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.helpers.NOPLogger;
 
 /**
- * The gRPC server, peer connections and failure detector of one member of the temporary Raft group
- * that is used for JIT warm-up. Closing it looks like a process exit to the other members.
+ * The gRPC server, write path, peer connections and failure detector of one member of the temporary
+ * Raft group. Closing it looks like a process exit to the other members.
  */
 final class WarmupNode implements PeerConnectionListener, AutoCloseable {
-  private final Ticker ticker = new Ticker();
-  private final Set<String> connectedPeers = ConcurrentHashMap.newKeySet();
-  private final GrpcServer server;
-  private final PeerConnectionManager connections;
-  private final FastFailover failover;
+  private static final Proposer.Bounds BOUNDS = new Proposer.Bounds(1000, 1 << 20, 100, 1 << 20, 4);
+  private static final int VALUE_BYTES = 256;
 
-  WarmupNode(WarmupMember member) {
-    connections =
-        new PeerConnectionManager(member, Dialer.plaintext(), ticker, NOPLogger.NOP_LOGGER);
-    connections.addListener(this);
-    failover = new FastFailover(member, member, connections, true, 0, NOPLogger.NOP_LOGGER);
-    PeerRequestDispatcher handler = new PeerRequestDispatcher(member, () -> true);
-    handler.onNotification(
-        KindCase.LEADER_LOST,
-        (peer, frame) -> failover.onLeaderLostReport(peer, frame.getLeaderLost()));
-    int port = member.membership().peer(member.self()).map(WarmupNode::port).orElseThrow();
-    server =
-        new GrpcServer("127.0.0.1", port, Dialer.MAX_FRAME_BYTES, new GrpcErrorMapper("warmup"));
-    server.add(
-        new NodeGrpc.NodeImplBase() {
-          @Override
-          public StreamObserver<PeerFrame> peerStream(StreamObserver<PeerFrame> replies) {
-            return handler.serve(replies);
-          }
-        });
+  /** The write path is the only one that clients wait for after a failover. */
+  private static final ReadApi NO_READS = (_, _) -> unsupported();
+
+  private final CloseableStack resources = new CloseableStack();
+  private final Set<String> connectedPeers = ConcurrentHashMap.newKeySet();
+  private final AtomicInteger acknowledged = new AtomicInteger();
+  private final Dialer dialer;
+  private final String address;
+  private volatile @Nullable String writeFailure;
+
+  /**
+   * Starts the node. Its port uses the verifier's TLS, and serves only what that verifier admits.
+   */
+  WarmupNode(WarmupMember member, PeerVerifier verifier) {
+    this.dialer = Dialer.of(verifier.security());
+    this.address = member.membership().peer(member.self()).orElseThrow().grpc();
     try {
-      server.start();
+      start(member, verifier);
     } catch (RuntimeException e) {
-      close();
+      resources.close();
       throw e;
     }
   }
 
-  private static int port(PeerAddress peer) {
-    return Integer.parseInt(peer.grpc().substring(peer.grpc().lastIndexOf(':') + 1));
+  private void start(WarmupMember member, PeerVerifier verifier) {
+    Ticker ticker = resources.add(new Ticker());
+    var connections =
+        resources.add(new PeerConnectionManager(member, dialer, ticker, NOPLogger.NOP_LOGGER));
+    connections.addListener(this);
+    var failover =
+        resources.add(
+            new FastFailover(
+                member, member.electionControl(), connections, true, 0, NOPLogger.NOP_LOGGER));
+    var dispatcher = new PeerRequestDispatcher(member, () -> true);
+    dispatcher.onNotification(
+        KindCase.LEADER_LOST,
+        (peer, frame) -> failover.onLeaderLostReport(peer, frame.getLeaderLost()));
+    var errors = new GrpcErrorMapper("warmup");
+    var server =
+        new GrpcServer(
+            "127.0.0.1",
+            Integer.parseInt(address.substring(address.lastIndexOf(':') + 1)),
+            Dialer.MAX_FRAME_BYTES,
+            NetworkSettings.DEFAULT_CONNECTIONS,
+            errors,
+            () -> "this port is only used to warm up the node",
+            verifier.security(),
+            Authorizer.DISABLED);
+    server.addForPeers(
+        new NodeGrpc.NodeImplBase() {
+          @Override
+          public StreamObserver<PeerFrame> peerStream(StreamObserver<PeerFrame> replies) {
+            return dispatcher.serve(replies);
+          }
+        },
+        verifier);
+    var kv = new KvService(writeService(member, ticker), NO_READS, new NoTopology(), errors);
+    server.addForPeers(resources.add(kv), verifier);
+    resources.add(() -> server.stop(Duration.ZERO));
+    server.start();
   }
 
-  /** Returns the number of peers that this member is connected to. */
-  int connectedCount() {
+  private WriteService writeService(WarmupMember member, Ticker ticker) {
+    var proposer =
+        new Proposer(
+            member,
+            BOUNDS,
+            () -> Entry.VERSION,
+            () -> 0,
+            System::currentTimeMillis,
+            (_, _) -> {},
+            ticker);
+    return new WriteService(
+        member,
+        resources.add(proposer),
+        new WriteConcernWaiter(member, new ReplicationTracker(Runnable::run), _ -> false),
+        (requests, _, _) -> Collections.nCopies(requests.size(), unsupported()),
+        new WriteValidator(VALUE_BYTES),
+        new WriteReplyBuilder(member.groupId(), member.self(), _ -> 0));
+  }
+
+  private static <T> CompletableFuture<T> unsupported() {
+    return CompletableFuture.failedFuture(
+        RequestException.unavailable("the warm-up supports only writes on the leader"));
+  }
+
+  /** Opens a client's stream to this node, which lasts until the node is closed. */
+  StreamObserver<ClientFrame> connectClient() {
+    ManagedChannel channel = dialer.dial(address);
+    resources.add(channel::shutdownNow);
+    return KvGrpc.newStub(channel).stream(new Replies());
+  }
+
+  static ClientFrame put(int number) {
+    var frame = ClientFrame.newBuilder();
+    frame
+        .addRequestsBuilder()
+        .setId(number)
+        .getWriteBuilder()
+        .getOperationBuilder()
+        .getPutBuilder()
+        .setKey(ByteString.copyFromUtf8("warmup/" + number))
+        .setValue(ByteString.copyFrom(new byte[VALUE_BYTES]));
+    return frame.build();
+  }
+
+  /** Returns the number of puts that the client has seen succeed, or throws if one has failed. */
+  int acknowledged() {
+    if (writeFailure != null) {
+      throw new IllegalStateException("a write failed: " + writeFailure);
+    }
+    return acknowledged.get();
+  }
+
+  int connectedPeers() {
     return connectedPeers.size();
   }
 
@@ -78,9 +182,39 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
 
   @Override
   public void close() {
-    server.stop(Duration.ZERO);
-    failover.close();
-    connections.close();
-    ticker.close();
+    resources.close();
+  }
+
+  private final class Replies implements StreamObserver<ServerFrame> {
+    @Override
+    public void onNext(ServerFrame frame) {
+      for (Reply reply : frame.getRepliesList()) {
+        if (reply.hasWrite()) {
+          acknowledged.incrementAndGet();
+        } else {
+          writeFailure = reply.getError().getMessage();
+        }
+      }
+    }
+
+    @Override
+    public void onError(Throwable cause) {
+      writeFailure = cause.toString();
+    }
+
+    @Override
+    public void onCompleted() {}
+  }
+
+  private record NoTopology() implements TopologySource {
+    @Override
+    public Topology current() {
+      return Topology.getDefaultInstance();
+    }
+
+    @Override
+    public Subscription onChange(Runnable listener) {
+      return () -> {};
+    }
   }
 }

@@ -142,8 +142,8 @@ class GrpcServerTest {
   void reportsTheAddressOfAPortInUse() {
     try (TestGrpcServer server = new TestGrpcServer()) {
       GrpcServer second =
-          new GrpcServer(
-              "127.0.0.1", server.grpcServer.port(), TestGrpcServer.MESSAGE_BYTES, server.errors);
+          PlaintextServers.create(
+              server.grpcServer.port(), TestGrpcServer.MESSAGE_BYTES, server.errors);
       var failure = assertThrows(StartupException.class, second::start);
       String message = String.valueOf(failure.getMessage());
       assertTrue(

@@ -38,7 +38,7 @@ final class TestGrpcServer implements AutoCloseable {
   final FakeTopology topology = new FakeTopology();
   final GrpcErrorMapper errors = new GrpcErrorMapper("n1");
   final KvService kv;
-  final GrpcServer grpcServer = new GrpcServer("127.0.0.1", 0, MESSAGE_BYTES, errors);
+  final GrpcServer grpcServer = PlaintextServers.create(0, MESSAGE_BYTES, errors);
   final ManagedChannel channel;
 
   TestGrpcServer() {

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 class WatchServiceTest {
   private final CloseableStack resources = new CloseableStack();
   private final GrpcErrorMapper errors = new GrpcErrorMapper("n1");
-  private final GrpcServer server = new GrpcServer("127.0.0.1", 0, 4 << 20, errors);
+  private final GrpcServer server = PlaintextServers.create(0, 4 << 20, errors);
   private WatchedState node;
 
   @BeforeEach

@@ -14,6 +14,7 @@ import io.quorate.proto.v1.SnapshotManifest;
 import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.server.grpc.GrpcServer;
+import io.quorate.server.grpc.PlaintextServers;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import java.util.List;
@@ -28,7 +29,7 @@ final class ScriptedUpstream extends LogShippingGrpc.LogShippingImplBase impleme
   volatile ClusterStatus status = ClusterStatus.getDefaultInstance();
 
   private final GrpcServer server =
-      new GrpcServer("127.0.0.1", 0, 1 << 20, new GrpcErrorMapper("fake"));
+      PlaintextServers.create(0, 1 << 20, new GrpcErrorMapper("fake"));
   private final Function<MirrorStatus, List<TailResponse.Builder>> script;
 
   /** Creates the upstream. The script receives the position of the mirror that has connected. */

@@ -3,6 +3,8 @@ package io.quorate.server.ratis;
 import io.quorate.ratis.StateMachineHost;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
+import io.quorate.server.security.PeerVerifier;
+import io.quorate.server.security.TransportSecurity;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -48,7 +50,8 @@ final class TestRatis {
 
   /** Starts a Ratis server that listens on its port but hosts no Raft groups yet. */
   static RaftServerHost host(String self, RaftSettings settings) throws IOException {
-    var host = new RaftServerHost(self, settings);
+    var host =
+        new RaftServerHost(self, settings, PeerVerifier.withoutMembers(TransportSecurity.DISABLED));
     host.start();
     return host;
   }

@@ -10,12 +10,17 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.slf4j.LoggerFactory;
 
-/** Records the log messages of the security package until it is closed. */
+/** Records the log messages of a package until it is closed. */
 public final class SecurityLog extends AppenderBase<ILoggingEvent> implements AutoCloseable {
-  private final Logger logger = (Logger) LoggerFactory.getLogger(getClass().getPackageName());
+  private final Logger logger;
   private final List<String> messages = new CopyOnWriteArrayList<>();
 
   public SecurityLog() {
+    this(SecurityLog.class.getPackageName());
+  }
+
+  public SecurityLog(String packageName) {
+    logger = (Logger) LoggerFactory.getLogger(packageName);
     start();
     logger.addAppender(this);
   }

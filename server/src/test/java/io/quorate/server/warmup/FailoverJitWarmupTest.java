@@ -2,8 +2,8 @@ package io.quorate.server.warmup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.server.security.TransportSecurity;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,8 +23,9 @@ class FailoverJitWarmupTest {
     var before = threads();
     var warmupDirectory = directory.resolve("warm-up");
     try (var warmup =
-        FailoverJitWarmup.start(warmupDirectory, Duration.ZERO, () -> false, () -> true)) {
-      Awaitility.await().atMost(Duration.ofMinutes(3)).until(() -> warmup.duration().isPresent());
+        new FailoverJitWarmup(
+            warmupDirectory, TransportSecurity.DISABLED, Duration.ZERO, () -> true)) {
+      Awaitility.await().atMost(Duration.ofMinutes(3)).until(warmup::isCompleted);
       assertFalse(Files.exists(warmupDirectory));
     }
     Awaitility.await()
@@ -47,19 +48,23 @@ class FailoverJitWarmupTest {
   @Test
   void stopsOnCloseAndDeletesItsDirectory() {
     var warmupDirectory = directory.resolve("warm-up");
-    var warmup = FailoverJitWarmup.start(warmupDirectory, Duration.ZERO, () -> false, () -> true);
+    var warmup =
+        new FailoverJitWarmup(
+            warmupDirectory, TransportSecurity.DISABLED, Duration.ZERO, () -> true);
     Awaitility.await().until(() -> Files.exists(warmupDirectory));
     warmup.close();
     Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> !Files.exists(warmupDirectory));
-    assertTrue(warmup.duration().isEmpty());
+    assertFalse(warmup.isCompleted());
   }
 
   @Test
   void doesNothingIfNotUseful() {
     var warmupDirectory = directory.resolve("warm-up");
-    var warmup = FailoverJitWarmup.start(warmupDirectory, Duration.ZERO, () -> false, () -> false);
+    var warmup =
+        new FailoverJitWarmup(
+            warmupDirectory, TransportSecurity.DISABLED, Duration.ZERO, () -> false);
     warmup.close();
     assertFalse(Files.exists(warmupDirectory));
-    assertTrue(warmup.duration().isEmpty());
+    assertFalse(warmup.isCompleted());
   }
 }

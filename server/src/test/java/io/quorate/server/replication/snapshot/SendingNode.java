@@ -10,6 +10,7 @@ import io.quorate.server.peer.SnapshotClient;
 import io.quorate.server.peer.SnapshotRequester;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.security.PeerVerifier;
+import io.quorate.server.security.TransportSecurity;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -60,7 +61,7 @@ final class SendingNode implements AutoCloseable {
           throw RequestException.unavailable("no log");
         },
         isMember,
-        PeerVerifier.plaintext(),
+        PeerVerifier.withoutMembers(TransportSecurity.DISABLED),
         new GrpcErrorMapper("sender"));
   }
 

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.grpc.GrpcServer;
+import io.quorate.server.grpc.PlaintextServers;
 import io.quorate.server.grpc.SnapshotService;
 import io.quorate.server.peer.BackupSnapshotDownloader;
 import io.quorate.server.peer.ChunkStream;
@@ -38,7 +39,7 @@ class SnapshotServiceTest {
   private SnapshotServer snapshots;
   private SnapshotService service;
   private final GrpcServer server =
-      new GrpcServer("127.0.0.1", 0, 1 << 20, new GrpcErrorMapper("sender"));
+      PlaintextServers.create(0, 1 << 20, new GrpcErrorMapper("sender"));
   private final NodeChannels channels = new NodeChannels(Dialer.plaintext());
   private String address;
 

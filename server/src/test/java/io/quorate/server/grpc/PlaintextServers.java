@@ -1,0 +1,24 @@
+package io.quorate.server.grpc;
+
+import io.quorate.server.config.NetworkSettings;
+import io.quorate.server.rpc.GrpcErrorMapper;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.TransportSecurity;
+
+/** Creates gRPC servers without TLS or access control. */
+public final class PlaintextServers {
+  private PlaintextServers() {}
+
+  /** Creates a server on the loopback interface, without starting it. Port 0 picks a free port. */
+  public static GrpcServer create(int port, int messageBytes, GrpcErrorMapper errors) {
+    return new GrpcServer(
+        "127.0.0.1",
+        port,
+        messageBytes,
+        NetworkSettings.DEFAULT_CONNECTIONS,
+        errors,
+        () -> "this node is starting",
+        TransportSecurity.DISABLED,
+        Authorizer.DISABLED);
+  }
+}
