@@ -26,6 +26,7 @@ import io.quorate.server.peer.PeerConnectionManager;
 import io.quorate.server.peer.PeerRequestDispatcher;
 import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.ratis.WarmupMember;
+import io.quorate.server.request.write.EarlyAckPolicy;
 import io.quorate.server.request.write.Proposer;
 import io.quorate.server.request.write.WriteConcernWaiter;
 import io.quorate.server.request.write.WriteReplyBuilder;
@@ -119,11 +120,11 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
         new Proposer(
             member,
             BOUNDS,
-            () -> Entry.VERSION,
-            () -> 0,
-            System::currentTimeMillis,
+            new EmptyState(),
+            System::nanoTime,
             (_, _) -> {},
-            ticker);
+            ticker,
+            EarlyAckPolicy.none());
     return new WriteService(
         member,
         resources.add(proposer),
@@ -215,6 +216,23 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
     @Override
     public Subscription onChange(Runnable listener) {
       return () -> {};
+    }
+  }
+
+  private record EmptyState() implements Proposer.Source {
+    @Override
+    public int entryVersion() {
+      return Entry.VERSION;
+    }
+
+    @Override
+    public long appliedTimeMs() {
+      return 0;
+    }
+
+    @Override
+    public long revisionBase(long term) {
+      return 0;
     }
   }
 }

@@ -62,7 +62,7 @@ import org.slf4j.LoggerFactory;
  * and the proposer. The other parts of a {@link Group} are built on these components, and register
  * their metrics, status fields and peer handlers here while the group is being constructed.
  */
-final class GroupCoreComponents {
+final class GroupCoreComponents implements Proposer.Source {
   static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(5);
 
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(1);
@@ -112,6 +112,7 @@ final class GroupCoreComponents {
    */
   final List<Consumer<NodeStatus.Builder>> statusFields = new ArrayList<>();
 
+  private final long discardedRevision;
   private volatile Runnable emptyStateListener = () -> {};
 
   GroupCoreComponents(NodeContext node, GroupSpec group, CloseableStack resources)
@@ -187,6 +188,7 @@ final class GroupCoreComponents {
                 LoggerFactory.getLogger(FastFailover.class)));
     this.versions =
         new LogEntryVersions(Entry.VERSION, () -> state.query(Engine::entryVersion).orElse(1));
+    this.discardedRevision = directory.discardedRevision();
     this.proposer = resources.add(newProposer());
 
     metrics.raft(replicator, state);
@@ -202,8 +204,7 @@ final class GroupCoreComponents {
     return thread;
   }
 
-  private Proposer newProposer() throws IOException {
-    long discardedRevision = directory.discardedRevision();
+  private Proposer newProposer() {
     return new Proposer(
         replicator,
         new Proposer.Bounds(
@@ -212,9 +213,7 @@ final class GroupCoreComponents {
             config.get(ReplicationSettings.BATCH_SIZE),
             TuningConstants.ENTRY_BYTES,
             TuningConstants.ENTRIES_IN_FLIGHT),
-        versions::usable,
-        () -> state.query(Engine::timeMs).orElse(0L),
-        System::currentTimeMillis,
+        this,
         System::nanoTime,
         metrics::entryProposed,
         ticker,
@@ -223,15 +222,28 @@ final class GroupCoreComponents {
             (session, timeMs) ->
                 state
                     .query(engine -> engine.sessionCapacity(session, timeMs))
-                    .orElse(SessionCapacity.NONE)),
-        term ->
-            state
-                .query(
-                    engine ->
-                        engine.needsRevisionJump(term) || engine.revision() < discardedRevision
-                            ? Math.max(engine.revision(), discardedRevision) + REVISION_MARGIN
-                            : 0)
-                .orElse(0L));
+                    .orElse(SessionCapacity.NONE)));
+  }
+
+  @Override
+  public int entryVersion() {
+    return versions.usable();
+  }
+
+  @Override
+  public long appliedTimeMs() {
+    return state.query(Engine::timeMs).orElse(0L);
+  }
+
+  @Override
+  public long revisionBase(long term) {
+    return state
+        .query(
+            engine ->
+                engine.needsRevisionJump(term) || engine.revision() < discardedRevision
+                    ? Math.max(engine.revision(), discardedRevision) + REVISION_MARGIN
+                    : 0)
+        .orElse(0L);
   }
 
   private Engine openState() {

@@ -94,7 +94,7 @@ public final class EarlyAckPolicy {
     this.sessions = sessions;
   }
 
-  static EarlyAckPolicy none() {
+  public static EarlyAckPolicy none() {
     return new EarlyAckPolicy(() -> false, (_, _) -> SessionCapacity.NONE);
   }
 

@@ -35,9 +35,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
-import java.util.function.LongUnaryOperator;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -112,14 +110,23 @@ public final class Proposer implements AutoCloseable {
   public record Bounds(
       int queueCommands, long queueBytes, int entryCommands, int entryBytes, int entriesInFlight) {}
 
+  /** The values for the header of an entry that come from the replicated state. */
+  public interface Source {
+    /** Returns the newest entry version that all members are known to support. */
+    int entryVersion();
+
+    /** Returns the timestamp of the last applied entry. */
+    long appliedTimeMs();
+
+    /** Returns the {@link Entry#revisionBase} for an entry of the given Raft term. */
+    long revisionBase(long term);
+  }
+
   private final Consensus consensus;
   private final Bounds bounds;
-  private final IntSupplier entryVersion;
+  private final Source source;
   private final ClusterClock clock;
-  private final LongSupplier wallMs;
   private final LongSupplier nanoTime;
-  private final LongSupplier lastLoggedMs;
-  private final LongUnaryOperator revisionBase;
   private final EntryListener listener;
   private final EarlyAckPolicy earlyAckPolicy;
   private final LinkedBlockingQueue<Item> queue;
@@ -296,61 +303,27 @@ public final class Proposer implements AutoCloseable {
   }
 
   /**
-   * Creates and starts a proposer that never acknowledges a write before it is committed.
-   *
-   * @param entryVersion supplies the format version of the next entry
-   * @param lastLoggedMs supplies the timestamp of the last applied entry
-   * @param ticker runs the periodic check for expired deadlines
-   */
-  public Proposer(
-      Consensus consensus,
-      Bounds bounds,
-      IntSupplier entryVersion,
-      LongSupplier lastLoggedMs,
-      LongSupplier wallMs,
-      EntryListener listener,
-      Ticker ticker) {
-    this(
-        consensus,
-        bounds,
-        entryVersion,
-        lastLoggedMs,
-        wallMs,
-        System::nanoTime,
-        listener,
-        ticker,
-        EarlyAckPolicy.none(),
-        _ -> 0);
-  }
-
-  /**
    * Creates a proposer and starts its thread, which batches queued commands into Raft log entries.
    *
    * @param nanoTime the clock that limits how long writes wait for a new leader to become ready
+   * @param ticker runs the periodic check for expired deadlines
    * @param earlyAckPolicy the policy that selects the puts to acknowledge before they are committed
-   * @param revisionBase returns the {@link Entry#revisionBase} for an entry of the given Raft term
    */
   public Proposer(
       Consensus consensus,
       Bounds bounds,
-      IntSupplier entryVersion,
-      LongSupplier lastLoggedMs,
-      LongSupplier wallMs,
+      Source source,
       LongSupplier nanoTime,
       EntryListener listener,
       Ticker ticker,
-      EarlyAckPolicy earlyAckPolicy,
-      LongUnaryOperator revisionBase) {
-    this.revisionBase = revisionBase;
+      EarlyAckPolicy earlyAckPolicy) {
     this.earlyAckPolicy = earlyAckPolicy;
     this.nanoTime = nanoTime;
     this.listener = listener;
     this.consensus = consensus;
     this.bounds = bounds;
-    this.entryVersion = entryVersion;
-    this.lastLoggedMs = lastLoggedMs;
-    this.wallMs = wallMs;
-    this.clock = new ClusterClock(System::nanoTime, wallMs);
+    this.source = source;
+    this.clock = new ClusterClock(System::nanoTime, System::currentTimeMillis);
     this.queue = new LinkedBlockingQueue<>(bounds.queueCommands());
     consensus.onLeadershipChange(leadershipChanges::release);
     this.drainer = NodeThreads.platform().name("quorate-proposer").start(this::drain);
@@ -410,7 +383,7 @@ public final class Proposer implements AutoCloseable {
 
   /** Returns the newest log entry version that all members are known to support. */
   int entryVersion() {
-    return entryVersion.getAsInt();
+    return source.entryVersion();
   }
 
   public int queued() {
@@ -501,7 +474,7 @@ public final class Proposer implements AutoCloseable {
   }
 
   private Batch pack(Item firstItem) {
-    Batch batch = new Batch(entryVersion.getAsInt());
+    Batch batch = new Batch(source.entryVersion());
     for (Item item = firstItem; item != null; item = pollIfFits(batch, firstItem.retryBatchSize)) {
       queuedBytes.addAndGet(-item.bytes);
       if (item.transition(State.WAITING, State.SUBMITTED)) {
@@ -522,19 +495,19 @@ public final class Proposer implements AutoCloseable {
   }
 
   private @Nullable Item pollIfFits(Batch batch, int retryBatchSize) {
-    Queue<Item> source = retryBatchSize > 0 ? deferred : queue;
+    Queue<Item> from = retryBatchSize > 0 ? deferred : queue;
     int limit =
         retryBatchSize > 0
             ? Math.min(retryBatchSize, bounds.entryCommands())
             : bounds.entryCommands();
-    Item head = source.peek();
+    Item head = from.peek();
     if (head == null
         || batch.isExclusive()
         || batch.items.size() >= limit
         || (!batch.items.isEmpty() && batch.bytes + head.bytes > bounds.entryBytes())) {
       return null;
     }
-    return source.poll();
+    return from.poll();
   }
 
   private void submit(Batch batch) {
@@ -629,7 +602,7 @@ public final class Proposer implements AutoCloseable {
   private Entry stamp(Batch batch) {
     Leadership leadership = consensus.leadership();
     if (leadership.ready() && leadership.term() != clockTerm) {
-      clock.startFrom(lastLoggedMs.getAsLong());
+      clock.startFrom(source.appliedTimeMs());
       clockTerm = leadership.term();
       acknowledgesEarly = earlyAckPolicy.beginTerm();
     }
@@ -638,11 +611,11 @@ public final class Proposer implements AutoCloseable {
         // A newly elected leader reuses the timestamp of the last applied entry until it is ready
         // to serve. Its own clock was started in an earlier Raft term, and may be ahead of the
         // timestamps that other leaders have logged since.
-        leadership.ready() ? clock.now() : lastLoggedMs.getAsLong(),
-        wallMs.getAsLong(),
+        leadership.ready() ? clock.now() : source.appliedTimeMs(),
+        System.currentTimeMillis(),
         batch.items.stream().map(item -> item.proposed).toList(),
         acknowledgesEarly,
-        revisionBase.applyAsLong(leadership.term()));
+        source.revisionBase(leadership.term()));
   }
 
   private void failExpired() {

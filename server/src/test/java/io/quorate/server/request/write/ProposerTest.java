@@ -66,17 +66,7 @@ class ProposerTest {
   private volatile int entryVersion = 1;
   private final Ticker ticker = new Ticker();
   private final Proposer proposer =
-      new Proposer(
-          group,
-          new Proposer.Bounds(100, 1 << 20, 10, 1 << 16, 4),
-          () -> entryVersion,
-          () -> 0,
-          System::currentTimeMillis,
-          nanoTime::get,
-          (commands, bytes) -> {},
-          ticker,
-          EarlyAckPolicy.none(),
-          _ -> 0);
+      TestProposers.start(group, ticker, () -> entryVersion, nanoTime::get);
 
   @BeforeEach
   void commitImmediately() {

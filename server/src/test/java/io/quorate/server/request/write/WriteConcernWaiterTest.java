@@ -50,15 +50,7 @@ class WriteConcernWaiterTest {
   private final FakeGroup group = new FakeGroup("a", "a", "b", "c").becomeLeader(1);
   private final Set<String> joining = new HashSet<>();
   private final Ticker ticker = new Ticker();
-  private final Proposer proposer =
-      new Proposer(
-          group,
-          new Proposer.Bounds(100, 1 << 20, 10, 1 << 16, 4),
-          () -> 1,
-          () -> 0,
-          System::currentTimeMillis,
-          (commands, bytes) -> {},
-          ticker);
+  private final Proposer proposer = TestProposers.start(group, ticker, () -> 1, System::nanoTime);
   private final WriteService service =
       new WriteService(
           group,

@@ -55,14 +55,7 @@ class WriteServiceTest {
   private final FakeGroup group = new FakeGroup("a", "a", "b", "c");
   private final Ticker ticker = new Ticker();
   private final Proposer proposer =
-      new Proposer(
-          group,
-          new Proposer.Bounds(100, 1 << 20, 10, 1 << 16, 4),
-          () -> entryVersion,
-          () -> 0,
-          System::currentTimeMillis,
-          (commands, bytes) -> {},
-          ticker);
+      TestProposers.start(group, ticker, () -> entryVersion, System::nanoTime);
   private final WriteService service =
       new WriteService(
           group,

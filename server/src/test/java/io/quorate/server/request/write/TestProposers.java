@@ -1,0 +1,40 @@
+package io.quorate.server.request.write;
+
+import io.quorate.server.concurrent.Ticker;
+import io.quorate.server.raft.Consensus;
+import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
+
+/** Starts proposers on an empty state, with small entries and without early acknowledgments. */
+final class TestProposers {
+  private TestProposers() {}
+
+  static Proposer start(
+      Consensus group, Ticker ticker, IntSupplier version, LongSupplier nanoTime) {
+    return new Proposer(
+        group,
+        new Proposer.Bounds(100, 1 << 20, 10, 1 << 16, 4),
+        new EmptyState(version),
+        nanoTime,
+        (_, _) -> {},
+        ticker,
+        EarlyAckPolicy.none());
+  }
+
+  private record EmptyState(IntSupplier version) implements Proposer.Source {
+    @Override
+    public int entryVersion() {
+      return version.getAsInt();
+    }
+
+    @Override
+    public long appliedTimeMs() {
+      return 0;
+    }
+
+    @Override
+    public long revisionBase(long term) {
+      return 0;
+    }
+  }
+}
