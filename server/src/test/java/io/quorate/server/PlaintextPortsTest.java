@@ -4,6 +4,8 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -43,6 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs nodes with production settings until the failover warm-up is over. Meanwhile, it finds their
@@ -73,14 +76,17 @@ class PlaintextPortsTest {
     Set<Integer> skipped = listeningPorts();
     skipped.addAll(httpPorts);
     try (var resources = new CloseableStack()) {
-      var log = resources.add(new SecurityLog("io.quorate.server.warmup"));
+      var logger = (Logger) LoggerFactory.getLogger("io.quorate.server.warmup");
+      logger.setLevel(Level.INFO);
+      resources.add(() -> logger.setLevel(null));
+      var log = resources.add(new SecurityLog(logger.getName()));
       resources.add(
           new PeriodicTask("port-scan", Duration.ofMillis(50), () -> probeAllExcept(skipped)));
       start(configs, resources);
       for (int port : httpPorts) {
         assertRefusesHttp(port);
       }
-      await().atMost(Duration.ofMinutes(3)).until(() -> !log.containing("warm-up").isEmpty());
+      await().atMost(Duration.ofSeconds(100)).until(() -> !log.containing("warm-up").isEmpty());
 
       assertEquals(Set.of(), servedPlaintext);
       assertEquals(List.of(), log.containing("failed"));
