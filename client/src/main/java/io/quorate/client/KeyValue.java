@@ -10,7 +10,7 @@ import java.util.OptionalLong;
  * @param version the version, which starts at 1 and increases with every put
  * @param leaseId the ID of the lease that the key is attached to, if any
  * @param revision the revision of the last write. Revisions increase across the whole cluster and
- *     are not reused, even after a restore. It is 0 if the server is older than 1.0.0.
+ *     are not reused, even after a restore.
  * @param createRevision the revision of the write that created the key
  * @param ttl the remaining time to live, if the key has one. It is measured from the last log entry
  *     that the node had applied, so it is typically up to one second too long.
