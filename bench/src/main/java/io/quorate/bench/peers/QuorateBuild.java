@@ -95,7 +95,7 @@ final class QuorateBuild implements BenchmarkedStore {
     var port = PortAllocator.blocks(NODES);
     var command =
         new ArrayList<>(List.of("up", "--data=" + path, "--nodes=" + NODES, "--base-port=" + port));
-    command.add("--timeout=5m");
+    command.add("--timeout=2m");
     if (secured) command.add("--tls");
     var up = new ObjectMapper().readTree(cli.run(command.toArray(String[]::new)));
     nodes = up.required("nodes").valueStream().map(Node::of).toList();
