@@ -20,6 +20,7 @@ import io.quorate.server.ratis.workaround.FollowerLog;
 import io.quorate.server.ratis.workaround.NextIndexBackoffFix;
 import io.quorate.server.ratis.workaround.PeerChannels;
 import io.quorate.server.ratis.workaround.StalledSnapshotInstallFix;
+import io.quorate.server.ratis.workaround.UnverifiedCommitFix;
 import io.quorate.server.storage.state.StateMachineResources;
 import java.io.IOException;
 import java.time.Duration;
@@ -152,6 +153,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
             fence,
             () -> leadership().isFollowing() && appends.isDiskKeepingUp(),
             List.of(
+                new UnverifiedCommitFix(),
                 appends,
                 snapshot,
                 new NextIndexBackoffFix(FollowerLog.of(this::ratisDivision)),

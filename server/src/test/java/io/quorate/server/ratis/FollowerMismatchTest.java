@@ -80,6 +80,35 @@ class FollowerMismatchTest {
   }
 
   @Test
+  void replacesAConflictingFirstEntryAfterAHeartbeat() throws Exception {
+    try (var old = new SimulatedLeader("old", 1, "a", port);
+        var next = new SimulatedLeader("new", 2, "a", port)) {
+      old.append(0, 0);
+      assertEquals(AppendResult.SUCCESS, old.reply().getResult());
+      next.commit(4);
+      next.append(List.of());
+      assertEquals(AppendResult.SUCCESS, next.reply().getResult());
+
+      next.append(0, 4);
+
+      assertEquals(AppendResult.SUCCESS, next.reply().getResult());
+    }
+  }
+
+  @Test
+  void commitsNoFurtherThanTheEntriesOfARequestThatStartsTheLog() throws Exception {
+    try (var leader = new SimulatedLeader("old", 1, "a", port)) {
+      leader.append(0, 9);
+      assertEquals(AppendResult.SUCCESS, leader.reply().getResult());
+      leader.commit(9);
+
+      leader.append(0, 4);
+
+      assertEquals(4, leader.reply().getFollowerCommit());
+    }
+  }
+
+  @Test
   void reportsThatItCannotAppendUntilItsLogMatches() throws Exception {
     try (var leader = new SimulatedLeader("old", 1, "a", port)) {
       leader.append(50, 51);
