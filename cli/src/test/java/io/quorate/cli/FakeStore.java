@@ -3,11 +3,9 @@ package io.quorate.cli;
 import com.google.protobuf.ByteString;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.Entry;
-import io.quorate.command.KeyValueCodec;
-import io.quorate.command.OperationCodec;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.ResultCodec;
 import io.quorate.engine.Engine;
 import io.quorate.engine.StateView;
 import io.quorate.proto.v1.GetResult;
@@ -49,7 +47,7 @@ final class FakeStore implements AutoCloseable {
    * operation is invalid.
    */
   synchronized OperationResult write(long session, long sequence, Operation operation) {
-    var proposed = new ProposedCommand(session, sequence, 0, OperationCodec.decode(operation));
+    var proposed = new ProposedCommand(session, sequence, 0, new ClientOperation(operation));
     index++;
     var applied = engine.apply(1, index, new Entry(index, index, List.of(proposed)));
     while (engine.hasIndexTasks()) {
@@ -57,7 +55,7 @@ final class FakeStore implements AutoCloseable {
       var chunk = ProposedCommand.of(new Command.MaintainIndexes(1000));
       engine.apply(1, index, new Entry(index, index, List.of(chunk)));
     }
-    return ResultCodec.encode(applied.getFirst());
+    return applied.getFirst().result();
   }
 
   <T> T read(Function<StateView, T> reader) {
@@ -68,7 +66,7 @@ final class FakeStore implements AutoCloseable {
 
   GetResult get(ByteString key) {
     return read(view -> view.get(Bytes.wrap(key.toByteArray())))
-        .map(kv -> GetResult.newBuilder().setFound(true).setKv(KeyValueCodec.encode(kv)).build())
+        .map(kv -> GetResult.newBuilder().setFound(true).setKv(kv.toProto()).build())
         .orElseGet(GetResult::getDefaultInstance);
   }
 
@@ -85,7 +83,7 @@ final class FakeStore implements AutoCloseable {
                     false)
                 .records()
                 .stream()
-                .map(KeyValueCodec::encode)
+                .map(io.quorate.command.KeyValue::toProto)
                 .toList());
   }
 

@@ -8,6 +8,7 @@ import io.quorate.proto.v1.Transaction;
 import io.quorate.proto.v1.WriteTarget;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * Describes which data an operation uses, and how. Code that treats operations alike, such as key
@@ -110,7 +111,8 @@ public record OperationInfo(
       case DROP_COLLECTION -> onCollection(Effect.DELETE, operation.getDropCollection().getName());
       case TRANSACTION -> on(Scope.TRANSACTION, Effect.OTHER, false);
       case LEASE_GRANT -> on(Scope.LEASE, Effect.STORE, false);
-      case LEASE_KEEP_ALIVE, LEASE_REVOKE -> on(Scope.LEASE, Effect.OTHER, false);
+      case LEASE_KEEP_ALIVE -> on(Scope.LEASE, Effect.OTHER, false);
+      case LEASE_REVOKE -> on(Scope.LEASE, Effect.DELETE, false);
       case OPEN_SESSION, CLOSE_SESSION -> on(Scope.SESSION, Effect.OTHER, false);
       case RESOLVE -> on(Scope.SESSION, Effect.OTHER, true);
       case KIND_NOT_SET -> onKeys(Effect.READ, List.of(), 0, 0, false);
@@ -140,6 +142,11 @@ public record OperationInfo(
 
   private static OperationInfo on(Scope scope, Effect effect, boolean returnsValues) {
     return new OperationInfo(scope, effect, List.of(), "", List.of(), 0, 0, returnsValues);
+  }
+
+  /** Returns the name of an operation's kind, such as {@code delete_range}. */
+  public static String name(Operation operation) {
+    return operation.getKindCase().name().toLowerCase(Locale.ROOT);
   }
 
   /** Returns the message that a valid operation contains, such as its {@code Put}. */

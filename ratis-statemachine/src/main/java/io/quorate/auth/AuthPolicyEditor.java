@@ -1,16 +1,17 @@
 package io.quorate.auth;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import io.quorate.command.KeyValueCodec;
+import io.quorate.command.Bytes;
 import io.quorate.command.Limits;
-import io.quorate.command.Result;
-import io.quorate.command.Result.Reason;
+import io.quorate.command.Results;
 import io.quorate.proto.v1.AuthChange;
 import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.AuthRole;
 import io.quorate.proto.v1.AuthToken;
 import io.quorate.proto.v1.AuthUser;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Grant;
+import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.RoleBinding;
 import java.util.LinkedHashSet;
 import java.util.Locale;
@@ -30,15 +31,15 @@ final class AuthPolicyEditor {
   static final class Rejection extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    private final Reason reason;
+    private final ErrorCode reason;
 
-    private Rejection(Reason reason, String message) {
+    private Rejection(ErrorCode reason, String message) {
       super(message, null, false, false);
       this.reason = reason;
     }
 
-    Result toResult() {
-      return new Result.Rejected(reason, String.valueOf(getMessage()), 0);
+    OperationResult toResult() {
+      return Results.rejected(reason, String.valueOf(getMessage()));
     }
   }
 
@@ -107,7 +108,7 @@ final class AuthPolicyEditor {
     AuthUser user = find(users, "user", binding.getUser());
     if (!user.getRolesList().contains(binding.getRole())) {
       throw new Rejection(
-          Reason.NOT_FOUND,
+          ErrorCode.NOT_FOUND,
           describe("user", user.getName())
               + " does not have the "
               + describe("role", binding.getRole()));
@@ -152,7 +153,7 @@ final class AuthPolicyEditor {
     for (Grant grant : removed.getGrantsList()) {
       if (!grants.remove(grant)) {
         throw new Rejection(
-            Reason.NOT_FOUND,
+            ErrorCode.NOT_FOUND,
             describe("role", role.getName())
                 + " does not have the grant "
                 + describe(grant)
@@ -165,7 +166,8 @@ final class AuthPolicyEditor {
   private AuthRole editableRole(String name) {
     if (name.equals(AuthTable.ADMIN)) {
       throw new Rejection(
-          Reason.REFUSED, describe("role", name) + " is built in and cannot be changed or deleted");
+          ErrorCode.REFUSED,
+          describe("role", name) + " is built in and cannot be changed or deleted");
     }
     return find(roles, "role", name);
   }
@@ -174,7 +176,7 @@ final class AuthPolicyEditor {
     find(users, "user", token.getUser());
     if (token.getExpiresMs() != 0 && token.getExpiresMs() <= wallMs) {
       throw new Rejection(
-          Reason.INVALID,
+          ErrorCode.INVALID_ARGUMENT,
           "the token's expiry time is in the past: it is "
               + token.getExpiresMs()
               + " ms since 1970, and the leader's clock reads "
@@ -195,7 +197,7 @@ final class AuthPolicyEditor {
   private static void requireAdministrator(AuthPolicy policy) {
     if (AuthTable.administrators(policy).findAny().isEmpty()) {
       throw new Rejection(
-          Reason.REFUSED,
+          ErrorCode.REFUSED,
           "this change would remove the last administrator; grant the role \"admin\" to another"
               + " user first");
     }
@@ -205,14 +207,14 @@ final class AuthPolicyEditor {
   private static <T> T find(Map<String, T> items, String kind, String name) {
     T item = items.get(name);
     if (item == null) {
-      throw new Rejection(Reason.NOT_FOUND, describe(kind, name) + " does not exist");
+      throw new Rejection(ErrorCode.NOT_FOUND, describe(kind, name) + " does not exist");
     }
     return item;
   }
 
   private static <T> void add(Map<String, T> items, String kind, String name, T item, int limit) {
     if (items.putIfAbsent(name, item) != null) {
-      throw new Rejection(Reason.ALREADY_EXISTS, describe(kind, name) + " already exists");
+      throw new Rejection(ErrorCode.ALREADY_EXISTS, describe(kind, name) + " already exists");
     }
     checkLimit("the cluster", items.size(), limit, kind + "s");
   }
@@ -220,7 +222,7 @@ final class AuthPolicyEditor {
   private static void checkLimit(String subject, int count, int limit, String unit) {
     if (count > limit) {
       throw new Rejection(
-          Reason.REFUSED,
+          ErrorCode.REFUSED,
           subject
               + " would have "
               + count
@@ -242,7 +244,7 @@ final class AuthPolicyEditor {
           case KEY_PREFIX ->
               grant.getKeyPrefix().isEmpty()
                   ? "all keys"
-                  : describe("key prefix", KeyValueCodec.bytes(grant.getKeyPrefix()).toString());
+                  : describe("key prefix", Bytes.copyOf(grant.getKeyPrefix()).toString());
           case COLLECTION -> describe("collection", grant.getCollection());
           case CLUSTER, RESOURCE_NOT_SET -> "the cluster";
         };

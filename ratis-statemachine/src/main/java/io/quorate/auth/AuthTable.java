@@ -4,11 +4,13 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Requester;
-import io.quorate.command.Result;
+import io.quorate.command.Results;
 import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.AuthRole;
 import io.quorate.proto.v1.AuthUser;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Grant;
+import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Permission;
 import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
@@ -70,7 +72,7 @@ public final class AuthTable {
   }
 
   /** Applies a change completely, or rejects it without any effect. */
-  public Result change(Command.ChangeAuth command, Requester requester, Batch batch) {
+  public OperationResult change(Command.ChangeAuth command, Requester requester, Batch batch) {
     // Even a rejected change may examine the whole policy.
     batch.budget().read(policy.getSerializedSize());
     AuthPolicy next;
@@ -82,16 +84,15 @@ public final class AuthTable {
     // The cluster does not know which certificates exist, so the requester is the only
     // administrator who is known to have working credentials.
     if (isAdministrator(policy, requester.user()) && !isAdministrator(next, requester.user())) {
-      return new Result.Rejected(
-          Result.Reason.REFUSED,
+      return Results.rejected(
+          ErrorCode.REFUSED,
           "this change would remove your own admin permission; make it as another administrator,"
-              + " which verifies that one can still authenticate",
-          0);
+              + " which verifies that one can still authenticate");
     }
     if (!next.equals(policy)) {
       batch.put(ColumnFamily.LEASE, Keyspace.AUTH_POLICY_KEY, Bytes.wrap(next.toByteArray()));
       policy = next;
     }
-    return new Result.Done();
+    return Results.DONE;
   }
 }

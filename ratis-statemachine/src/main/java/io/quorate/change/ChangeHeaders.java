@@ -43,9 +43,10 @@ public final class ChangeHeaders {
     } else if (change.hasDelete()) {
       header.addTargetsBuilder().setKey(change.getDelete().getKey());
     } else if (change.hasDocument()) {
-      header.addTargets(
-          DeleteTargets.document(
-              change.getDocument().getCollection(), change.getDocument().getDocument().getId()));
+      header
+          .addTargetsBuilder()
+          .setCollection(change.getDocument().getCollection())
+          .setKey(change.getDocument().getDocument().getIdBytes());
     } else if (change.getCollection().getDropped()) {
       header.addTargetsBuilder().setCollection(change.getCollection().getCollection().getName());
     }

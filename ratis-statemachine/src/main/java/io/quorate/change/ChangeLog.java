@@ -3,7 +3,6 @@ package io.quorate.change;
 import com.google.protobuf.ByteString;
 import io.quorate.command.Bytes;
 import io.quorate.command.KeyValue;
-import io.quorate.command.KeyValueCodec;
 import io.quorate.proto.internal.v1.Change;
 import io.quorate.proto.internal.v1.Changes;
 import io.quorate.proto.internal.v1.CollectionChange;
@@ -198,14 +197,14 @@ public final class ChangeLog {
 
   public void put(KeyValue record, Batch batch) {
     add(
-        Change.newBuilder().setPut(KeyValueCodec.encode(record)),
+        Change.newBuilder().setPut(record.toProto()),
         record.key().size() + record.value().size(),
         batch);
   }
 
   public void delete(KeyValue record, boolean expired, Batch batch) {
     add(
-        Change.newBuilder().setDelete(KeyValueCodec.encode(record)).setExpired(expired),
+        Change.newBuilder().setDelete(record.toProto()).setExpired(expired),
         record.key().size(),
         batch);
   }

@@ -1,10 +1,10 @@
 package io.quorate.change;
 
-import com.google.protobuf.ByteString;
-import io.quorate.command.Bytes;
-import io.quorate.command.DocumentOperation;
-import io.quorate.command.KvOperation;
-import io.quorate.command.Result;
+import io.quorate.proto.OperationInfo;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.Transaction;
+import io.quorate.proto.v1.TransactionResult;
 import io.quorate.proto.v1.WriteTarget;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -18,47 +18,32 @@ public final class DeleteTargets {
   private DeleteTargets() {}
 
   /**
-   * Returns the keys and documents that an operation tried to delete, or an empty list if the
-   * operation was rejected.
-   *
-   * @param operation a command, or a step of a transaction
+   * Returns the keys and documents that an operation tried to delete. The list is empty if the
+   * operation was rejected, or if its changes already show all of them.
    */
-  public static List<WriteTarget> of(Object operation, Result result) {
-    return switch (operation) {
-      case KvOperation.Delete delete
-          when result instanceof Result.Deleted done && !done.deleted() ->
-          List.of(WriteTarget.newBuilder().setKey(wire(delete.key())).build());
-      case KvOperation.DeleteRange range when result instanceof Result.RangeDeleted ->
-          List.of(
-              WriteTarget.newBuilder()
-                  .setKey(wire(range.start()))
-                  .setEnd(wire(range.end()))
-                  .build());
-      case DocumentOperation.Delete delete
-          when result instanceof Result.DocumentsDeleted done
-              && done.deleted() < delete.ids().size() ->
-          delete.ids().stream().map(id -> document(delete.collection(), id)).toList();
-      case KvOperation.Transaction transaction when result instanceof Result.TransactionDone done ->
-          ofSteps(done.succeeded() ? transaction.then() : transaction.otherwise(), done.results());
-      default -> List.of();
-    };
+  public static List<WriteTarget> of(Operation operation, OperationResult result) {
+    if (result.hasTransaction()) {
+      return ofSteps(operation.getTransaction(), result.getTransaction());
+    }
+    OperationInfo info = OperationInfo.of(operation);
+    if (info.effect() != OperationInfo.Effect.DELETE || result.hasRejected()) {
+      return List.of();
+    }
+    boolean allExisted =
+        switch (info.scope()) {
+          case KEYS -> result.getDelete().getDeleted();
+          case KEY_RANGE -> false;
+          case DOCUMENTS -> result.getDeleteDocuments().getDeleted() == info.ids().size();
+          case COLLECTION, TRANSACTION, LEASE, SESSION -> true;
+        };
+    return allExisted ? List.of() : info.targets();
   }
 
-  private static List<WriteTarget> ofSteps(List<KvOperation.Step> steps, List<Result> results) {
-    return IntStream.range(0, results.size())
+  private static List<WriteTarget> ofSteps(Transaction transaction, TransactionResult result) {
+    List<Operation> steps = OperationInfo.branch(transaction, result.getSucceeded());
+    return IntStream.range(0, result.getResultsCount())
         .boxed()
-        .flatMap(i -> of(steps.get(i), results.get(i)).stream())
+        .flatMap(i -> of(steps.get(i), result.getResults(i)).stream())
         .toList();
-  }
-
-  static WriteTarget document(String collection, String id) {
-    return WriteTarget.newBuilder()
-        .setCollection(collection)
-        .setKey(ByteString.copyFromUtf8(id))
-        .build();
-  }
-
-  private static ByteString wire(Bytes key) {
-    return ByteString.copyFrom(key.array());
   }
 }

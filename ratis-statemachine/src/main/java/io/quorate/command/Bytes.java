@@ -1,5 +1,7 @@
 package io.quorate.command;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -22,6 +24,10 @@ public final class Bytes implements Comparable<Bytes> {
     return array.length == 0 ? EMPTY : new Bytes(array);
   }
 
+  public static Bytes copyOf(ByteString bytes) {
+    return wrap(bytes.toByteArray());
+  }
+
   public static Bytes utf8(String text) {
     return wrap(text.getBytes(StandardCharsets.UTF_8));
   }
@@ -29,6 +35,11 @@ public final class Bytes implements Comparable<Bytes> {
   /** Returns the backing array, which the caller must not modify. */
   public byte[] array() {
     return array;
+  }
+
+  /** Wraps the bytes without copying them, which is safe because both types are immutable. */
+  public ByteString toByteString() {
+    return UnsafeByteOperations.unsafeWrap(array);
   }
 
   public int size() {

@@ -1,19 +1,64 @@
 package io.quorate.command;
 
+import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.AuthChange;
+import io.quorate.proto.v1.Operation;
 
 /**
  * A command in the Raft log. Constructors validate their arguments, so every instance is valid.
- * Clients send {@link Operation}s; all other commands are proposed by the leader.
+ * Clients send {@link ClientOperation}s; all other commands are proposed by the leader.
  */
 public sealed interface Command {
 
   /**
-   * A command sent by a client. If the operation belongs to a session, its result is recorded for
-   * deduplication.
+   * A command sent by a client. The constructor validates and normalizes the message, and throws
+   * {@link InvalidCommandException} if it can never succeed.
    */
-  sealed interface Operation extends Command
-      permits KvOperation, LeaseOperation, SessionOperation, DocumentOperation {}
+  record ClientOperation(Operation operation) implements Command {
+    public ClientOperation {
+      operation = OperationValidator.validate(operation);
+    }
+
+    /** Creates a command from a request, without the fields that only a newer client knows. */
+    public static ClientOperation fromRequest(Operation operation) {
+      var command = new ClientOperation(operation);
+      return UnknownFields.existIn(command.operation)
+          ? new ClientOperation(UnknownFields.discard(command.operation))
+          : command;
+    }
+
+    @Override
+    public int minEntryVersion() {
+      return minEntryVersion(operation);
+    }
+
+    private static int minEntryVersion(Operation operation) {
+      return switch (operation.getKindCase()) {
+        case PUT,
+            DELETE,
+            GET,
+            DELETE_RANGE,
+            LEASE_GRANT,
+            LEASE_KEEP_ALIVE,
+            LEASE_REVOKE,
+            OPEN_SESSION,
+            CLOSE_SESSION,
+            RESOLVE,
+            CREATE_COLLECTION,
+            ALTER_COLLECTION,
+            DROP_COLLECTION,
+            PUT_DOCUMENTS,
+            DELETE_DOCUMENTS,
+            UPDATE_DOCUMENTS,
+            KIND_NOT_SET ->
+            1;
+        case TRANSACTION ->
+            OperationInfo.steps(operation).stream()
+                .mapToInt(step -> minEntryVersion(step))
+                .reduce(1, Math::max);
+      };
+    }
+  }
 
   /**
    * Returns the lowest {@link Entry#version} that may contain this command. A command that a later
@@ -30,7 +75,7 @@ public sealed interface Command {
    */
   default boolean isDataCommand() {
     return switch (this) {
-      case Operation _,
+      case ClientOperation _,
           ExpireLeases _,
           ExpireKeys _,
           ExpireSessions _,

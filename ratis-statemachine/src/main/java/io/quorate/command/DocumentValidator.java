@@ -85,7 +85,8 @@ public final class DocumentValidator {
     return bytes;
   }
 
-  static Collection normalize(Collection collection) {
+  /** Validates the definition of a collection, and drops the fields that the server assigns. */
+  public static Collection normalize(Collection collection) {
     checkCollectionName(collection.getName());
     if (collection.getDimension() < 0 || collection.getDimension() > Limits.DIMENSION) {
       throw new InvalidCommandException(

@@ -67,7 +67,6 @@ public final class EntryCodec {
               command.getSequence(),
               command.getAcknowledged(),
               decode(command),
-              null,
               requester(command),
               command.hasIdempotencyKey()
                   ? IdempotencyKey.decode(command.getIdempotencyKey())
@@ -117,12 +116,10 @@ public final class EntryCodec {
     if (key != null) {
       wire.getIdempotencyKeyBuilder()
           .setKey(key.key())
-          .setRequestHash(KeyValueCodec.wire(key.requestHash()));
+          .setRequestHash(key.requestHash().toByteString());
     }
     switch (proposed.command()) {
-      case Command.Operation operation ->
-          wire.setOperation(
-              proposed.wire() != null ? proposed.wire() : OperationCodec.encode(operation));
+      case Command.ClientOperation client -> wire.setOperation(client.operation());
       case Command.ExpireLeases expire -> wire.getExpireLeasesBuilder().setLimit(expire.limit());
       case Command.ExpireKeys(int limit) -> wire.getExpireKeysBuilder().setLimit(limit);
       case Command.ExpireSessions expire ->
@@ -147,7 +144,7 @@ public final class EntryCodec {
 
   private static Command decode(LogCommand wire) {
     return switch (wire.getKindCase()) {
-      case OPERATION -> OperationCodec.decode(wire.getOperation());
+      case OPERATION -> new Command.ClientOperation(wire.getOperation());
       case EXPIRE_LEASES -> new Command.ExpireLeases(wire.getExpireLeases().getLimit());
       case EXPIRE_KEYS -> new Command.ExpireKeys(wire.getExpireKeys().getLimit());
       case EXPIRE_SESSIONS -> new Command.ExpireSessions(wire.getExpireSessions().getLimit());

@@ -1,5 +1,8 @@
 package io.quorate.command;
 
+import io.quorate.proto.v1.RecordedRequest;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Identifies a write across retries, for clients that have no session.
  *
@@ -24,8 +27,14 @@ public record IdempotencyKey(String key, Bytes requestHash) {
     }
   }
 
+  /** Validates and returns the key of a request, or returns null if it has none. */
+  public static @Nullable IdempotencyKey of(RecordedRequest request) {
+    String key = request.getId().getIdempotencyKey();
+    return key.isEmpty() ? null : new IdempotencyKey(key, Bytes.copyOf(request.getRequestHash()));
+  }
+
   /** Validates and converts the protobuf form of a key. */
   public static IdempotencyKey decode(io.quorate.proto.v1.IdempotencyKey wire) {
-    return new IdempotencyKey(wire.getKey(), KeyValueCodec.bytes(wire.getRequestHash()));
+    return new IdempotencyKey(wire.getKey(), Bytes.copyOf(wire.getRequestHash()));
   }
 }

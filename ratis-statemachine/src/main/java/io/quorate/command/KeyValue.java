@@ -26,6 +26,20 @@ public record KeyValue(
     return ttlMs != NO_TTL;
   }
 
+  public io.quorate.proto.v1.KeyValue toProto() {
+    var wire = io.quorate.proto.v1.KeyValue.newBuilder();
+    if (hasTtl()) {
+      wire.setTtlMs(Math.max(0, ttlMs));
+    }
+    return wire.setKey(key.toByteString())
+        .setValue(value.toByteString())
+        .setVersion(version)
+        .setLeaseId(leaseId)
+        .setRevision(revision)
+        .setCreateRevision(createRevision)
+        .build();
+  }
+
   public KeyValue withoutValue() {
     return new KeyValue(key, Bytes.EMPTY, version, leaseId, revision, createRevision, ttlMs);
   }

@@ -19,6 +19,9 @@ public final class Limits {
   /** The maximum number of operations in a transaction, counting the compares and both branches. */
   public static final int TRANSACTION_OPERATIONS = 512;
 
+  /** The maximum number of rolled-back requests that one transaction restores. */
+  public static final int REPLAYED_REQUESTS = 256;
+
   /** The maximum total size of the keys and values in a transaction. */
   public static final int TRANSACTION_BYTES = 2 * 1024 * 1024;
 
@@ -100,21 +103,4 @@ public final class Limits {
   public static final int AUTH_POLICY_BYTES = 3 * 1024 * 1024;
 
   private Limits() {}
-
-  static void checkKey(Bytes key) {
-    if (key.isEmpty()) {
-      throw new InvalidCommandException("a key must have at least 1 byte");
-    }
-    if (key.size() > KEY_BYTES) {
-      throw new TooLargeException(
-          "key has " + key.size() + " bytes, but at most " + KEY_BYTES + " are allowed");
-    }
-  }
-
-  static void checkValue(Bytes value) {
-    if (value.size() > VALUE_BYTES) {
-      throw new TooLargeException(
-          "value has " + value.size() + " bytes, but at most " + VALUE_BYTES + " are allowed");
-    }
-  }
 }

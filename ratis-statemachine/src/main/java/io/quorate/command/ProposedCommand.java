@@ -1,6 +1,9 @@
 package io.quorate.command;
 
+import io.quorate.command.Command.ClientOperation;
+import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.RequestId;
 import org.jspecify.annotations.Nullable;
 
@@ -11,8 +14,6 @@ import org.jspecify.annotations.Nullable;
  * @param sequence the sequence number within the session, starting at 1; 0 if the command has no
  *     session
  * @param acknowledged the sequence number up to which the client has received all results
- * @param wire the command exactly as {@link OperationCodec#encode} would encode it, or null if it
- *     has yet to be encoded
  * @param requester the user on whose behalf the command is applied
  * @param idempotencyKey the key that deduplicates a command without a session, or null
  */
@@ -21,7 +22,6 @@ public record ProposedCommand(
     long sequence,
     long acknowledged,
     Command command,
-    @Nullable Operation wire,
     Requester requester,
     @Nullable IdempotencyKey idempotencyKey) {
   public ProposedCommand {
@@ -30,8 +30,8 @@ public record ProposedCommand(
           "a write cannot have both a session and an idempotency key");
     }
     if (idempotencyKey != null
-        && command instanceof SessionOperation.Resolve resolve
-        && resolve.sessionId() != 0) {
+        && command instanceof ClientOperation(Operation operation)
+        && operation.getResolve().getSessionId() != 0) {
       throw new InvalidCommandException(
           "a request to resolve a write of a session cannot have an idempotency key");
     }
@@ -49,13 +49,8 @@ public record ProposedCommand(
     }
   }
 
-  public ProposedCommand(
-      long sessionId, long sequence, long acknowledged, Command command, @Nullable Operation wire) {
-    this(sessionId, sequence, acknowledged, command, wire, Requester.NONE, null);
-  }
-
   public ProposedCommand(long sessionId, long sequence, long acknowledged, Command command) {
-    this(sessionId, sequence, acknowledged, command, null);
+    this(sessionId, sequence, acknowledged, command, Requester.NONE, null);
   }
 
   public static ProposedCommand of(Command command) {
@@ -64,7 +59,7 @@ public record ProposedCommand(
 
   /** Returns this command with an idempotency key. Call this method before {@link #by}. */
   public ProposedCommand with(IdempotencyKey key) {
-    return new ProposedCommand(sessionId, sequence, acknowledged, command, wire, requester, key);
+    return new ProposedCommand(sessionId, sequence, acknowledged, command, requester, key);
   }
 
   /** Returns the identity that all retries of this command share, or null if it has none. */
@@ -82,26 +77,45 @@ public record ProposedCommand(
 
   /** Returns a copy that has another command, and is deduplicated in the same way. */
   public ProposedCommand withCommand(Command other) {
-    return new ProposedCommand(
-        sessionId, sequence, acknowledged, other, null, requester, idempotencyKey);
+    return new ProposedCommand(sessionId, sequence, acknowledged, other, requester, idempotencyKey);
   }
 
   /**
-   * Returns this command on behalf of a user. The user is omitted if it cannot affect the result,
-   * which keeps the log entries of unrestricted writes small.
+   * Returns this command on behalf of a user. The user is omitted from an unrestricted operation on
+   * keys without a lease. It cannot affect the result there, and the log entry is smaller without
+   * it.
    */
   public ProposedCommand by(Requester user) {
-    boolean affectsResult =
-        user.restricted()
-            || idempotencyKey != null
-            || command instanceof SessionOperation.Open
-            || command instanceof LeaseOperation.Grant
-            || (command instanceof KvOperation.Put put && put.leaseId() != 0)
-            || command instanceof KvOperation.Transaction
-            || command instanceof Command.ChangeAuth;
-    return affectsResult
-        ? new ProposedCommand(
-            sessionId, sequence, acknowledged, command, wire, user, idempotencyKey)
+    return user.restricted() || idempotencyKey != null || !usesOnlyKeys()
+        ? new ProposedCommand(sessionId, sequence, acknowledged, command, user, idempotencyKey)
         : this;
+  }
+
+  private boolean usesOnlyKeys() {
+    if (!(command instanceof ClientOperation(Operation operation))) {
+      return false;
+    }
+    OperationInfo info = OperationInfo.of(operation);
+    return info.scope() == OperationInfo.Scope.KEYS && info.leaseId() == 0;
+  }
+
+  /** Returns the client's operation, or an empty message if the leader proposed this command. */
+  public Operation operation() {
+    return command instanceof ClientOperation(Operation operation)
+        ? operation
+        : Operation.getDefaultInstance();
+  }
+
+  /**
+   * Returns whether this is a put that succeeds regardless of the stored keys, leases and
+   * idempotency keys, and that does not return the previous value.
+   */
+  public boolean isPlainPut() {
+    Put put = operation().getPut();
+    return operation().hasPut()
+        && PreconditionCheck.isNone(put.getPrecondition())
+        && put.getLeaseId() == 0
+        && !put.getReturnPrevious()
+        && idempotencyKey == null;
   }
 }

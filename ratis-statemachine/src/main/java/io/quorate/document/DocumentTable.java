@@ -1,15 +1,27 @@
 package io.quorate.document;
 
 import io.quorate.command.Bytes;
-import io.quorate.command.DocumentOperation;
 import io.quorate.command.Filter;
 import io.quorate.command.MetadataValueOrder;
-import io.quorate.command.Precondition;
-import io.quorate.command.Result;
+import io.quorate.command.PreconditionCheck;
+import io.quorate.command.Results;
+import io.quorate.proto.v1.AlterCollection;
 import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.CollectionResult;
+import io.quorate.proto.v1.CreateCollection;
+import io.quorate.proto.v1.DeleteDocuments;
+import io.quorate.proto.v1.DeleteDocumentsResult;
 import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.DropCollection;
 import io.quorate.proto.v1.EmbedderConfig;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Fields;
+import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.Precondition;
+import io.quorate.proto.v1.PutDocuments;
+import io.quorate.proto.v1.PutDocumentsResult;
+import io.quorate.proto.v1.UpdateDocuments;
+import io.quorate.proto.v1.UpdateDocumentsResult;
 import io.quorate.store.Batch;
 import io.quorate.store.BigEndianLongs;
 import io.quorate.store.ColumnFamily;
@@ -47,42 +59,40 @@ public final class DocumentTable {
    *
    * @param number a collection number that has never been used in this log
    */
-  public Result create(DocumentOperation.CreateCollection create, long number) {
-    String name = create.collection().getName();
+  public OperationResult create(CreateCollection create, long number) {
+    String name = create.getCollection().getName();
     if (StoredCollection.find(batch, name) != null) {
-      return new Result.Rejected(
-          Result.Reason.ALREADY_EXISTS, "collection " + name + " already exists", 0);
+      return Results.rejected(ErrorCode.ALREADY_EXISTS, "collection " + name + " already exists");
     }
     Collection options =
-        create.collection().toBuilder().setCreateRevision(batch.revision()).build();
+        create.getCollection().toBuilder().setCreateRevision(batch.revision()).build();
     if (options.getTextFieldsCount() > 0) {
       options = options.toBuilder().setAnalyzer(TextFields.ANALYZER).build();
     }
     new StoredCollection(number, options).write(batch);
     effects.defined(options);
-    return new Result.CollectionDone(options);
+    return toResult(options);
   }
 
   /** Alters a collection. If the result is a rejection, the caller must roll back the batch. */
-  public Result alter(DocumentOperation.AlterCollection alter) {
-    StoredCollection collection = StoredCollection.find(batch, alter.name());
+  public OperationResult alter(AlterCollection alter) {
+    StoredCollection collection = StoredCollection.find(batch, alter.getName());
     if (collection == null) {
-      return collectionNotFound(alter.name());
+      return collectionNotFound(alter.getName());
     }
     Collection.Builder options = collection.options().toBuilder();
-    EmbedderConfig embedder = alter.embedder();
-    if (embedder != null && embedder.getUrl().isEmpty()) {
+    EmbedderConfig embedder = alter.getEmbedder();
+    if (alter.hasEmbedder() && embedder.getUrl().isEmpty()) {
       options.clearEmbedder();
-    } else if (embedder != null) {
+    } else if (alter.hasEmbedder()) {
       if (options.getDimension() == 0) {
-        return new Result.Rejected(
-            Result.Reason.INVALID,
-            "collection " + alter.name() + " has no vectors, so it cannot have an embedder",
-            0);
+        return Results.rejected(
+            ErrorCode.INVALID_ARGUMENT,
+            "collection " + alter.getName() + " has no vectors, so it cannot have an embedder");
       }
       options.setEmbedder(embedder);
     }
-    Result rejection = new IndexMaintenance(batch).alter(collection, alter, options);
+    OperationResult rejection = new IndexMaintenance(batch).alter(collection, alter, options);
     if (rejection != null) {
       return rejection;
     }
@@ -90,23 +100,23 @@ public final class DocumentTable {
     altered.write(batch);
     Collection description = altered.describe(batch);
     effects.defined(description);
-    return new Result.CollectionDone(description);
+    return toResult(description);
   }
 
   /**
    * Drops a collection. Its documents become invisible immediately, and {@link DroppedCollections}
    * deletes them later.
    */
-  public Result drop(DocumentOperation.DropCollection drop) {
-    StoredCollection collection = StoredCollection.find(batch, drop.name());
+  public OperationResult drop(DropCollection drop) {
+    StoredCollection collection = StoredCollection.find(batch, drop.getName());
     if (collection == null) {
-      return collectionNotFound(drop.name());
+      return collectionNotFound(drop.getName());
     }
-    batch.delete(ColumnFamily.DOCUMENT, Keyspace.collection(drop.name()));
+    batch.delete(ColumnFamily.DOCUMENT, Keyspace.collection(drop.getName()));
     batch.put(ColumnFamily.DOCUMENT, Keyspace.dropped(collection.number()), Bytes.EMPTY);
     Collection dropped = collection.describe(batch);
     effects.dropped(dropped);
-    return new Result.CollectionDone(dropped);
+    return toResult(dropped);
   }
 
   /**
@@ -114,28 +124,30 @@ public final class DocumentTable {
    * operation's work limit is checked only between documents, so a put of a single document is
    * never rejected for exceeding that limit.
    */
-  public Result put(DocumentOperation.Put put) {
-    StoredCollection collection = StoredCollection.find(batch, put.collection());
+  public OperationResult put(PutDocuments put) {
+    StoredCollection collection = StoredCollection.find(batch, put.getCollection());
     if (collection == null) {
-      return collectionNotFound(put.collection());
+      return collectionNotFound(put.getCollection());
     }
-    for (Document document : put.documents()) {
+    for (Document document : put.getDocumentsList()) {
       String validationError = collection.validationError(document);
       if (validationError != null) {
-        return new Result.Rejected(Result.Reason.INVALID, validationError, 0);
+        return Results.rejected(ErrorCode.INVALID_ARGUMENT, validationError);
       }
       budget.decode(MetadataValueOrder.count(document.getMetadata()));
       budget.vector(document.getVectorCount());
     }
-    Result rejection =
+    OperationResult rejection =
         checkPrecondition(
-            collection, put.documents().stream().map(Document::getId).toList(), put.precondition());
+            collection,
+            put.getDocumentsList().stream().map(Document::getId).toList(),
+            put.getPrecondition());
     if (rejection != null) {
       return rejection;
     }
     var versions = new ArrayList<Long>();
     int created = 0;
-    for (Document document : put.documents()) {
+    for (Document document : put.getDocumentsList()) {
       if (!versions.isEmpty() && budget.isExhausted()) {
         return budget.rejection();
       }
@@ -147,16 +159,18 @@ public final class DocumentTable {
       created += old == null ? 1 : 0;
     }
     adjustDocumentCount(collection, created);
-    return new Result.DocumentsPut(versions);
+    return OperationResult.newBuilder()
+        .setPutDocuments(PutDocumentsResult.newBuilder().addAllVersions(versions))
+        .build();
   }
 
   /**
    * Checks the put's precondition against each stored document. Returns a rejection if any document
    * fails it, or null otherwise. The documents are read one at a time to limit memory use.
    */
-  private @Nullable Result checkPrecondition(
+  private @Nullable OperationResult checkPrecondition(
       StoredCollection collection, List<String> ids, Precondition precondition) {
-    if (precondition.isNone()) {
+    if (PreconditionCheck.isNone(precondition)) {
       return null;
     }
     for (String id : ids) {
@@ -164,15 +178,13 @@ public final class DocumentTable {
         return budget.rejection();
       }
       DocumentRecord old = DocumentRecord.find(batch, collection.keyOf(id));
-      long version = old == null ? 0 : old.version();
-      long createRevision = old == null ? 0 : old.createRevision();
-      long revision = old == null ? 0 : old.revision();
-      if (!precondition.isSatisfiedBy(version, createRevision, revision)) {
-        return precondition.rejection(
-            "document \"%s\" of %s".formatted(id, collection.options().getName()),
-            version,
-            createRevision,
-            revision);
+      var current =
+          old == null
+              ? PreconditionCheck.ABSENT
+              : new PreconditionCheck(old.version(), old.createRevision(), old.revision());
+      if (!current.satisfies(precondition)) {
+        return current.rejection(
+            precondition, "document \"%s\" of %s".formatted(id, collection.options().getName()));
       }
     }
     return null;
@@ -260,27 +272,28 @@ public final class DocumentTable {
    * Changes the metadata of documents. If the update is rejected, the caller must roll back the
    * batch. As for a put, the work limit is checked only between documents.
    */
-  public Result update(DocumentOperation.Update update) {
-    StoredCollection collection = StoredCollection.find(batch, update.collection());
+  public OperationResult update(UpdateDocuments update) {
+    StoredCollection collection = StoredCollection.find(batch, update.getCollection());
     if (collection == null) {
-      return collectionNotFound(update.collection());
+      return collectionNotFound(update.getCollection());
     }
-    Result rejection = checkPrecondition(collection, update.ids(), update.precondition());
+    OperationResult rejection =
+        checkPrecondition(collection, update.getIdsList(), update.getPrecondition());
     if (rejection != null) {
       return rejection;
     }
     var patch = new MetadataPatch(collection, update, budget);
     var versions = new ArrayList<Long>();
-    for (String id : update.ids()) {
+    for (String id : update.getIdsList()) {
       if (!versions.isEmpty() && budget.isExhausted()) {
         return budget.rejection();
       }
       DocumentRecord old = DocumentRecord.find(batch, collection.keyOf(id));
       if (old == null) {
-        return new Result.Rejected(
-            Result.Reason.NOT_FOUND,
-            "document \"%s\" does not exist in collection %s".formatted(id, update.collection()),
-            0);
+        return Results.rejected(
+            ErrorCode.NOT_FOUND,
+            "document \"%s\" does not exist in collection %s"
+                .formatted(id, update.getCollection()));
       }
       Document.Builder document = Document.newBuilder().setId(id);
       rejection = patch.apply(old, document);
@@ -290,35 +303,36 @@ public final class DocumentTable {
       versions.add(
           write(collection, document.build(), true, old, old.vectorHash(), old.vector()).version());
     }
-    return new Result.DocumentsUpdated(versions);
+    return OperationResult.newBuilder()
+        .setUpdateDocuments(UpdateDocumentsResult.newBuilder().addAllVersions(versions))
+        .build();
   }
 
   /**
    * Deletes documents in the order of their IDs in the request. If the result is a rejection, the
    * caller must roll the batch back. The first ID is always processed, so any stored document can
    * be deleted.
-   *
-   * @param partial whether to stop at the work limit instead of rejecting the operation
    */
-  public Result delete(DocumentOperation.Delete delete, boolean partial) {
-    StoredCollection collection = StoredCollection.find(batch, delete.collection());
+  public OperationResult delete(DeleteDocuments delete) {
+    StoredCollection collection = StoredCollection.find(batch, delete.getCollection());
     if (collection == null) {
-      return collectionNotFound(delete.collection());
+      return collectionNotFound(delete.getCollection());
     }
-    Result rejection = checkPrecondition(collection, delete.ids(), delete.precondition());
+    OperationResult rejection =
+        checkPrecondition(collection, delete.getIdsList(), delete.getPrecondition());
     if (rejection != null) {
       return rejection;
     }
-    Filter filter = Filter.of(delete.filter());
+    Filter filter = Filter.of(delete.getFilter());
     Set<String> filtered = filter.fields().collect(Collectors.toUnmodifiableSet());
-    int filterValues = MetadataValueOrder.count(delete.filter());
+    int filterValues = MetadataValueOrder.count(delete.getFilter());
     long substringSearches = filter.substringSearches();
     budget.decode(filterValues);
     int deleted = 0;
-    int remaining = delete.ids().size();
-    for (String id : delete.ids()) {
-      if (remaining < delete.ids().size() && budget.isExhausted()) {
-        if (!partial) {
+    int remaining = delete.getIdsCount();
+    for (String id : delete.getIdsList()) {
+      if (remaining < delete.getIdsCount() && budget.isExhausted()) {
+        if (!delete.getPartial()) {
           return budget.rejection();
         }
         break;
@@ -326,7 +340,7 @@ public final class DocumentTable {
       remaining--;
       DocumentRecord old = DocumentRecord.find(batch, collection.keyOf(id));
       if (old != null) {
-        budget.compare(filterValues, delete.filter().getSerializedSize());
+        budget.compare(filterValues, delete.getFilter().getSerializedSize());
         Fields fields = old.fields(filtered, batch);
         budget.compare(0, substringSearches * fields.getSerializedSize());
         if (filter.matches(fields)) {
@@ -336,7 +350,8 @@ public final class DocumentTable {
       }
     }
     adjustDocumentCount(collection, -deleted);
-    return new Result.DocumentsDeleted(deleted, remaining);
+    var result = DeleteDocumentsResult.newBuilder().setDeleted(deleted).setRemaining(remaining);
+    return OperationResult.newBuilder().setDeleteDocuments(result).build();
   }
 
   private void remove(StoredCollection collection, String id, DocumentRecord old) {
@@ -369,8 +384,13 @@ public final class DocumentTable {
     return record == null ? null : record.describe(id).build();
   }
 
-  private static Result collectionNotFound(String collection) {
-    return new Result.Rejected(
-        Result.Reason.NOT_FOUND, "collection " + collection + " does not exist", 0);
+  private static OperationResult toResult(Collection collection) {
+    return OperationResult.newBuilder()
+        .setCollection(CollectionResult.newBuilder().setCollection(collection))
+        .build();
+  }
+
+  private static OperationResult collectionNotFound(String collection) {
+    return Results.rejected(ErrorCode.NOT_FOUND, "collection " + collection + " does not exist");
   }
 }

@@ -2,7 +2,8 @@ package io.quorate.document;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
-import io.quorate.command.Result;
+import io.quorate.command.Results;
+import io.quorate.proto.v1.OperationResult;
 import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
@@ -24,7 +25,7 @@ public final class DroppedCollections {
    * Deletes records of a dropped collection, up to the command's limit. The last deleted key is
    * stored as a cursor, because scanning from the start would get slower with every deleted record.
    */
-  public Result deleteDropped(Command.DeleteDropped command) {
+  public OperationResult deleteDropped(Command.DeleteDropped command) {
     batch.scanPrefix(
         ColumnFamily.DOCUMENT,
         Keyspace.DROPPED,
@@ -32,7 +33,7 @@ public final class DroppedCollections {
           deleteDropped(key, value.bytes(), command.limit());
           return false;
         });
-    return new Result.Done();
+    return Results.DONE;
   }
 
   /**

@@ -2,11 +2,13 @@ package io.quorate.document;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
-import io.quorate.command.DocumentOperation;
 import io.quorate.command.Limits;
 import io.quorate.command.MetadataPaths;
-import io.quorate.command.Result;
+import io.quorate.command.Results;
+import io.quorate.proto.v1.AlterCollection;
 import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.OperationResult;
 import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
@@ -51,56 +53,51 @@ public final class IndexMaintenance {
    * Applies the index changes of an operation to a collection's options, and returns a rejection or
    * null. After a rejection, the caller must roll back the batch.
    */
-  @Nullable Result alter(
-      StoredCollection collection,
-      DocumentOperation.AlterCollection alter,
-      Collection.Builder options) {
+  @Nullable OperationResult alter(
+      StoredCollection collection, AlterCollection alter, Collection.Builder options) {
     // An empty collection has no records to build or delete.
     boolean needsTasks = collection.documents(batch) > 0;
-    for (String field : alter.dropIndexes()) {
+    for (String field : alter.getDropIndexesList()) {
       int position = options.getIndexesList().indexOf(field);
       if (position < 0) {
-        return new Result.Rejected(
-            Result.Reason.NOT_FOUND,
-            "collection %s has no index on \"%s\"".formatted(alter.name(), field),
-            0);
+        return Results.rejected(
+            ErrorCode.NOT_FOUND,
+            "collection %s has no index on \"%s\"".formatted(alter.getName(), field));
       }
       finishBuilding(options, field).setIndexes(position, "");
       Bytes start = Keyspace.fieldIndex(collection.number(), position);
-      var task = new IndexTask(collection.number(), position, alter.name(), start);
+      var task = new IndexTask(collection.number(), position, alter.getName(), start);
       if (needsTasks) {
         task.write(batch);
       } else {
         task.delete(batch);
       }
     }
-    for (String field : alter.addIndexes()) {
+    for (String field : alter.getAddIndexesList()) {
       if (options.getIndexesList().contains(field)) {
         continue;
       }
       int position = freePosition(collection.number(), options);
       if (position == POSITIONS) {
-        return new Result.Rejected(
-            Result.Reason.REFUSED,
+        return Results.rejected(
+            ErrorCode.REFUSED,
             "too many dropped indexes of collection %s are still being deleted; retry later"
-                .formatted(alter.name()),
-            0);
+                .formatted(alter.getName()));
       }
       options.setIndexes(position, field);
       if (needsTasks) {
         options.addBuildingIndexes(field);
         Bytes start = Keyspace.documents(collection.number());
-        new IndexTask(collection.number(), position, alter.name(), start).write(batch);
+        new IndexTask(collection.number(), position, alter.getName(), start).write(batch);
       }
     }
     long indexes = options.getIndexesList().stream().filter(field -> !field.isEmpty()).count();
     return indexes <= Limits.FIELD_INDEXES
         ? null
-        : new Result.Rejected(
-            Result.Reason.INVALID,
+        : Results.rejected(
+            ErrorCode.INVALID_ARGUMENT,
             "collection %s would have %s indexes, but at most %s are allowed"
-                .formatted(alter.name(), indexes, Limits.FIELD_INDEXES),
-            0);
+                .formatted(alter.getName(), indexes, Limits.FIELD_INDEXES));
   }
 
   /** Returns the first position without an index or its records, and appends one if necessary. */
@@ -121,10 +118,10 @@ public final class IndexMaintenance {
   }
 
   /** Processes the next chunk of the first task. */
-  public Result advance(Command.MaintainIndexes command) {
+  public OperationResult advance(Command.MaintainIndexes command) {
     IndexTask task = IndexTask.first(batch);
     if (task == null) {
-      return new Result.Done();
+      return Results.DONE;
     }
     StoredCollection collection = StoredCollection.find(batch, task.name());
     Bytes next = null;
@@ -140,7 +137,7 @@ public final class IndexMaintenance {
     } else {
       task.continuingAt(next).write(batch);
     }
-    return new Result.Done();
+    return Results.DONE;
   }
 
   /** Indexes the next documents. Returns the key at which to continue, or null at the end. */

@@ -1,14 +1,16 @@
 package io.quorate.document;
 
 import com.google.protobuf.CodedOutputStream;
-import io.quorate.command.DocumentOperation;
 import io.quorate.command.Limits;
 import io.quorate.command.MetadataPaths;
 import io.quorate.command.MetadataValueOrder;
-import io.quorate.command.Result;
+import io.quorate.command.Results;
 import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
+import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.UpdateDocuments;
 import io.quorate.store.WorkBudget;
 import org.jspecify.annotations.Nullable;
 
@@ -17,32 +19,29 @@ import org.jspecify.annotations.Nullable;
  * result would have to meet. A document that already exceeds a limit on its number of values can be
  * updated as long as that number does not grow.
  */
-record MetadataPatch(
-    StoredCollection collection, DocumentOperation.Update update, WorkBudget budget) {
+record MetadataPatch(StoredCollection collection, UpdateDocuments update, WorkBudget budget) {
   /** Sets the document's metadata to the updated stored metadata. Returns a rejection or null. */
-  @Nullable Result apply(DocumentRecord stored, Document.Builder document) {
+  @Nullable OperationResult apply(DocumentRecord stored, Document.Builder document) {
     String id = document.getId();
     Fields before = stored.fields();
     int valuesBefore = MetadataValueOrder.count(before);
-    budget.compare(valuesBefore + update.set().getFieldsCount() + update.unset().size(), 0);
+    budget.compare(valuesBefore + update.getSet().getFieldsCount() + update.getUnsetCount(), 0);
     var editor = new MetadataEditor(before);
-    update.unset().forEach(editor::unset);
-    for (Field field : update.set().getFieldsList()) {
+    update.getUnsetList().forEach(editor::unset);
+    for (Field field : update.getSet().getFieldsList()) {
       if (!editor.set(field.getName(), field.getValue())) {
-        return new Result.Rejected(
-            Result.Reason.INVALID,
+        return Results.rejected(
+            ErrorCode.INVALID_ARGUMENT,
             "cannot set \"%s\" in document \"%s\", because one of its parents is not an object"
-                .formatted(field.getName(), id),
-            0);
+                .formatted(field.getName(), id));
       }
     }
     Fields after = editor.build();
     if (stored.hasVector() && changesEmbeddedText(before, after)) {
-      return new Result.Rejected(
-          Result.Reason.INVALID,
+      return Results.rejected(
+          ErrorCode.INVALID_ARGUMENT,
           "cannot update field \"%s\" of document \"%s\", because its vector would no longer match the text; upsert the document instead"
-              .formatted(collection.options().getEmbedder().getField(), id),
-          0);
+              .formatted(collection.options().getEmbedder().getField(), id));
     }
     int values = MetadataValueOrder.count(after);
     budget.compare(Math.max(0, values - valuesBefore), 0);
@@ -55,8 +54,8 @@ record MetadataPatch(
     }
     int indexed = collection.indexedValues(after);
     if (indexed > Limits.INDEXED_VALUES && indexed > collection.indexedValues(before)) {
-      return new Result.Rejected(
-          Result.Reason.INVALID, StoredCollection.tooManyIndexedValues(id, indexed), 0);
+      return Results.rejected(
+          ErrorCode.INVALID_ARGUMENT, StoredCollection.tooManyIndexedValues(id, indexed));
     }
     return null;
   }
@@ -77,11 +76,10 @@ record MetadataPatch(
         : 0;
   }
 
-  private static Result tooLarge(String id, String size, int limit) {
-    return new Result.Rejected(
-        Result.Reason.TOO_LARGE,
+  private static OperationResult tooLarge(String id, String size, int limit) {
+    return Results.rejected(
+        ErrorCode.TOO_LARGE,
         "document \"%s\" would have %s after the update, but at most %s are allowed"
-            .formatted(id, size, limit),
-        0);
+            .formatted(id, size, limit));
   }
 }

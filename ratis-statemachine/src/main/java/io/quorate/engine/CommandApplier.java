@@ -10,20 +10,15 @@ import io.quorate.cluster.TermHistory;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
-import io.quorate.command.DocumentOperation;
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.Entry;
 import io.quorate.command.IdempotencyKey;
 import io.quorate.command.KeyValue;
-import io.quorate.command.KvOperation;
-import io.quorate.command.LeaseOperation;
 import io.quorate.command.Limits;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.Replay;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.Requester;
-import io.quorate.command.Result;
-import io.quorate.command.ResultCodec;
-import io.quorate.command.SessionOperation;
+import io.quorate.command.Results;
 import io.quorate.digest.Digest;
 import io.quorate.document.DocumentChangeListener;
 import io.quorate.document.DocumentTable;
@@ -39,8 +34,15 @@ import io.quorate.lease.LeaseTable;
 import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.OpenSession;
+import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.RecordedRequest;
+import io.quorate.proto.v1.Replay;
 import io.quorate.proto.v1.RequestId;
+import io.quorate.proto.v1.Transaction;
+import io.quorate.proto.v1.TransactionResult;
 import io.quorate.session.IdempotencyTable;
 import io.quorate.session.SessionCapacity;
 import io.quorate.session.SessionLimits;
@@ -168,8 +170,8 @@ final class CommandApplier {
       changes.beginEntry(batch, changeLimits());
       revisions.beginEntry(entry, batch);
       for (ProposedCommand proposed : entry.commands()) {
-        if (proposed.command() instanceof KvOperation.Put put) {
-          headers.prefetch(put.key());
+        if (proposed.operation().hasPut()) {
+          headers.prefetch(Bytes.copyOf(proposed.operation().getPut().getKey()));
         }
       }
       var results = new ArrayList<AppliedCommand>(entry.commands().size());
@@ -180,9 +182,9 @@ final class CommandApplier {
         denied = "";
         AppliedCommand applied =
             deferred
-                ? new AppliedCommand(Result.Rejected.DEFERRED, batch.index(), false)
+                ? new AppliedCommand(Results.DEFERRED, batch.index(), false)
                 : apply(proposed, ordinal);
-        batch.budget().result(TransactionApplier.valueBytes(applied.result()));
+        batch.budget().result(Results.valueBytes(applied.result()));
         results.add(denied.isEmpty() ? applied : applied.withDenied(denied));
       }
       changes.endEntry(batch, changeLimits());
@@ -206,13 +208,10 @@ final class CommandApplier {
      */
     private static boolean isDeferrable(Entry entry, ProposedCommand proposed) {
       Command command = proposed.command();
-      return switch (command) {
-        case KvOperation.Put put ->
-            !(entry.tentative() && put.isPlain() && proposed.idempotencyKey() == null);
-        case Command.DigestMark _ -> false;
-        case Command.ChangeAuth _ -> true;
-        default -> command.isDataCommand();
-      };
+      return command.isDataCommand()
+          ? !(command instanceof Command.DigestMark)
+              && !(entry.tentative() && proposed.isPlainPut())
+          : command instanceof Command.ChangeAuth;
     }
 
     private AppliedCommand apply(ProposedCommand proposed, int ordinal) {
@@ -227,45 +226,38 @@ final class CommandApplier {
       if (earlyResult.isPresent()) {
         return earlyResult.get();
       }
-      Result result = executeWithinBudget(proposed, ordinal);
-      if (result.equals(Result.Rejected.DEFERRED)) {
+      OperationResult result = executeWithinBudget(proposed, ordinal);
+      if (result.equals(Results.DEFERRED)) {
         sessions.defer(proposed, batch);
-        return new AppliedCommand(result, batch.index(), false);
+      } else {
+        sessions.record(proposed, result, batch);
+        changes.endOperation(batch, ordinal, revisions.last(), proposed.requestId(), result);
       }
-      var applied = withRevision(result);
-      OperationResult recorded = ResultCodec.encode(applied);
-      sessions.record(proposed, recorded, batch);
-      changes.deleteTargets(DeleteTargets.of(proposed.command(), result));
-      changes.endOperation(batch, ordinal, revisions.last(), proposed.requestId(), recorded);
-      return applied;
+      return new AppliedCommand(result, batch.index(), false);
     }
 
     /** Gives the operation that was just executed a revision, if it changed data. */
-    private AppliedCommand withRevision(Result result) {
-      long revision = changes.hasDataChanges() ? revisions.take(batch) : 0;
-      long observed = revision == 0 ? revisions.last() : 0;
-      return new AppliedCommand(result, batch.index(), false, "", revision, observed);
+    private OperationResult withRevision(OperationResult result) {
+      return changes.hasDataChanges()
+          ? result.toBuilder().setRevision(revisions.take(batch)).build()
+          : result.toBuilder().setObservedRevision(revisions.last()).build();
     }
 
     /**
-     * Deletes the expired keys that a command uses, as a separate operation with its own revision
-     * and work limit. The command then finds these keys absent.
+     * Deletes the expired keys that an operation uses, as a separate operation with its own
+     * revision and work limit. The operation then finds these keys absent.
      *
      * @return false if the work limit was reached before all keys were checked
      */
-    private boolean expireKeysOf(Command command, int ordinal) {
-      if (!kv.mayHaveExpiredKeys() || !(command instanceof KvOperation operation)) {
+    private boolean expireKeysOf(Operation operation, int ordinal) {
+      if (!kv.mayHaveExpiredKeys()) {
         return true;
       }
       batch.budget().beginOperation();
-      boolean finished = true;
-      switch (operation) {
-        case KvOperation.Put put -> kv.expireIfDue(put.key());
-        case KvOperation.Delete delete -> kv.expireIfDue(delete.key());
-        case KvOperation.DeleteRange _ -> {}
-        case KvOperation.Transaction transaction ->
-            finished = TransactionApplier.expireKeys(transaction, batch, kv, documents);
-      }
+      boolean finished =
+          operation.hasTransaction()
+              ? applierOf(operation.getTransaction()).expireKeys()
+              : kv.expireKeysOf(List.of(operation));
       if (changes.hasDataChanges()) {
         var _ = revisions.take(batch);
       }
@@ -274,12 +266,11 @@ final class CommandApplier {
     }
 
     private AppliedCommand applyWithoutSession(ProposedCommand proposed, int ordinal) {
-      Result result = executeWithinBudget(proposed, ordinal);
-      changes.deleteTargets(DeleteTargets.of(proposed.command(), result));
-      RequestId answered = result.equals(Result.Rejected.DEFERRED) ? null : proposed.requestId();
-      AppliedCommand applied = withRevision(result);
-      changes.endOperation(batch, ordinal, revisions.last(), answered, null);
-      return applied;
+      OperationResult result = executeWithinBudget(proposed, ordinal);
+      if (!result.equals(Results.DEFERRED)) {
+        changes.endOperation(batch, ordinal, revisions.last(), proposed.requestId(), null);
+      }
+      return new AppliedCommand(result, batch.index(), false);
     }
 
     private AppliedCommand applyOnce(ProposedCommand proposed, IdempotencyKey key, int ordinal) {
@@ -288,12 +279,12 @@ final class CommandApplier {
       if (earlyResult.isPresent()) {
         return earlyResult.get();
       }
-      if (proposed.command() instanceof SessionOperation.Resolve) {
-        return new AppliedCommand(new Result.Resolved(false, null, 0, 0), batch.index(), false);
+      if (proposed.operation().hasResolve()) {
+        return new AppliedCommand(Results.NOT_APPLIED, batch.index(), false);
       }
       AppliedCommand applied = applyWithoutSession(proposed, ordinal);
-      if (!applied.result().equals(Result.Rejected.DEFERRED)) {
-        idempotency.record(user, key, ResultCodec.encode(applied));
+      if (!applied.result().equals(Results.DEFERRED)) {
+        idempotency.record(user, key, applied.result());
       }
       return applied;
     }
@@ -304,26 +295,30 @@ final class CommandApplier {
      * entry instead, because earlier operations may have increased its cost, for example by
      * deleting keys that its scan must skip.
      */
-    private Result executeWithinBudget(ProposedCommand proposed, int ordinal) {
-      Result result;
-      if (expireKeysOf(proposed.command(), ordinal)) {
+    private OperationResult executeWithinBudget(ProposedCommand proposed, int ordinal) {
+      OperationResult result;
+      if (expireKeysOf(proposed.operation(), ordinal)) {
         batch.budget().beginOperation();
         result = execute(proposed, ordinal);
       } else {
         result = batch.budget().rejection();
       }
-      return ordinal > 0
-              && result instanceof Result.Rejected rejected
-              && rejected.reason() == Result.Reason.TOO_LARGE
-          ? Result.Rejected.DEFERRED
-          : result;
+      if (ordinal > 0 && result.getRejected().getCode() == ErrorCode.TOO_LARGE) {
+        return Results.DEFERRED;
+      }
+      changes.deleteTargets(DeleteTargets.of(proposed.operation(), result));
+      return withRevision(result);
     }
 
     /** Undoes the writes of an operation that is rejected partway through. */
-    private Result atomically(Supplier<Result> operation) {
+    private OperationResult atomically(Supplier<OperationResult> operation) {
+      if (batch.hasSavepoint()) {
+        // The operation is a step of a transaction, which a rejection undoes as a whole.
+        return operation.get();
+      }
       batch.setSavepoint();
-      Result result = operation.get();
-      if (result instanceof Result.Rejected) {
+      OperationResult result = operation.get();
+      if (result.hasRejected()) {
         batch.rollBack();
       } else {
         batch.releaseSavepoint();
@@ -331,33 +326,10 @@ final class CommandApplier {
       return result;
     }
 
-    // The switch has no default branch, so that adding a command type without handling it here is
-    // a compile error.
-    private Result execute(ProposedCommand proposed, int ordinal) {
+    private OperationResult execute(ProposedCommand proposed, int ordinal) {
       requester = proposed.requester();
       return switch (proposed.command()) {
-        case KvOperation.Put put -> kv.put(put);
-        case KvOperation.Delete delete -> kv.delete(delete);
-        case KvOperation.DeleteRange range -> kv.deleteRange(range);
-        case KvOperation.Transaction transaction -> transaction(transaction);
-        case LeaseOperation.Grant grant ->
-            leases.grant(grant, derivedId(ordinal), requester.user());
-        case LeaseOperation.KeepAlive keepAlive -> leases.keepAlive(keepAlive, requester);
-        case LeaseOperation.Revoke revoke -> leases.revoke(revoke, requester);
-        case SessionOperation.Open open ->
-            sessions.open(open, sessionId(open, ordinal), requester.user(), batch, sessionLimits());
-        case SessionOperation.Close close -> sessions.close(close, requester, batch);
-        case SessionOperation.Resolve resolve ->
-            sessions.resolve(resolve, proposed, batch, sessionLimits());
-        case DocumentOperation.CreateCollection create ->
-            documents.create(create, derivedId(ordinal));
-        case DocumentOperation.DropCollection drop -> documents.drop(drop);
-        case DocumentOperation.Put put -> atomically(() -> documents.put(put));
-        case DocumentOperation.Delete delete ->
-            atomically(
-                () -> documents.delete(delete, delete.partial() && delete.precondition().isNone()));
-        case DocumentOperation.Update update -> atomically(() -> documents.update(update));
-        case DocumentOperation.AlterCollection alter -> atomically(() -> documents.alter(alter));
+        case ClientOperation(Operation operation) -> execute(operation, proposed, ordinal);
         case Command.DeleteDropped command -> new DroppedCollections(batch).deleteDropped(command);
         case Command.MaintainIndexes command -> new IndexMaintenance(batch).advance(command);
         case Command.ExpireLeases expire -> leases.expire(expire);
@@ -374,58 +346,96 @@ final class CommandApplier {
         case Command.SetReplicas(ReplicaSet next) ->
             done(() -> replicas = ClusterTable.setReplicas(next, batch));
         case Command.ChangeAuth change -> auth.change(change, requester, batch);
-        case Command.Noop() -> new Result.Done();
+        case Command.Noop() -> Results.DONE;
       };
     }
 
-    private Result transaction(KvOperation.Transaction transaction) {
-      Result foreignLease = leases.checkCompares(transaction.compares(), requester);
+    /** Executes a client's operation, or one step of its transaction. */
+    private OperationResult execute(Operation operation, ProposedCommand proposed, int ordinal) {
+      return switch (operation.getKindCase()) {
+        case PUT -> kv.put(operation.getPut());
+        case DELETE -> kv.delete(operation.getDelete());
+        case GET -> kv.get(operation.getGet());
+        case DELETE_RANGE -> kv.deleteRange(operation.getDeleteRange());
+        case TRANSACTION -> transaction(operation.getTransaction(), proposed, ordinal);
+        case LEASE_GRANT ->
+            leases.grant(operation.getLeaseGrant(), derivedId(ordinal), requester.user());
+        case LEASE_KEEP_ALIVE -> leases.keepAlive(operation.getLeaseKeepAlive(), requester);
+        case LEASE_REVOKE -> leases.revoke(operation.getLeaseRevoke(), requester);
+        case OPEN_SESSION -> {
+          OpenSession open = operation.getOpenSession();
+          long id = open.getSessionId() != 0 ? open.getSessionId() : derivedId(ordinal);
+          yield sessions.open(open, id, requester.user(), batch, sessionLimits());
+        }
+        case CLOSE_SESSION -> sessions.close(operation.getCloseSession(), requester, batch);
+        case RESOLVE -> sessions.resolve(operation.getResolve(), proposed, batch, sessionLimits());
+        case CREATE_COLLECTION ->
+            documents.create(operation.getCreateCollection(), derivedId(ordinal));
+        case ALTER_COLLECTION -> atomically(() -> documents.alter(operation.getAlterCollection()));
+        case DROP_COLLECTION -> documents.drop(operation.getDropCollection());
+        case PUT_DOCUMENTS -> atomically(() -> documents.put(operation.getPutDocuments()));
+        case DELETE_DOCUMENTS -> atomically(() -> documents.delete(operation.getDeleteDocuments()));
+        case UPDATE_DOCUMENTS -> atomically(() -> documents.update(operation.getUpdateDocuments()));
+        case KIND_NOT_SET -> throw new AssertionError("operation was not validated");
+      };
+    }
+
+    private OperationResult transaction(
+        Transaction transaction, ProposedCommand proposed, int ordinal) {
+      OperationResult foreignLease = leases.checkCompares(transaction.getComparesList(), requester);
       if (foreignLease != null) {
         return foreignLease;
       }
-      Replay replay = transaction.replay();
-      if (replay != null && !isStillUnanswered(replay)) {
-        return new Result.TransactionDone(false, List.of());
+      if (transaction.hasReplay() && !isStillUnanswered(transaction.getReplay())) {
+        return OperationResult.newBuilder()
+            .setTransaction(TransactionResult.getDefaultInstance())
+            .build();
       }
-      Result result = atomically(() -> TransactionApplier.apply(transaction, batch, kv, documents));
-      if (replay != null && result instanceof Result.TransactionDone done && done.succeeded()) {
-        replay.requests().forEach(this::recordReplayed);
+      OperationResult result =
+          atomically(() -> applierOf(transaction).apply(step -> execute(step, proposed, ordinal)));
+      if (result.getTransaction().getSucceeded()) {
+        transaction.getReplay().getRequestsList().forEach(this::recordReplayed);
       }
       return result;
     }
 
+    private TransactionApplier applierOf(Transaction transaction) {
+      return new TransactionApplier(transaction, batch.budget(), kv, documents);
+    }
+
     /** Another epoch may reuse the counters of the change log, so the client must read it again. */
     private boolean isStillUnanswered(Replay replay) {
-      return replay.epoch() == TermHistory.epochOf(batch.term())
+      return replay.getEpoch() == TermHistory.epochOf(batch.term())
           && changes.hasNoneOf(
-              replay.requests().stream().map(Replay.Request::id).collect(Collectors.toSet()),
-              replay.nextChange(),
+              replay.getRequestsList().stream()
+                  .map(RecordedRequest::getId)
+                  .collect(Collectors.toSet()),
+              replay.getNextChange(),
               state);
     }
 
     /** Makes later retries of a request return its original result, with a current revision. */
-    private void recordReplayed(Replay.Request request) {
+    private void recordReplayed(RecordedRequest request) {
       long revision = changes.hasDataChanges() ? batch.revision() : revisions.last();
       OperationResult result =
-          request.result() == null
-              ? null
-              : ResultCodec.encode(
-                  new AppliedCommand(request.result(), batch.index(), false, revision));
-      RequestId id = request.id();
-      if (request.key() == null) {
+          request.hasResult()
+              ? request.getResult().toBuilder()
+                  .setRevision(revision)
+                  .clearObservedRevision()
+                  .build()
+              : null;
+      RequestId id = request.getId();
+      IdempotencyKey key = IdempotencyKey.of(request);
+      if (key == null) {
         sessions.recordReplayed(id.getSessionId(), id.getSequence(), result, batch);
       } else if (result != null) {
-        idempotency.recordIfAbsent(id.getUser(), request.key(), result);
+        idempotency.recordIfAbsent(id.getUser(), key, result);
       }
     }
 
-    private static Result done(Runnable effect) {
+    private static OperationResult done(Runnable effect) {
       effect.run();
-      return new Result.Done();
-    }
-
-    private long sessionId(SessionOperation.Open open, int ordinal) {
-      return open.sessionId() != 0 ? open.sessionId() : derivedId(ordinal);
+      return Results.DONE;
     }
 
     /**
@@ -445,7 +455,7 @@ final class CommandApplier {
     }
 
     @Override
-    public Result.@Nullable Rejected checkAttach(long leaseId) {
+    public @Nullable OperationResult checkAttach(long leaseId) {
       return leases.checkAttach(leaseId, requester);
     }
 

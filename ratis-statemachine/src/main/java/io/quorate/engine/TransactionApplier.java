@@ -1,213 +1,162 @@
 package io.quorate.engine;
 
 import io.quorate.command.Bytes;
-import io.quorate.command.Compare;
-import io.quorate.command.DocumentOperation;
 import io.quorate.command.KeyValue;
-import io.quorate.command.KvOperation;
 import io.quorate.command.Limits;
-import io.quorate.command.Result;
+import io.quorate.command.Results;
 import io.quorate.document.DocumentTable;
 import io.quorate.kv.KvTable;
+import io.quorate.proto.OperationInfo;
+import io.quorate.proto.v1.Compare;
+import io.quorate.proto.v1.DeleteRange;
 import io.quorate.proto.v1.Document;
-import io.quorate.store.Batch;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.Transaction;
+import io.quorate.proto.v1.TransactionResult;
 import io.quorate.store.WorkBudget;
-import java.util.ArrayList;
-import java.util.HashSet;
-import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies one transaction atomically: evaluates its comparisons, then executes one of its two
- * branches. If a step is rejected, the earlier steps are rolled back and the rejection becomes the
- * transaction's result.
+ * Applies one transaction: evaluates its comparisons, then executes one of its two branches. If a
+ * step is rejected, the rejection becomes the transaction's result.
  */
 final class TransactionApplier {
-  private final Batch batch;
+  private static final KeyValue ABSENT =
+      new KeyValue(Bytes.EMPTY, Bytes.EMPTY, 0, 0, 0, 0, KeyValue.NO_TTL);
+
+  private final Transaction transaction;
+  private final WorkBudget budget;
   private final KvTable kv;
   private final DocumentTable documents;
   private int remainingDeletes = Limits.KEYS_PER_CHUNK;
-  private long remainingResultBytes = Limits.TRANSACTION_BYTES;
 
-  private TransactionApplier(Batch batch, KvTable kv, DocumentTable documents) {
-    this.batch = batch;
+  TransactionApplier(
+      Transaction transaction, WorkBudget budget, KvTable kv, DocumentTable documents) {
+    this.transaction = transaction;
+    this.budget = budget;
     this.kv = kv;
     this.documents = documents;
   }
 
   /**
-   * Applies a transaction. The range deletes in a transaction remove at most {@link
-   * Limits#KEYS_PER_CHUNK} keys in total, and each reports whether keys remain in its range. If the
-   * transaction is rejected, the caller must roll back the batch.
+   * Evaluates the comparisons, and deletes those of their keys that have expired. Returns whether
+   * all of them hold, or null if the work limit was reached first.
    */
-  static Result apply(
-      KvOperation.Transaction transaction, Batch batch, KvTable kv, DocumentTable documents) {
-    return new TransactionApplier(batch, kv, documents).apply(transaction);
-  }
-
-  /**
-   * Deletes the expired keys that a transaction will compare, read or write. It must be called
-   * before {@link #apply} whenever a key may have expired. It reads only records that the
-   * transaction itself will read, because others could exhaust the work limit of a valid
-   * transaction.
-   *
-   * @return false if the work limit was reached before all keys were checked
-   */
-  static boolean expireKeys(
-      KvOperation.Transaction transaction, Batch batch, KvTable kv, DocumentTable documents) {
-    return new TransactionApplier(batch, kv, documents).expireKeys(transaction);
-  }
-
-  private boolean expireKeys(KvOperation.Transaction transaction) {
-    List<KvOperation.Step> branch = transaction.then();
-    for (Compare compare : transaction.compares()) {
-      if (batch.budget().isExhausted()) {
-        return false;
+  private @Nullable Boolean evaluate() {
+    for (Compare compare : transaction.getComparesList()) {
+      if (budget.isExhausted()) {
+        return null;
       }
-      // Evaluating a comparison deletes its key if that has expired.
       if (!isSatisfied(compare)) {
-        branch = transaction.otherwise();
-        break;
-      }
-    }
-    var checked = new HashSet<Bytes>();
-    for (KvOperation.Step step : branch) {
-      Bytes key =
-          switch (step) {
-            case KvOperation.Put put -> put.key();
-            case KvOperation.Delete delete -> delete.key();
-            case KvOperation.Get get -> get.key();
-            default -> null;
-          };
-      if (key != null && checked.add(key)) {
-        if (batch.budget().isExhausted()) {
-          return false;
-        }
-        kv.expireIfDue(key);
+        return false;
       }
     }
     return true;
   }
 
-  private Result apply(KvOperation.Transaction transaction) {
-    WorkBudget budget = batch.budget();
-    boolean succeeded = true;
-    for (Compare compare : transaction.compares()) {
-      if (budget.isExhausted()) {
-        return budget.rejection();
-      }
-      if (!isSatisfied(compare)) {
-        succeeded = false;
-        break;
-      }
-    }
-    var results = new ArrayList<Result>();
-    for (KvOperation.Step step : succeeded ? transaction.then() : transaction.otherwise()) {
-      Result result = budget.isExhausted() ? budget.rejection() : apply(step);
-      if (result instanceof Result.Rejected) {
-        return result;
-      }
-      results.add(result);
-    }
-    return new Result.TransactionDone(succeeded, results);
-  }
-
-  private Result apply(KvOperation.Step step) {
-    Result result =
-        switch (step) {
-          case KvOperation.Put put -> kv.put(put);
-          case KvOperation.Delete delete -> kv.delete(delete);
-          case KvOperation.DeleteRange range -> {
-            Result.RangeDeleted done = kv.deleteRange(range, remainingDeletes);
-            boolean overBudget =
-                done.more() && done.deleted() < Math.min(range.limit(), remainingDeletes);
-            remainingDeletes -= done.deleted();
-            yield overBudget ? batch.budget().rejection() : done;
-          }
-          case KvOperation.Get get -> new Result.Found(kv.get(get.key()));
-          case DocumentOperation.Put put -> documents.put(put);
-          case DocumentOperation.Delete delete -> documents.delete(delete, false);
-          case DocumentOperation.Update update -> documents.update(update);
-        };
-    remainingResultBytes -= valueBytes(result);
-    return remainingResultBytes >= 0
-        ? result
-        : new Result.Rejected(
-            Result.Reason.INVALID,
-            "the values that the transaction reads exceed the limit of "
-                + Limits.TRANSACTION_BYTES
-                + " bytes",
-            0);
-  }
-
-  /** Returns the size of the stored values that a result contains. */
-  static long valueBytes(Result result) {
-    return switch (result) {
-      case Result.PutDone put -> size(put.previous());
-      case Result.Deleted deleted -> size(deleted.previous());
-      case Result.Found found -> size(found.record());
-      case Result.TransactionDone done ->
-          done.results().stream().mapToLong(TransactionApplier::valueBytes).sum();
-      case Result.Resolved(_, Result recorded, _, _) when recorded != null -> valueBytes(recorded);
-      default -> 0;
-    };
-  }
-
-  private static long size(@Nullable KeyValue record) {
-    return record == null ? 0 : record.value().size();
-  }
-
-  private boolean isSatisfied(Compare compare) {
-    if (!compare.collection().isEmpty()) {
-      Document document = documents.find(compare.collection(), compare.key().utf8());
-      return document == null
-          ? isSatisfied(compare, 0, 0, 0, 0)
-          : isSatisfied(
-              compare,
-              document.getVersion(),
-              document.getRevision(),
-              document.getCreateRevision(),
-              0);
-    }
-    KeyValue record = kv.getOrExpire(compare.key());
-    if (compare.target() == Compare.Target.VALUE) {
-      Bytes expected = compare.requiredValue();
-      return record != null && isSatisfied(compare.relation(), record.value().compareTo(expected));
-    }
-    return record == null
-        ? isSatisfied(compare, 0, 0, 0, 0)
-        : isSatisfied(
-            compare,
-            record.version(),
-            record.revision(),
-            record.createRevision(),
-            record.leaseId());
+  /**
+   * Deletes the expired keys that the transaction will compare, read or write. It reads only
+   * records that the transaction itself will read, because others could exhaust the work limit of a
+   * valid transaction.
+   *
+   * @return false if the work limit was reached before all keys were checked
+   */
+  boolean expireKeys() {
+    Boolean succeeded = evaluate();
+    return succeeded != null && kv.expireKeysOf(OperationInfo.branch(transaction, succeeded));
   }
 
   /**
-   * Evaluates a comparison against a record's attributes, which are all 0 if the record does not
-   * exist.
+   * Applies the transaction. If it is rejected, the caller must roll back the batch.
+   *
+   * @param executor applies one step
    */
-  private static boolean isSatisfied(
-      Compare compare, long version, long revision, long createRevision, long leaseId) {
-    long found =
-        switch (compare.target()) {
-          case VERSION -> version;
-          case REVISION -> revision;
-          case CREATE_REVISION -> createRevision;
-          case LEASE -> leaseId;
-          case EXISTS -> version == 0 ? 0 : 1;
-          case VALUE -> throw new IllegalArgumentException("a value is not a number");
-        };
-    return isSatisfied(compare.relation(), Long.compare(found, compare.number()));
+  OperationResult apply(Function<Operation, OperationResult> executor) {
+    Boolean succeeded = evaluate();
+    if (succeeded == null) {
+      return budget.rejection();
+    }
+    var results = TransactionResult.newBuilder().setSucceeded(succeeded);
+    long valueBytes = 0;
+    for (Operation step : OperationInfo.branch(transaction, succeeded)) {
+      if (budget.isExhausted()) {
+        return budget.rejection();
+      }
+      OperationResult result =
+          step.hasDeleteRange() ? deleteRange(step.getDeleteRange()) : executor.apply(step);
+      if (result.hasRejected()) {
+        return result;
+      }
+      valueBytes += Results.valueBytes(result);
+      if (valueBytes > Limits.TRANSACTION_BYTES) {
+        return Results.rejected(
+            ErrorCode.INVALID_ARGUMENT,
+            "the values that the transaction reads exceed the limit of "
+                + Limits.TRANSACTION_BYTES
+                + " bytes");
+      }
+      results.addResults(result);
+    }
+    return OperationResult.newBuilder().setTransaction(results).build();
   }
 
-  private static boolean isSatisfied(Compare.Relation relation, int order) {
-    return switch (relation) {
+  /**
+   * The range deletes in a transaction remove at most {@link Limits#KEYS_PER_CHUNK} keys in total,
+   * and each reports whether keys remain in its range.
+   */
+  private OperationResult deleteRange(DeleteRange range) {
+    int limit = Math.min(range.getLimit(), remainingDeletes);
+    OperationResult result = kv.deleteRange(range.toBuilder().setLimit(limit).build());
+    int deleted = result.getDeleteRange().getDeleted();
+    remainingDeletes -= deleted;
+    return result.getDeleteRange().getMore() && deleted < limit ? budget.rejection() : result;
+  }
+
+  private boolean isSatisfied(Compare compare) {
+    if (!compare.hasDocument()) {
+      KeyValue record = kv.getOrExpire(Bytes.copyOf(compare.getKey()));
+      return record == null
+          ? !compare.hasValue() && isSatisfied(compare, ABSENT)
+          : isSatisfied(compare, record);
+    }
+    Compare inner = compare.getDocument().getCompare();
+    Document found =
+        documents.find(compare.getDocument().getCollection(), inner.getKey().toStringUtf8());
+    return isSatisfied(inner, found == null ? ABSENT : asRecord(found));
+  }
+
+  private static KeyValue asRecord(Document document) {
+    return new KeyValue(
+        Bytes.EMPTY,
+        Bytes.EMPTY,
+        document.getVersion(),
+        0,
+        document.getRevision(),
+        document.getCreateRevision(),
+        KeyValue.NO_TTL);
+  }
+
+  private static boolean isSatisfied(Compare compare, KeyValue record) {
+    int order =
+        switch (compare.getTargetCase()) {
+          case VERSION -> Long.compare(record.version(), compare.getVersion());
+          case REVISION -> Long.compare(record.revision(), compare.getRevision());
+          case CREATE_REVISION ->
+              Long.compare(record.createRevision(), compare.getCreateRevision());
+          case LEASE_ID -> Long.compare(record.leaseId(), compare.getLeaseId());
+          case EXISTS -> Boolean.compare(record.version() != 0, compare.getExists());
+          case VALUE -> record.value().compareTo(Bytes.copyOf(compare.getValue()));
+          case DOCUMENT, TARGET_NOT_SET -> throw new AssertionError("comparison was not validated");
+        };
+    return switch (compare.getRelation()) {
       case EQUAL -> order == 0;
       case NOT_EQUAL -> order != 0;
       case LESS -> order < 0;
       case GREATER -> order > 0;
+      case UNRECOGNIZED -> throw new AssertionError("comparison was not validated");
     };
   }
 }

@@ -1,13 +1,13 @@
 package io.quorate.kv;
 
 import io.quorate.command.KeyValue;
-import io.quorate.command.Result;
+import io.quorate.proto.v1.OperationResult;
 import org.jspecify.annotations.Nullable;
 
 /** Callbacks through which key-value writes update leases and the change log. */
 public interface KvChangeListener {
   /** Returns why the current command may not attach keys to a lease, or null if it may. */
-  Result.@Nullable Rejected checkAttach(long leaseId);
+  @Nullable OperationResult checkAttach(long leaseId);
 
   /**
    * Called after a key is written.

@@ -1,16 +1,30 @@
 package io.quorate.kv;
 
+import com.google.protobuf.ByteString;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.KeyValue;
-import io.quorate.command.KvOperation;
-import io.quorate.command.Precondition;
-import io.quorate.command.Result;
+import io.quorate.command.PreconditionCheck;
+import io.quorate.command.Results;
+import io.quorate.proto.OperationInfo;
+import io.quorate.proto.v1.Delete;
+import io.quorate.proto.v1.DeleteRange;
+import io.quorate.proto.v1.DeleteRangeResult;
+import io.quorate.proto.v1.DeleteResult;
+import io.quorate.proto.v1.Get;
+import io.quorate.proto.v1.GetResult;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.Precondition;
+import io.quorate.proto.v1.Put;
+import io.quorate.proto.v1.PutResult;
 import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
 import io.quorate.store.StateReader;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A key's version is 1 when it is created and increases by one with every put.
  *
  * <p>Puts, deletes and gets do not check whether a key's time to live has passed. The caller
- * removes such keys first with {@link #expireIfDue}, because an expiry has a revision of its own.
+ * removes such keys first with {@link #expireKeysOf}, because an expiry has a revision of its own.
  */
 public final class KvTable {
   private final Batch batch;
@@ -49,44 +63,64 @@ public final class KvTable {
     this.effects = effects;
   }
 
-  public Result put(KvOperation.Put put) {
-    KeyValue old = put.returnPrevious() ? get(put.key()) : withoutValue(put.key());
-    if (!satisfies(put.precondition(), old)) {
-      return preconditionFailed(put.key(), put.precondition(), old);
+  public OperationResult put(Put put) {
+    Bytes key = Bytes.copyOf(put.getKey());
+    KeyValue old = put.getReturnPrevious() ? get(key) : withoutValue(key);
+    OperationResult rejection = check(put.getPrecondition(), key, old);
+    if (rejection != null) {
+      return rejection;
     }
-    Result.Rejected unusable = put.leaseId() == 0 ? null : effects.checkAttach(put.leaseId());
+    OperationResult unusable = put.getLeaseId() == 0 ? null : effects.checkAttach(put.getLeaseId());
     if (unusable != null) {
-      return new Result.Rejected(unusable.reason(), unusable.message(), version(old));
+      var rejected = unusable.getRejected().toBuilder().setCurrentVersion(version(old));
+      return OperationResult.newBuilder().setRejected(rejected).build();
     }
+    long ttlMs = put.hasTtlMs() ? put.getTtlMs() : KeyValue.NO_TTL;
+    KeyValue record = write(key, Bytes.copyOf(put.getValue()), put.getLeaseId(), ttlMs, old);
+    var result =
+        PutResult.newBuilder()
+            .setVersion(record.version())
+            .setCreateRevision(record.createRevision());
+    if (put.getReturnPrevious() && old != null) {
+      result.setPrevious(old.toProto());
+    }
+    return OperationResult.newBuilder().setPut(result).build();
+  }
+
+  /**
+   * Stores the next version of a key, and updates the expiry index, the leases and the change log.
+   *
+   * @param old the current record, with or without its value, or null if the key does not exist
+   */
+  private KeyValue write(Bytes key, Bytes value, long leaseId, long ttlMs, @Nullable KeyValue old) {
+    long createRevision = old == null ? batch.revision() : old.createRevision();
     var record =
         new KeyValue(
-            put.key(),
-            put.value(),
-            version(old) + 1,
-            put.leaseId(),
-            batch.revision(),
-            old == null ? batch.revision() : old.createRevision(),
-            put.ttlMs() == 0 ? KeyValue.NO_TTL : put.ttlMs());
-    batch.put(ColumnFamily.KV, put.key(), KvRecord.encode(record, batch.timeMs(), batch.hasher()));
+            key, value, version(old) + 1, leaseId, batch.revision(), createRevision, ttlMs);
+    batch.put(ColumnFamily.KV, key, KvRecord.encode(record, batch.timeMs(), batch.hasher()));
     if (old != null) {
       expiries.remove(old, batch);
     }
     expiries.add(record, batch);
     effects.put(record, old == null ? 0 : old.leaseId());
-    return new Result.PutDone(
-        record.version(), record.createRevision(), put.returnPrevious() ? old : null);
+    return record;
   }
 
-  public Result delete(KvOperation.Delete delete) {
-    KeyValue old = delete.returnPrevious() ? get(delete.key()) : withoutValue(delete.key());
-    if (!satisfies(delete.precondition(), old)) {
-      return preconditionFailed(delete.key(), delete.precondition(), old);
+  public OperationResult delete(Delete delete) {
+    Bytes key = Bytes.copyOf(delete.getKey());
+    KeyValue old = delete.getReturnPrevious() ? get(key) : withoutValue(key);
+    OperationResult rejection = check(delete.getPrecondition(), key, old);
+    if (rejection != null) {
+      return rejection;
     }
-    if (old == null) {
-      return new Result.Deleted(false, null);
+    var result = DeleteResult.newBuilder().setDeleted(old != null);
+    if (old != null) {
+      remove(old, false);
+      if (delete.getReturnPrevious()) {
+        result.setPrevious(old.toProto());
+      }
     }
-    remove(old, false);
-    return new Result.Deleted(true, delete.returnPrevious() ? old : null);
+    return OperationResult.newBuilder().setDelete(result).build();
   }
 
   /**
@@ -104,8 +138,28 @@ public final class KvTable {
     return expiries.nextMs() <= batch.timeMs();
   }
 
-  /** Deletes a key if its time to live has passed. */
-  public void expireIfDue(Bytes key) {
+  /**
+   * Deletes the keys that the operations name, if their time to live has passed.
+   *
+   * @return false if the work limit was reached before all keys were checked
+   */
+  public boolean expireKeysOf(List<Operation> operations) {
+    var checked = new HashSet<ByteString>();
+    for (Operation operation : operations) {
+      OperationInfo info = OperationInfo.of(operation);
+      for (ByteString key : info.keys()) {
+        if (info.scope() == OperationInfo.Scope.KEYS && checked.add(key)) {
+          if (batch.budget().isExhausted()) {
+            return false;
+          }
+          expireIfDue(Bytes.copyOf(key));
+        }
+      }
+    }
+    return true;
+  }
+
+  private void expireIfDue(Bytes key) {
     KeyValue old = withoutValue(key);
     if (old != null && old.ttlMs() <= 0) {
       remove(old, true);
@@ -123,7 +177,7 @@ public final class KvTable {
   }
 
   /** Deletes expired keys, earliest first, up to the command's limit and the work limit. */
-  public Result expire(Command.ExpireKeys command) {
+  public OperationResult expire(Command.ExpireKeys command) {
     for (Bytes key : expiries.due(command.limit(), batch)) {
       KeyValue old =
           Objects.requireNonNull(withoutValue(key), "expiry index refers to a missing key");
@@ -133,25 +187,25 @@ public final class KvTable {
       }
       remove(old, true);
     }
-    return new Result.Done();
+    return Results.DONE;
   }
 
-  /**
-   * Deletes the first keys of the range, stopping early at the operation's work limit.
-   *
-   * @param maxKeys an additional limit on the number of keys deleted, which applies if it is lower
-   *     than the command's limit
-   */
-  public Result.RangeDeleted deleteRange(KvOperation.DeleteRange range, int maxKeys) {
-    int limit = Math.min(range.limit(), maxKeys);
-    var chunk = new Chunk(limit);
-    batch.scan(ColumnFamily.KV, range.start(), range.end(), chunk);
+  /** Deletes the first keys of the range, stopping early at the operation's work limit. */
+  public OperationResult deleteRange(DeleteRange range) {
+    var chunk = new Chunk(range.getLimit());
+    batch.scan(
+        ColumnFamily.KV, Bytes.copyOf(range.getStart()), Bytes.copyOf(range.getEnd()), chunk);
     chunk.headers.forEach(
         (key, header) -> {
           batch.setBase(ColumnFamily.KV, key, Hash128.read(header.array(), 0));
           remove(KvRecord.withoutValue(key, header, batch.timeMs()), false);
         });
-    return new Result.RangeDeleted(chunk.headers.size(), !chunk.resume.isEmpty(), chunk.resume);
+    var result =
+        DeleteRangeResult.newBuilder()
+            .setDeleted(chunk.headers.size())
+            .setMore(!chunk.resume.isEmpty())
+            .setResume(chunk.resume.toByteString());
+    return OperationResult.newBuilder().setDeleteRange(result).build();
   }
 
   /**
@@ -197,11 +251,16 @@ public final class KvTable {
     }
   }
 
-  public Result deleteRange(KvOperation.DeleteRange range) {
-    return deleteRange(range, range.limit());
+  public OperationResult get(Get get) {
+    KeyValue record = get(Bytes.copyOf(get.getKey()));
+    var result = GetResult.newBuilder();
+    if (record != null) {
+      result.setFound(true).setKv(record.toProto());
+    }
+    return OperationResult.newBuilder().setGet(result).build();
   }
 
-  public @Nullable KeyValue get(Bytes key) {
+  private @Nullable KeyValue get(Bytes key) {
     return KvQuery.get(batch, batch.timeMs(), key).orElse(null);
   }
 
@@ -228,17 +287,14 @@ public final class KvTable {
     effects.deleted(old.withoutValue(), expired);
   }
 
-  private static boolean satisfies(Precondition precondition, @Nullable KeyValue old) {
-    return old == null
-        ? precondition.isSatisfiedBy(0, 0, 0)
-        : precondition.isSatisfiedBy(old.version(), old.createRevision(), old.revision());
-  }
-
-  private static Result preconditionFailed(
-      Bytes key, Precondition precondition, @Nullable KeyValue old) {
-    return old == null
-        ? precondition.rejection("key " + key, 0, 0, 0)
-        : precondition.rejection("key " + key, old.version(), old.createRevision(), old.revision());
+  /** Returns a rejection if a key does not satisfy a precondition, and null if it does. */
+  private static @Nullable OperationResult check(
+      Precondition precondition, Bytes key, @Nullable KeyValue old) {
+    var current =
+        old == null
+            ? PreconditionCheck.ABSENT
+            : new PreconditionCheck(old.version(), old.createRevision(), old.revision());
+    return current.satisfies(precondition) ? null : current.rejection(precondition, "key " + key);
   }
 
   private static long version(@Nullable KeyValue record) {

@@ -2,11 +2,16 @@ package io.quorate.lease;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
-import io.quorate.command.Compare;
-import io.quorate.command.LeaseOperation;
 import io.quorate.command.Limits;
 import io.quorate.command.Requester;
-import io.quorate.command.Result;
+import io.quorate.command.Results;
+import io.quorate.proto.v1.Compare;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.LeaseGrant;
+import io.quorate.proto.v1.LeaseKeepAlive;
+import io.quorate.proto.v1.LeaseResult;
+import io.quorate.proto.v1.LeaseRevoke;
+import io.quorate.proto.v1.OperationResult;
 import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
@@ -40,33 +45,38 @@ public final class LeaseTable {
    * @param derivedId the lease ID to use if the command does not specify one
    * @param owner the name of the user, or an empty string for a lease without an owner
    */
-  public Result grant(LeaseOperation.Grant grant, long derivedId, String owner) {
-    long id = grant.leaseId() == 0 ? derivedId : grant.leaseId();
+  public OperationResult grant(LeaseGrant grant, long derivedId, String owner) {
+    long id = grant.getLeaseId() == 0 ? derivedId : grant.getLeaseId();
     if (Lease.read(batch, id) != null) {
-      return new Result.Rejected(
-          Result.Reason.ALREADY_EXISTS, "lease " + id + " already exists", 0);
+      return Results.rejected(ErrorCode.ALREADY_EXISTS, "lease " + id + " already exists");
     }
     var lease =
         new Lease(
-            id, grant.ttlMs(), batch.timeMs() + grant.ttlMs(), Lease.State.ACTIVE, 0, 0, owner);
+            id,
+            grant.getTtlMs(),
+            batch.timeMs() + grant.getTtlMs(),
+            Lease.State.ACTIVE,
+            0,
+            0,
+            owner);
     batch.putNew(ColumnFamily.LEASE, Keyspace.leaseExpiry(lease.expiresMs(), id), Bytes.EMPTY);
     write(lease);
-    effects.changed(id, grant.ttlMs(), "granted");
+    effects.changed(id, grant.getTtlMs(), "granted");
     return toResult(lease, 0, false);
   }
 
-  public Result keepAlive(LeaseOperation.KeepAlive keepAlive, Requester requester) {
-    Lease lease = find(keepAlive.leaseId(), requester);
+  public OperationResult keepAlive(LeaseKeepAlive keepAlive, Requester requester) {
+    Lease lease = find(keepAlive.getLeaseId(), requester);
     if (lease == null || !lease.aliveAt(batch.timeMs())) {
-      return notFound(keepAlive.leaseId());
+      return notFound(keepAlive.getLeaseId());
     }
     return toResult(moveExpiry(lease, batch.timeMs() + lease.ttlMs()), 0, false);
   }
 
-  public Result revoke(LeaseOperation.Revoke revoke, Requester requester) {
-    Lease lease = find(revoke.leaseId(), requester);
+  public OperationResult revoke(LeaseRevoke revoke, Requester requester) {
+    Lease lease = find(revoke.getLeaseId(), requester);
     if (lease == null || lease.ending()) {
-      return notFound(revoke.leaseId());
+      return notFound(revoke.getLeaseId());
     }
     effects.changed(lease.id(), lease.ttlMs(), "revoked");
     // One log entry deletes only a limited number of keys. Mark the lease as expired, so that
@@ -85,7 +95,7 @@ public final class LeaseTable {
    *
    * @return the number of keys deleted, and whether expired leases remain
    */
-  public Result expire(Command.ExpireLeases command) {
+  public OperationResult expire(Command.ExpireLeases command) {
     long remaining = command.limit();
     long deleted = 0;
     for (long id : expiredIds(command.limit())) {
@@ -99,11 +109,12 @@ public final class LeaseTable {
         lease = lease.withState(Lease.State.EXPIRED);
         write(lease);
       }
-      long keys = deleteKeys(lease, (int) remaining).keysDeleted();
+      long keys = deleteKeys(lease, (int) remaining).getLease().getKeysDeleted();
       deleted += keys;
       remaining -= keys + 1;
     }
-    return new Result.LeaseDone(0, 0, 0, deleted, !expiredIds(1).isEmpty());
+    var result = LeaseResult.newBuilder().setKeysDeleted(deleted).setMore(!expiredIds(1).isEmpty());
+    return OperationResult.newBuilder().setLease(result).build();
   }
 
   private List<Long> expiredIds(int limit) {
@@ -125,7 +136,7 @@ public final class LeaseTable {
    * Deletes a limited number of the keys of a revoked or expired lease, and deletes the lease
    * itself once no keys remain.
    */
-  private Result.LeaseDone deleteKeys(Lease ending, int maxKeys) {
+  private OperationResult deleteKeys(Lease ending, int maxKeys) {
     int deleted = 0;
     for (Bytes key : keys(ending.id(), maxKeys)) {
       if (deleted > 0 && batch.budget().isExhausted()) {
@@ -159,21 +170,20 @@ public final class LeaseTable {
    * administrator may not attach a key to another user's lease, because that user could then delete
    * the key without a permission, by revoking the lease or letting it expire.
    */
-  public Result.@Nullable Rejected checkAttach(long leaseId, Requester requester) {
+  public @Nullable OperationResult checkAttach(long leaseId, Requester requester) {
     Lease lease = find(leaseId, requester);
     if (lease == null || !lease.aliveAt(batch.timeMs())) {
       return notFound(leaseId);
     }
     if (!lease.owner().isEmpty() && !lease.owner().equals(requester.user())) {
       onDenied.accept("lease " + leaseId);
-      return new Result.Rejected(
-          Result.Reason.REFUSED,
+      return Results.rejected(
+          ErrorCode.REFUSED,
           "lease "
               + leaseId
               + " belongs to user "
               + lease.owner()
-              + ", and only its owner can attach keys to it; grant a lease of your own",
-          0);
+              + ", and only its owner can attach keys to it; grant a lease of your own");
     }
     return null;
   }
@@ -183,14 +193,16 @@ public final class LeaseTable {
    * may not use that lease. Other comparisons are allowed, so that they do not reveal whether a
    * lease exists.
    */
-  public Result.@Nullable Rejected checkCompares(List<Compare> compares, Requester requester) {
+  public @Nullable OperationResult checkCompares(List<Compare> compares, Requester requester) {
     for (Compare compare : compares) {
       if (requester.restricted()
-          && compare.target() == Compare.Target.LEASE
-          && batch.get(ColumnFamily.LEASE, Keyspace.leaseKey(compare.number(), compare.key()))
+          && compare.hasLeaseId()
+          && batch.get(
+                  ColumnFamily.LEASE,
+                  Keyspace.leaseKey(compare.getLeaseId(), Bytes.copyOf(compare.getKey())))
               != null
-          && find(compare.number(), requester) == null) {
-        return notFound(compare.number());
+          && find(compare.getLeaseId(), requester) == null) {
+        return notFound(compare.getLeaseId());
       }
     }
     return null;
@@ -237,20 +249,20 @@ public final class LeaseTable {
     batch.put(ColumnFamily.LEASE, Keyspace.leaseHeader(lease.id()), lease.encode());
   }
 
-  private Result.LeaseDone toResult(Lease lease, long keysDeleted, boolean more) {
-    return new Result.LeaseDone(
-        lease.id(),
-        lease.ttlMs(),
-        lease.infoAt(batch.timeMs()).remainingMs(),
-        keysDeleted,
-        more,
-        lease.lockKeys() > 0 && !lease.ending());
+  private OperationResult toResult(Lease lease, long keysDeleted, boolean more) {
+    var result =
+        LeaseResult.newBuilder()
+            .setLeaseId(lease.id())
+            .setTtlMs(lease.ttlMs())
+            .setRemainingMs(lease.infoAt(batch.timeMs()).remainingMs())
+            .setKeysDeleted(keysDeleted)
+            .setMore(more)
+            .setUsedByLock(lease.lockKeys() > 0 && !lease.ending());
+    return OperationResult.newBuilder().setLease(result).build();
   }
 
-  private static Result.Rejected notFound(long leaseId) {
-    return new Result.Rejected(
-        Result.Reason.NOT_FOUND,
-        "lease " + leaseId + " does not exist, has expired or was revoked",
-        0);
+  private static OperationResult notFound(long leaseId) {
+    return Results.rejected(
+        ErrorCode.NOT_FOUND, "lease " + leaseId + " does not exist, has expired or was revoked");
   }
 }

@@ -148,7 +148,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
 
   private static boolean isVisibleToClients(Entry entry) {
     for (ProposedCommand proposed : entry.commands()) {
-      if (proposed.command() instanceof Command.Operation
+      if (proposed.command() instanceof Command.ClientOperation
           || proposed.command() instanceof Command.ExpireLeases
           || proposed.command() instanceof Command.ExpireKeys
           || proposed.command() instanceof Command.ChangeAuth) {

@@ -6,7 +6,8 @@ import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.IdempotencyKey;
-import io.quorate.command.Result;
+import io.quorate.command.Results;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.RecordedRequest;
 import io.quorate.proto.v1.RequestId;
@@ -134,24 +135,24 @@ public final class IdempotencyTable {
   private AppliedCommand answerRetry(IdempotencyKey key, Stored stored) {
     if (!key.requestHash().equals(stored.requestHash)) {
       return rejected(
-          Result.Reason.IDEMPOTENCY_KEY_REUSED,
+          ErrorCode.IDEMPOTENCY_KEY_REUSED,
           "idempotency key \"%s\" was already used for a different request; use a new key for each write"
               .formatted(key.key()));
     }
-    return AppliedCommand.duplicateOf(stored.result, stored.index);
+    return new AppliedCommand(stored.result, stored.index, true);
   }
 
   private AppliedCommand overQuota(String owner, long bytes) {
     return rejected(
-        Result.Reason.OVERLOADED,
+        ErrorCode.OVERLOADED,
         owner
             + " idempotency keys and their results have reached the limit of "
             + bytes
             + " bytes; retry when older keys have expired, or write without a key");
   }
 
-  private AppliedCommand rejected(Result.Reason reason, String message) {
-    return new AppliedCommand(new Result.Rejected(reason, message, 0), batch.index(), false);
+  private AppliedCommand rejected(ErrorCode reason, String message) {
+    return new AppliedCommand(Results.rejected(reason, message), batch.index(), false);
   }
 
   /**
@@ -185,7 +186,7 @@ public final class IdempotencyTable {
   /**
    * Removes expired keys, oldest first, until the command's limit or the work budget is reached.
    */
-  public Result expire(Command.ExpireIdempotencyKeys command) {
+  public OperationResult expire(Command.ExpireIdempotencyKeys command) {
     long firstExpiryMs = Long.MAX_VALUE;
     int remaining = command.limit();
     for (Bytes expiry : oldest(command.limit() + 1L)) {
@@ -200,7 +201,7 @@ public final class IdempotencyTable {
           Objects.requireNonNull(read(recordKey), "expiry index refers to a missing key"));
     }
     new Totals(Totals.read(batch).bytes, firstExpiryMs).write(batch);
-    return new Result.Done();
+    return Results.DONE;
   }
 
   /** Returns the first keys of the expiry index, up to and including one that has not expired. */

@@ -1,9 +1,10 @@
 package io.quorate.session;
 
 import io.quorate.command.AppliedCommand;
-import io.quorate.command.Result;
-import io.quorate.command.ResultCodec;
+import io.quorate.command.Results;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.ResolveResult;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,18 +22,20 @@ record RecordedResult(long index, @Nullable OperationResult result) {
   AppliedCommand toAppliedCommand() {
     return result == null
         ? new AppliedCommand(
-            new Result.Rejected(
-                Result.Reason.ABANDONED,
-                "the operation was resolved as not applied and can never be applied",
-                0),
+            Results.rejected(
+                ErrorCode.ABANDONED,
+                "the operation was resolved as not applied and can never be applied"),
             index,
             false)
-        : AppliedCommand.duplicateOf(result, index);
+        : new AppliedCommand(result, index, true);
   }
 
-  Result.Resolved toResolved() {
+  OperationResult toResolved() {
     return result == null
-        ? new Result.Resolved(false, null, 0, 0)
-        : new Result.Resolved(true, ResultCodec.decode(result), index, result.getRevision());
+        ? Results.NOT_APPLIED
+        : OperationResult.newBuilder()
+            .setResolve(
+                ResolveResult.newBuilder().setApplied(true).setResult(result).setIndex(index))
+            .build();
   }
 }

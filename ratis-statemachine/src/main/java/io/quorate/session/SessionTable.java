@@ -6,9 +6,13 @@ import io.quorate.command.Command;
 import io.quorate.command.Limits;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Requester;
-import io.quorate.command.Result;
-import io.quorate.command.SessionOperation;
+import io.quorate.command.Results;
+import io.quorate.proto.v1.CloseSession;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.OpenSession;
 import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.Resolve;
+import io.quorate.proto.v1.SessionResult;
 import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
@@ -128,8 +132,8 @@ public final class SessionTable {
       return Optional.of(
           rejected(
               batch,
-              new Result.Rejected(
-                  Result.Reason.OVERLOADED,
+              Results.rejected(
+                  ErrorCode.OVERLOADED,
                   "session "
                       + session.id
                       + " has "
@@ -140,8 +144,7 @@ public final class SessionTable {
                       + limits.maxResults()
                       + " and "
                       + limits.maxBytes()
-                      + " bytes are allowed",
-                  0)));
+                      + " bytes are allowed")));
     }
     return Optional.empty();
   }
@@ -164,7 +167,7 @@ public final class SessionTable {
         session.header.owner());
   }
 
-  private static AppliedCommand rejected(Batch batch, Result.Rejected rejection) {
+  private static AppliedCommand rejected(Batch batch, OperationResult rejection) {
     return new AppliedCommand(rejection, batch.index(), false);
   }
 
@@ -246,37 +249,36 @@ public final class SessionTable {
    * Opens a session. The command is rejected if the ID is in use, because two clients must never
    * share a session.
    */
-  public Result open(
-      SessionOperation.Open open, long sessionId, String owner, Batch batch, SessionLimits limits) {
+  public OperationResult open(
+      OpenSession open, long sessionId, String owner, Batch batch, SessionLimits limits) {
     if (find(sessionId, batch) != null) {
       // Report the ID collision as a retryable error, because a retry gets a different session ID.
-      return new Result.Rejected(
-          Result.Reason.OVERLOADED,
-          "session " + sessionId + " already exists; open a new session",
-          0);
+      return Results.rejected(
+          ErrorCode.OVERLOADED, "session " + sessionId + " already exists; open a new session");
     }
     var header =
-        new SessionHeader(expiry(batch, limits), batch.timeMs(), 0, false, owner, open.client());
+        new SessionHeader(expiry(batch, limits), batch.timeMs(), 0, false, owner, open.getClient());
     batch.putNew(ColumnFamily.SESSION, Keyspace.sessionHeader(sessionId), header.encode());
     batch.putNew(
         ColumnFamily.SESSION, Keyspace.sessionExpiry(header.expiresMs(), sessionId), Bytes.EMPTY);
     effects.changed(sessionId, "opened", 0, batch);
     // Load the new session into the cache, so that its first operation finds it there.
     var _ = find(sessionId, batch);
-    return new Result.SessionOpened(sessionId, limits.ttlMs());
+    var result = SessionResult.newBuilder().setSessionId(sessionId).setTtlMs(limits.ttlMs());
+    return OperationResult.newBuilder().setSession(result).build();
   }
 
   /**
    * Closes a session. Succeeds without any effect if the session is already closed or the requester
    * may not use it.
    */
-  public Result close(SessionOperation.Close close, Requester requester, Batch batch) {
-    Session session = find(close.sessionId(), batch);
+  public OperationResult close(CloseSession close, Requester requester, Batch batch) {
+    Session session = find(close.getSessionId(), batch);
     if (session != null && isUsable(session, requester, batch)) {
       endSession(session, "closed", batch);
       drop(session, Limits.KEYS_PER_CHUNK, batch);
     }
-    return new Result.Done();
+    return Results.DONE;
   }
 
   /**
@@ -286,38 +288,34 @@ public final class SessionTable {
    *
    * @param resolveCommand the client's request, which must not ask about itself
    */
-  public Result resolve(
-      SessionOperation.Resolve resolve,
-      ProposedCommand resolveCommand,
-      Batch batch,
-      SessionLimits limits) {
-    if (resolve.sessionId() == resolveCommand.sessionId()
-        && resolve.sequence() == resolveCommand.sequence()) {
-      return new Result.Rejected(Result.Reason.INVALID, "an operation cannot resolve itself", 0);
+  public OperationResult resolve(
+      Resolve resolve, ProposedCommand resolveCommand, Batch batch, SessionLimits limits) {
+    if (resolve.getSessionId() == resolveCommand.sessionId()
+        && resolve.getSequence() == resolveCommand.sequence()) {
+      return Results.rejected(ErrorCode.INVALID_ARGUMENT, "an operation cannot resolve itself");
     }
-    Session session = find(resolve.sessionId(), batch);
+    Session session = find(resolve.getSessionId(), batch);
     if (session == null || !isUsable(session, resolveCommand.requester(), batch)) {
-      return expired(resolve.sessionId());
+      return expired(resolve.getSessionId());
     }
-    if (resolve.sequence() <= session.acknowledged) {
-      return stale(session, resolve.sequence());
+    if (resolve.getSequence() <= session.acknowledged) {
+      return stale(session, resolve.getSequence());
     }
-    if (session.hasResult(resolve.sequence())) {
-      return result(session, resolve.sequence(), batch).toResolved();
+    if (session.hasResult(resolve.getSequence())) {
+      return result(session, resolve.getSequence(), batch).toResolved();
     }
     if (session.results() >= 2L * limits.maxResults()) {
-      return new Result.Rejected(
-          Result.Reason.OVERLOADED,
+      return Results.rejected(
+          ErrorCode.OVERLOADED,
           "session "
               + session.id
               + " has "
               + session.results()
-              + " results and tombstones, which is the limit; retry later",
-          0);
+              + " results and tombstones, which is the limit; retry later");
     }
-    addResult(session, resolve.sequence(), null, batch);
-    effects.changed(session.id, "abandoned", resolve.sequence(), batch);
-    return new Result.Resolved(false, null, 0, 0);
+    addResult(session, resolve.getSequence(), null, batch);
+    effects.changed(session.id, "abandoned", resolve.getSequence(), batch);
+    return Results.NOT_APPLIED;
   }
 
   /**
@@ -325,7 +323,7 @@ public final class SessionTable {
    * the number of records that the command allows. Each result and each session counts as one
    * record.
    */
-  public Result expire(Command.ExpireSessions command, Batch batch) {
+  public OperationResult expire(Command.ExpireSessions command, Batch batch) {
     int remaining = command.limit();
     for (long id : expiredIds(batch, command.limit())) {
       if (remaining <= 0 || batch.budget().isExhausted()) {
@@ -341,7 +339,7 @@ public final class SessionTable {
       }
       remaining -= 1 + drop(session, remaining, batch);
     }
-    return new Result.Done();
+    return Results.DONE;
   }
 
   private static List<Long> expiredIds(Batch batch, int limit) {
@@ -466,23 +464,20 @@ public final class SessionTable {
     }
   }
 
-  private static Result.Rejected expired(long sessionId) {
-    return new Result.Rejected(
-        Result.Reason.SESSION_EXPIRED,
-        "session " + sessionId + " is unknown, closed or expired",
-        0);
+  private static OperationResult expired(long sessionId) {
+    return Results.rejected(
+        ErrorCode.SESSION_EXPIRED, "session " + sessionId + " is unknown, closed or expired");
   }
 
-  private static Result.Rejected stale(Session session, long sequence) {
-    return new Result.Rejected(
-        Result.Reason.STALE_SEQUENCE,
+  private static OperationResult stale(Session session, long sequence) {
+    return Results.rejected(
+        ErrorCode.STALE_SEQUENCE,
         "sequence "
             + sequence
             + " of session "
             + session.id
             + " is not above "
             + session.acknowledged
-            + ", up to which the client has acknowledged",
-        0);
+            + ", up to which the client has acknowledged");
   }
 }

@@ -328,6 +328,10 @@ public final class Batch implements StateReader {
     undo = new ArrayDeque<>();
   }
 
+  public boolean hasSavepoint() {
+    return undo != null;
+  }
+
   public void releaseSavepoint() {
     undo = null;
   }

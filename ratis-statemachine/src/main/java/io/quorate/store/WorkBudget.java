@@ -1,6 +1,8 @@
 package io.quorate.store;
 
-import io.quorate.command.Result;
+import io.quorate.command.Results;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.OperationResult;
 import java.util.Locale;
 
 /**
@@ -130,9 +132,9 @@ public final class WorkBudget {
    * Returns the rejection for an atomic operation that would read or write more data than one
    * operation is allowed to.
    */
-  public Result.Rejected rejection() {
-    return new Result.Rejected(
-        Result.Reason.TOO_LARGE,
+  public OperationResult rejection() {
+    return Results.rejected(
+        ErrorCode.TOO_LARGE,
         String.format(
             Locale.ROOT,
             "operation exceeds the work limit of %,d units per log entry: it was stopped after"
@@ -144,7 +146,6 @@ public final class WorkBudget {
             bytesRead,
             recordsWritten,
             bytesWritten,
-            values),
-        0);
+            values));
   }
 }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.Seeds;
+import io.quorate.TestOperations;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
@@ -365,7 +366,11 @@ class FilterTest {
 
   private static boolean isValidCollectionName(String name) {
     try {
-      return new DocumentOperation.DropCollection(name).name().equals(name);
+      return TestOperations.dropCollection(name)
+          .operation()
+          .getDropCollection()
+          .getName()
+          .equals(name);
     } catch (InvalidCommandException e) {
       return false;
     }

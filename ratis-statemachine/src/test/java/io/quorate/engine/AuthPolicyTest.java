@@ -17,13 +17,13 @@ import io.quorate.command.EntryCodec;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.Limits;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.Result;
-import io.quorate.command.Result.Reason;
+import io.quorate.command.Results;
 import io.quorate.proto.v1.AuthChange;
 import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.AuthRole;
 import io.quorate.proto.v1.AuthToken;
 import io.quorate.proto.v1.AuthUser;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Grant;
 import io.quorate.proto.v1.Permission;
 import io.quorate.proto.v1.RoleBinding;
@@ -78,14 +78,14 @@ class AuthPolicyTest extends EngineFixture {
   }
 
   private void apply(AuthChange.Builder change) {
-    assertEquals(new Result.Done(), driver.run(new Command.ChangeAuth(change.build())));
+    assertEquals(Results.DONE, driver.run(new Command.ChangeAuth(change.build())));
   }
 
-  private void assertRejected(Reason reason, String text, AuthChange.Builder change) {
+  private void assertRejected(ErrorCode reason, String text, AuthChange.Builder change) {
     AuthPolicy before = policy();
-    var rejected = (Result.Rejected) driver.run(new Command.ChangeAuth(change.build()));
-    assertEquals(reason, rejected.reason());
-    assertTrue(rejected.message().contains(text), rejected.message());
+    var rejected = driver.run(new Command.ChangeAuth(change.build())).getRejected();
+    assertEquals(reason, rejected.getCode());
+    assertTrue(rejected.getMessage().contains(text), rejected.getMessage());
     assertSame(before, policy());
   }
 
@@ -121,37 +121,42 @@ class AuthPolicyTest extends EngineFixture {
 
   @Test
   void rejectionsNameTheProblemAndChangeNothing() {
-    assertRejected(Reason.ALREADY_EXISTS, "user \"alice\"", change().setCreateUser(user("alice")));
-    assertRejected(Reason.ALREADY_EXISTS, "role \"app\"", change().setCreateRole(role("app")));
-    assertRejected(Reason.ALREADY_EXISTS, TOKEN_ID, change().setCreateToken(TOKEN));
-    assertRejected(Reason.NOT_FOUND, "role \"x\"", change().setCreateUser(user("bob", "x")));
     assertRejected(
-        Reason.NOT_FOUND, "user \"x\"", change().setCreateToken(TOKEN.toBuilder().setUser("x")));
+        ErrorCode.ALREADY_EXISTS, "user \"alice\"", change().setCreateUser(user("alice")));
+    assertRejected(ErrorCode.ALREADY_EXISTS, "role \"app\"", change().setCreateRole(role("app")));
+    assertRejected(ErrorCode.ALREADY_EXISTS, TOKEN_ID, change().setCreateToken(TOKEN));
+    assertRejected(ErrorCode.NOT_FOUND, "role \"x\"", change().setCreateUser(user("bob", "x")));
     assertRejected(
-        Reason.NOT_FOUND, "role \"admin\"", change().setRevokeRole(binding("alice", "admin")));
+        ErrorCode.NOT_FOUND, "user \"x\"", change().setCreateToken(TOKEN.toBuilder().setUser("x")));
     assertRejected(
-        Reason.NOT_FOUND,
+        ErrorCode.NOT_FOUND, "role \"admin\"", change().setRevokeRole(binding("alice", "admin")));
+    assertRejected(
+        ErrorCode.NOT_FOUND,
         "read on key prefix \"x\"",
         change().setRemoveGrants(role("app", READ_APP, prefix("x"))));
     assertRejected(
-        Reason.NOT_FOUND, "read on all keys;", change().setRemoveGrants(role("app", prefix(""))));
-    assertRejected(Reason.NOT_FOUND, "token", change().setRevokeToken("f".repeat(16)));
+        ErrorCode.NOT_FOUND,
+        "read on all keys;",
+        change().setRemoveGrants(role("app", prefix(""))));
+    assertRejected(ErrorCode.NOT_FOUND, "token", change().setRevokeToken("f".repeat(16)));
     assertRejected(
-        Reason.INVALID, "in the past", change().setCreateToken(TOKEN.toBuilder().setExpiresMs(1)));
-    assertRejected(Reason.REFUSED, "built in", change().setDeleteRole("admin"));
-    assertRejected(Reason.REFUSED, "built in", change().setAddGrants(role("admin", READ_APP)));
+        ErrorCode.INVALID_ARGUMENT,
+        "in the past",
+        change().setCreateToken(TOKEN.toBuilder().setExpiresMs(1)));
+    assertRejected(ErrorCode.REFUSED, "built in", change().setDeleteRole("admin"));
+    assertRejected(ErrorCode.REFUSED, "built in", change().setAddGrants(role("admin", READ_APP)));
   }
 
   @Test
   void keepsOneAdministrator() {
     String last = "last administrator";
     Grant admin = Grant.newBuilder().setPermission(Permission.ADMIN).setCluster(true).build();
-    assertRejected(Reason.REFUSED, last, change().setDeleteUser("admin"));
-    assertRejected(Reason.REFUSED, last, change().setRevokeRole(binding("admin", "admin")));
+    assertRejected(ErrorCode.REFUSED, last, change().setDeleteUser("admin"));
+    assertRejected(ErrorCode.REFUSED, last, change().setRevokeRole(binding("admin", "admin")));
     apply(change().setAddGrants(role("app", admin)));
     apply(change().setDeleteUser("admin"));
-    assertRejected(Reason.REFUSED, last, change().setDeleteRole("app"));
-    assertRejected(Reason.REFUSED, last, change().setRemoveGrants(role("app", admin)));
+    assertRejected(ErrorCode.REFUSED, last, change().setDeleteRole("app"));
+    assertRejected(ErrorCode.REFUSED, last, change().setRemoveGrants(role("app", admin)));
   }
 
   @Test
@@ -193,14 +198,14 @@ class AuthPolicyTest extends EngineFixture {
     for (String name : List.of("a", "b", "c")) {
       apply(change().setCreateRole(role(name, grants)));
     }
-    assertRejected(Reason.REFUSED, "bytes", change().setCreateRole(role("d", grants)));
+    assertRejected(ErrorCode.REFUSED, "bytes", change().setCreateRole(role("d", grants)));
     Grant[] many =
         IntStream.range(0, Limits.ROLE_GRANTS).mapToObj(i -> prefix("k" + i)).toArray(Grant[]::new);
-    assertRejected(Reason.REFUSED, "1001 grants", change().setAddGrants(role("app", many)));
+    assertRejected(ErrorCode.REFUSED, "1001 grants", change().setAddGrants(role("app", many)));
 
     var enable = ProposedCommand.of(new Command.ChangeAuth(change().setSetEnabled(true).build()));
     var results = driver.entry(Collections.nCopies(10, enable).toArray(ProposedCommand[]::new));
-    assertEquals(Result.Rejected.DEFERRED, results.getLast().result());
+    assertEquals(Results.DEFERRED, results.getLast().result());
     assertTrue(policy().getEnabled());
   }
 

@@ -3,10 +3,9 @@ package io.quorate.engine;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.Seeds;
+import io.quorate.TestOperations;
 import io.quorate.command.Bytes;
 import io.quorate.command.KeyValue;
-import io.quorate.command.KvOperation;
-import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -84,8 +83,8 @@ class CachedReadsTest {
         commands.add(
             ProposedCommand.of(
                 deletes
-                    ? new KvOperation.Delete(key, Precondition.NONE, false)
-                    : new KvOperation.Put(key, Bytes.utf8(value), Precondition.NONE, 0, false)));
+                    ? TestOperations.delete(key, TestOperations.NONE, false)
+                    : TestOperations.put(key, Bytes.utf8(value), TestOperations.NONE, 0, false)));
       }
       driver.entry(commands.toArray(ProposedCommand[]::new));
     }

@@ -5,14 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.TestOperations;
 import io.quorate.change.ChangeLog;
 import io.quorate.change.ChangeLogRetention;
 import io.quorate.change.ChangeRecord;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
-import io.quorate.command.KvOperation;
-import io.quorate.command.LeaseOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.proto.internal.v1.Change;
 import io.quorate.store.Batch;
@@ -37,14 +36,14 @@ class ChangeLogTest extends EngineFixture {
     driver.entry(
         ProposedCommand.of(new Command.Noop()),
         ProposedCommand.of(
-            new KvOperation.Transaction(
+            TestOperations.transaction(
                 List.of(),
                 List.of(
-                    new KvOperation.Put(Bytes.utf8("a"), Bytes.utf8("1")),
-                    new KvOperation.Delete(Bytes.utf8("a")),
-                    new KvOperation.Delete(Bytes.utf8("absent"))),
+                    TestOperations.put(Bytes.utf8("a"), Bytes.utf8("1")),
+                    TestOperations.delete(Bytes.utf8("a")),
+                    TestOperations.delete(Bytes.utf8("absent"))),
                 List.of())),
-        ProposedCommand.of(new LeaseOperation.Grant(3, 1_000)));
+        ProposedCommand.of(TestOperations.grantLease(3, 1_000)));
     List<ChangeRecord> changes = changes(0);
     assertEquals(List.of(1L, 2L, 3L), changes.stream().map(ChangeRecord::counter).toList());
     assertEquals(
@@ -87,8 +86,8 @@ class ChangeLogTest extends EngineFixture {
   @Test
   void recordsTheResultOfASessionOperationThatChangesNothing() {
     long session = driver.openSession();
-    driver.run(session, 4, 0, new KvOperation.Delete(Bytes.utf8("absent")));
-    driver.run(session, 4, 0, new KvOperation.Delete(Bytes.utf8("absent")));
+    driver.run(session, 4, 0, TestOperations.delete(Bytes.utf8("absent")));
+    driver.run(session, 4, 0, TestOperations.delete(Bytes.utf8("absent")));
     List<ChangeRecord> changes = changes(2);
     assertEquals(1, changes.size(), "a duplicate records no change");
     Change change = changes.getFirst().change();
@@ -101,7 +100,7 @@ class ChangeLogTest extends EngineFixture {
 
   @Test
   void recordsADeleteOfAnAbsentKey() {
-    var delete = ProposedCommand.of(new KvOperation.Delete(Bytes.utf8("absent")));
+    var delete = ProposedCommand.of(TestOperations.delete(Bytes.utf8("absent")));
 
     driver.entry(delete);
     Change change = changes(0).getFirst().change();
@@ -129,7 +128,7 @@ class ChangeLogTest extends EngineFixture {
   @Test
   void trimsAnEntryThatAloneExceedsTheLimit() {
     driver.run(new Command.Configure(10, 0, 0, 0, 0, 0));
-    ProposedCommand put = ProposedCommand.of(new KvOperation.Put(Bytes.utf8("a"), Bytes.EMPTY));
+    ProposedCommand put = ProposedCommand.of(TestOperations.put(Bytes.utf8("a"), Bytes.EMPTY));
     driver.entry(Collections.nCopies(50, put).toArray(ProposedCommand[]::new));
     assertEquals(List.of(), changes(0));
     driver.put("b", "1");
@@ -140,7 +139,7 @@ class ChangeLogTest extends EngineFixture {
   void limitsRetentionBySizeAndAge() {
     driver.run(new Command.Configure(0, 20_000, 0, 0, 0, 0));
     for (int i = 0; i < 100; i++) {
-      driver.run(new KvOperation.Put(Bytes.utf8("a"), Bytes.wrap(new byte[1000])));
+      driver.run(TestOperations.put(Bytes.utf8("a"), Bytes.wrap(new byte[1000])));
       assertTrue(driver.engine.stats().changeBytes() <= 20_000);
     }
     assertTrue(driver.engine.stats().changeBytes() > 15_000);
@@ -162,7 +161,7 @@ class ChangeLogTest extends EngineFixture {
   @Test
   void readsCanStartAndEndWithinAnEntry() {
     ProposedCommand put =
-        ProposedCommand.of(new KvOperation.Put(Bytes.utf8("a"), Bytes.wrap(new byte[1 << 20])));
+        ProposedCommand.of(TestOperations.put(Bytes.utf8("a"), Bytes.wrap(new byte[1 << 20])));
     applyInOneEntry(Collections.nCopies(7, put));
     driver.put("b", "1");
     applyInOneEntry(Collections.nCopies(3, put));
@@ -219,7 +218,7 @@ class ChangeLogTest extends EngineFixture {
     byte[] value = new byte[1000];
     for (int i = 1; i <= 4000; i++) {
       random.nextBytes(value);
-      driver.run(new KvOperation.Put(Bytes.utf8("a"), Bytes.wrap(value.clone())));
+      driver.run(TestOperations.put(Bytes.utf8("a"), Bytes.wrap(value.clone())));
       if (i % 100 == 0) {
         driver.engine.flush();
       }
@@ -246,7 +245,7 @@ class ChangeLogTest extends EngineFixture {
     byte[] value = new byte[100_000];
     for (int i = 1; i <= 60; i++) {
       random.nextBytes(value);
-      driver.run(new KvOperation.Put(Bytes.utf8("a"), Bytes.wrap(value.clone())));
+      driver.run(TestOperations.put(Bytes.utf8("a"), Bytes.wrap(value.clone())));
       if (i % 10 == 0) {
         driver.engine.flush();
       }
@@ -304,7 +303,7 @@ class ChangeLogTest extends EngineFixture {
     driver.engine.flush();
     driver.close();
     driver = new Driver(directory);
-    driver.run(new LeaseOperation.Grant(3, 1_000));
+    driver.run(TestOperations.grantLease(3, 1_000));
     try (StateView view = driver.engine.view()) {
       assertEquals(4, view.lastTrimmedChange().index());
       assertEquals(view.revision() - 1, view.lastTrimmedChange().revision());

@@ -5,13 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.TestOperations;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.IdempotencyKey;
-import io.quorate.command.KvOperation;
-import io.quorate.command.LeaseOperation;
-import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.CorruptStateException;
@@ -66,10 +64,10 @@ class CheckpointTest {
 
   @Test
   void aCheckpointCarriesRevisionsTimesToLiveAndIdempotencyKeys() {
-    var put = new KvOperation.Put(Bytes.utf8("k"), Bytes.EMPTY, Precondition.NONE, 0, false, 10);
+    var put = TestOperations.put(Bytes.utf8("k"), Bytes.EMPTY, TestOperations.NONE, 0, false, 10);
     var keyed = ProposedCommand.of(put).with(new IdempotencyKey("a", Bytes.EMPTY));
     try (var source = populatedDriver("source")) {
-      long revision = source.entry(keyed).getFirst().revision();
+      long revision = source.entry(keyed).getFirst().result().getRevision();
       new StateDirectory(directory.resolve("target"))
           .install(source.engine.checkpoint(directory.resolve("checkpoint")));
       try (var target = new Driver(directory.resolve("target"))) {
@@ -79,7 +77,7 @@ class CheckpointTest {
             source.engine.nextIdempotencyExpiryMs(), target.engine.nextIdempotencyExpiryMs());
         var results = target.entry(keyed, ProposedCommand.of(new Command.ExpireKeys(1)));
         assertTrue(results.getFirst().duplicate());
-        assertEquals(revision + 1, results.getLast().revision());
+        assertEquals(revision + 1, results.getLast().result().getRevision());
       }
     }
   }
@@ -110,7 +108,7 @@ class CheckpointTest {
     return new Entry(
         source.timeMs,
         source.timeMs,
-        List.of(ProposedCommand.of(new KvOperation.Put(Bytes.utf8("later"), Bytes.utf8("write")))));
+        List.of(ProposedCommand.of(TestOperations.put(Bytes.utf8("later"), Bytes.utf8("write")))));
   }
 
   @Test
@@ -205,10 +203,10 @@ class CheckpointTest {
     for (int i = 0; i < 200; i++) {
       byte[] value = new byte[200];
       random.nextBytes(value);
-      driver.run(new KvOperation.Put(Bytes.utf8("key" + i), Bytes.wrap(value)));
+      driver.run(TestOperations.put(Bytes.utf8("key" + i), Bytes.wrap(value)));
     }
     long session = driver.openSession();
-    driver.run(session, 1, 0, new LeaseOperation.Grant(0, 10_000));
+    driver.run(session, 1, 0, TestOperations.grantLease(0, 10_000));
     return driver;
   }
 }

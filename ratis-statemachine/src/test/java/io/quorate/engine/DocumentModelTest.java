@@ -5,29 +5,39 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.quorate.Seeds;
+import io.quorate.TestOperations;
+import io.quorate.TestResults;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
-import io.quorate.command.Compare;
-import io.quorate.command.DocumentOperation;
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
 import io.quorate.command.Filter;
-import io.quorate.command.KvOperation;
 import io.quorate.command.MetadataValueOrder;
-import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.Result;
+import io.quorate.command.Results;
 import io.quorate.document.SearchIndex;
+import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.Compare;
+import io.quorate.proto.v1.Compare.TargetCase;
+import io.quorate.proto.v1.DeleteDocuments;
 import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.Hit;
 import io.quorate.proto.v1.ListCollections;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.Precondition;
+import io.quorate.proto.v1.PutDocuments;
 import io.quorate.proto.v1.QueryDocuments;
+import io.quorate.proto.v1.Relation;
 import io.quorate.proto.v1.SearchDocuments;
+import io.quorate.proto.v1.Transaction;
 import io.quorate.proto.v1.Value;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
@@ -75,13 +85,13 @@ class DocumentModelTest {
               log.add(entry);
               List<AppliedCommand> found = engine.apply(1, index, entry);
               for (int i = 0; i < found.size(); i++) {
-                Command command = entry.commands().get(i).command();
+                Operation operation = entry.commands().get(i).operation();
                 // RevisionTest and ModelTest check how revisions are assigned.
-                revision = found.get(i).revision();
+                revision = found.get(i).result().getRevision();
                 assertEquals(
-                    normalize(execute(command)),
+                    normalize(execute(operation)),
                     normalize(found.get(i).result()),
-                    command::toString);
+                    operation::toString);
               }
               if (index % 25 == 0) {
                 compare(engine);
@@ -123,8 +133,8 @@ class DocumentModelTest {
 
   private Command command() {
     return switch (random.nextInt(24)) {
-      case 0, 1, 2 -> new DocumentOperation.CreateCollection(options(name()));
-      case 3 -> new DocumentOperation.DropCollection(name());
+      case 0, 1, 2 -> TestOperations.createCollection(options(name()));
+      case 3 -> TestOperations.dropCollection(name());
       case 4 -> new Command.DeleteDropped(1 + random.nextInt(8));
       case 5, 6, 7, 8 -> delete(precondition());
       case 9, 10, 11, 12 -> transaction();
@@ -145,7 +155,7 @@ class DocumentModelTest {
         .build();
   }
 
-  private DocumentOperation.Put put(Precondition precondition) {
+  private ClientOperation put(Precondition precondition) {
     var documents = new TreeMap<String, Document>();
     for (int i = 1 + random.nextInt(4); i > 0; i--) {
       String id = id();
@@ -157,14 +167,14 @@ class DocumentModelTest {
     }
     var batch = new ArrayList<>(documents.values());
     // Sometimes repeat a document ID, which is allowed in a put without a precondition.
-    if (precondition.isNone() && random.nextInt(4) == 0) {
+    if (precondition.equals(TestOperations.NONE) && random.nextInt(4) == 0) {
       batch.add(batch.getFirst().toBuilder().setId(batch.getLast().getId()).build());
     }
-    return new DocumentOperation.Put(name(), batch, precondition);
+    return TestOperations.putDocuments(name(), batch, precondition);
   }
 
-  private DocumentOperation.Delete delete(Precondition precondition) {
-    return new DocumentOperation.Delete(
+  private ClientOperation delete(Precondition precondition) {
+    return TestOperations.deleteDocuments(
         name(),
         List.of("x" + id(), id()),
         precondition,
@@ -177,29 +187,29 @@ class DocumentModelTest {
 
   private Precondition precondition() {
     return switch (random.nextInt(12)) {
-      case 0 -> Precondition.ABSENT;
-      case 1 -> Precondition.version(1 + random.nextInt(3));
-      default -> Precondition.NONE;
+      case 0 -> TestOperations.ABSENT;
+      case 1 -> TestOperations.ifVersion(1 + random.nextInt(3));
+      default -> TestOperations.NONE;
     };
   }
 
-  private KvOperation.Transaction transaction() {
-    var target = random.nextBoolean() ? Compare.Target.VERSION : Compare.Target.EXISTS;
+  private ClientOperation transaction() {
+    var target = random.nextBoolean() ? TargetCase.VERSION : TargetCase.EXISTS;
     var compare =
-        new Compare(
+        TestOperations.compare(
             name(),
             Bytes.utf8(id()),
             target,
-            List.of(Compare.Relation.values()).get(random.nextInt(4)),
+            List.of(Relation.values()).get(random.nextInt(4)),
             random.nextInt(2),
             null);
-    return new KvOperation.Transaction(
+    return TestOperations.transaction(
         List.of(compare),
         List.of(
-            put(Precondition.NONE),
-            new KvOperation.Put(Bytes.utf8("key"), Bytes.EMPTY),
-            delete(Precondition.NONE)),
-        List.of(delete(Precondition.NONE)));
+            put(TestOperations.NONE),
+            TestOperations.put(Bytes.utf8("key"), Bytes.EMPTY),
+            delete(TestOperations.NONE)),
+        List.of(delete(TestOperations.NONE)));
   }
 
   private Fields metadata() {
@@ -274,27 +284,28 @@ class DocumentModelTest {
 
   // ---- Model of the expected behavior
 
-  private Result execute(Command command) {
-    return switch (command) {
-      case DocumentOperation.CreateCollection(Collection options) -> {
+  private OperationResult execute(Operation operation) {
+    return switch (operation.getKindCase()) {
+      case CREATE_COLLECTION -> {
+        Collection options = operation.getCreateCollection().getCollection();
         if (model.containsKey(options.getName())) {
-          yield rejected(Result.Reason.ALREADY_EXISTS);
+          yield rejected(ErrorCode.ALREADY_EXISTS);
         }
         Collection created = options.toBuilder().setCreateRevision(revision).build();
         model.put(options.getName(), new Documents(created, new TreeMap<>()));
-        yield new Result.CollectionDone(created);
+        yield TestResults.collection(created);
       }
-      case DocumentOperation.DropCollection(String name) -> {
-        Documents removed = model.remove(name);
+      case DROP_COLLECTION -> {
+        Documents removed = model.remove(operation.getDropCollection().getName());
         if (removed == null) {
-          yield rejected(Result.Reason.NOT_FOUND);
+          yield rejected(ErrorCode.NOT_FOUND);
         }
-        yield new Result.CollectionDone(described(removed));
+        yield TestResults.collection(described(removed));
       }
-      case DocumentOperation.Put put -> put(put);
-      case DocumentOperation.Delete delete -> delete(delete);
-      case KvOperation.Transaction transaction -> transact(transaction);
-      default -> new Result.Done();
+      case PUT_DOCUMENTS -> put(operation.getPutDocuments());
+      case DELETE_DOCUMENTS -> delete(operation.getDeleteDocuments());
+      case TRANSACTION -> transact(operation.getTransaction());
+      default -> Results.DONE;
     };
   }
 
@@ -302,25 +313,25 @@ class DocumentModelTest {
     return documents.options.toBuilder().setDocuments(documents.byId.size()).build();
   }
 
-  private Result put(DocumentOperation.Put put) {
-    Documents collection = model.get(put.collection());
+  private OperationResult put(PutDocuments put) {
+    Documents collection = model.get(put.getCollection());
     if (collection == null) {
-      return rejected(Result.Reason.NOT_FOUND);
+      return rejected(ErrorCode.NOT_FOUND);
     }
-    for (Document document : put.documents()) {
+    for (Document document : put.getDocumentsList()) {
       boolean isZero = document.getVectorList().stream().allMatch(number -> number == 0);
       if (document.getVectorCount() > 0
           && (collection.options.getDimension() == 0
               || (isZero && collection.options.getMetric() == DistanceMetric.COSINE))) {
-        return rejected(Result.Reason.INVALID);
+        return rejected(ErrorCode.INVALID_ARGUMENT);
       }
     }
-    if (!put.documents().stream()
-        .allMatch(each -> isSatisfied(put.precondition(), collection.byId.get(each.getId())))) {
-      return rejected(Result.Reason.PRECONDITION_FAILED);
+    if (!put.getDocumentsList().stream()
+        .allMatch(each -> isSatisfied(put.getPrecondition(), collection.byId.get(each.getId())))) {
+      return rejected(ErrorCode.PRECONDITION_FAILED);
     }
     var versions = new ArrayList<Long>();
-    for (Document document : put.documents()) {
+    for (Document document : put.getDocumentsList()) {
       Document old = collection.byId.get(document.getId());
       Document written =
           document.toBuilder()
@@ -331,89 +342,88 @@ class DocumentModelTest {
       collection.byId.put(document.getId(), written);
       versions.add(written.getVersion());
     }
-    return new Result.DocumentsPut(versions);
+    return TestResults.putDocuments(versions);
   }
 
-  private Result delete(DocumentOperation.Delete delete) {
-    Documents collection = model.get(delete.collection());
+  private OperationResult delete(DeleteDocuments delete) {
+    Documents collection = model.get(delete.getCollection());
     if (collection == null) {
-      return rejected(Result.Reason.NOT_FOUND);
+      return rejected(ErrorCode.NOT_FOUND);
     }
-    if (!delete.ids().stream()
-        .allMatch(id -> isSatisfied(delete.precondition(), collection.byId.get(id)))) {
-      return rejected(Result.Reason.PRECONDITION_FAILED);
+    if (!delete.getIdsList().stream()
+        .allMatch(id -> isSatisfied(delete.getPrecondition(), collection.byId.get(id)))) {
+      return rejected(ErrorCode.PRECONDITION_FAILED);
     }
     int deleted = 0;
-    for (String id : delete.ids()) {
+    for (String id : delete.getIdsList()) {
       Document old = collection.byId.get(id);
-      if (old != null && Filter.of(delete.filter()).matches(old.getMetadata())) {
+      if (old != null && Filter.of(delete.getFilter()).matches(old.getMetadata())) {
         collection.byId.remove(id);
         deleted++;
       }
     }
-    return new Result.DocumentsDeleted(deleted);
+    return TestResults.deleteDocuments(deleted);
   }
 
-  private Result transact(KvOperation.Transaction transaction) {
-    Compare compare = transaction.compares().getFirst();
-    Documents collection = model.get(compare.collection());
-    Document found = collection == null ? null : collection.byId.get(compare.key().utf8());
+  private OperationResult transact(Transaction transaction) {
+    var onDocument = transaction.getCompares(0).getDocument();
+    Compare compare = onDocument.getCompare();
+    Documents collection = model.get(onDocument.getCollection());
+    Document found =
+        collection == null ? null : collection.byId.get(compare.getKey().toStringUtf8());
     long version = found == null ? 0 : found.getVersion();
     int order =
-        Long.compare(
-            compare.target() == Compare.Target.EXISTS ? Math.min(1, version) : version,
-            compare.number());
+        compare.hasExists()
+            ? Boolean.compare(found != null, compare.getExists())
+            : Long.compare(version, compare.getVersion());
     boolean succeeded =
-        switch (compare.relation()) {
+        switch (compare.getRelation()) {
           case EQUAL -> order == 0;
           case NOT_EQUAL -> order != 0;
           case LESS -> order < 0;
           case GREATER -> order > 0;
+          case UNRECOGNIZED -> throw new IllegalArgumentException();
         };
     var before = new TreeMap<String, Documents>();
     model.forEach(
         (name, documents) ->
             before.put(name, new Documents(documents.options, new TreeMap<>(documents.byId))));
-    var results = new ArrayList<Result>();
-    for (KvOperation.Step step : succeeded ? transaction.then() : transaction.otherwise()) {
-      Result result =
-          switch (step) {
-            case DocumentOperation.Put put -> put(put);
-            case DocumentOperation.Delete delete -> delete(delete);
-            default -> new Result.Done();
-          };
-      if (result instanceof Result.Rejected) {
+    var results = new ArrayList<OperationResult>();
+    for (Operation step : OperationInfo.branch(transaction, succeeded)) {
+      OperationResult result = execute(step);
+      if (result.hasRejected()) {
         model.clear();
         model.putAll(before);
         return result;
       }
       results.add(result);
     }
-    return new Result.TransactionDone(succeeded, results);
+    return TestResults.transaction(succeeded, results);
   }
 
   private static boolean isSatisfied(Precondition precondition, @Nullable Document old) {
-    return precondition.isNone()
-        || (precondition.absent()
+    return precondition.equals(TestOperations.NONE)
+        || (precondition.getAbsent()
             ? old == null
-            : old != null && old.getVersion() == precondition.version());
+            : old != null && old.getVersion() == precondition.getVersion());
   }
 
-  private static Result rejected(Result.Reason reason) {
-    return new Result.Rejected(reason, "", 0);
+  private static OperationResult rejected(ErrorCode reason) {
+    return Results.rejected(reason, "");
   }
 
-  private static Result normalize(Result result) {
-    return switch (result) {
-      case Result.Rejected rejected -> rejected(rejected.reason());
-      case Result.TransactionDone(boolean succeeded, List<Result> results) ->
-          new Result.TransactionDone(
-              succeeded,
-              results.stream()
-                  .map(each -> each instanceof Result.PutDone ? new Result.Done() : each)
-                  .toList());
-      default -> result;
-    };
+  private static OperationResult normalize(OperationResult result) {
+    if (result.hasRejected()) {
+      return rejected(result.getRejected().getCode());
+    }
+    var transaction = result.getTransaction();
+    return result.hasTransaction()
+        ? TestResults.transaction(
+            transaction.getSucceeded(),
+            transaction.getResultsList().stream()
+                .map(each -> each.hasPut() ? Results.DONE : each)
+                .toList())
+        : TestResults.withoutRevision(result);
   }
 
   // ---- Verification of reads

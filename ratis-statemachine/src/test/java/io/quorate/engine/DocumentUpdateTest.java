@@ -6,16 +6,17 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.command.DocumentOperation;
+import io.quorate.TestOperations;
+import io.quorate.TestResults;
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.InvalidCommandException;
-import io.quorate.command.KvOperation;
 import io.quorate.command.Limits;
-import io.quorate.command.Precondition;
-import io.quorate.command.Result;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.EmbedderConfig;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.GetDocuments;
+import io.quorate.proto.v1.OperationResult;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -29,15 +30,15 @@ class DocumentUpdateTest extends EngineFixture {
 
   private void create(Map<String, ?> metadata) {
     driver.run(
-        new DocumentOperation.CreateCollection(
+        TestOperations.createCollection(
             Collection.newBuilder().setName("c").setDimension(1).addIndexes("a.n").build()));
     var document = Document.newBuilder().setId("d").addVector(2).setMetadata(fields(metadata));
-    driver.run(new DocumentOperation.Put("c", List.of(document.build()), Precondition.NONE));
+    driver.run(TestOperations.putDocuments("c", List.of(document.build()), TestOperations.NONE));
   }
 
-  private static DocumentOperation.Update update(Map<String, ?> set, String... unset) {
-    return new DocumentOperation.Update(
-        "c", List.of("d"), fields(set), List.of(unset), Precondition.NONE);
+  private static ClientOperation update(Map<String, ?> set, String... unset) {
+    return TestOperations.updateDocuments(
+        "c", List.of("d"), fields(set), List.of(unset), TestOperations.NONE);
   }
 
   private Document stored() {
@@ -51,7 +52,7 @@ class DocumentUpdateTest extends EngineFixture {
   void setsAndRemovesPathsAndKeepsTheRest() {
     create(Map.of("a", Map.of("n", 1, "old", 1), "flat.name", 1, "kept", 1));
     assertEquals(
-        new Result.DocumentsUpdated(List.of(2L)),
+        TestResults.updateDocuments(List.of(2L)),
         driver.run(
             update(Map.of("a.n", 2, "b.c.d", 3, "flat.name", 4), "a.old", "kept.x", "no.x")));
     assertEquals(
@@ -69,15 +70,17 @@ class DocumentUpdateTest extends EngineFixture {
     Document before = stored();
     var set = fields(Map.of("n", 1));
     var missing =
-        new DocumentOperation.Update("c", List.of("d", "x"), set, List.of(), Precondition.NONE);
+        TestOperations.updateDocuments("c", List.of("d", "x"), set, List.of(), TestOperations.NONE);
     var stale =
-        new DocumentOperation.Update("c", List.of("d"), set, List.of(), Precondition.version(2));
+        TestOperations.updateDocuments(
+            "c", List.of("d"), set, List.of(), TestOperations.ifVersion(2));
     var transaction =
-        new KvOperation.Transaction(List.of(), List.of(update(Map.of("m", 1)), missing), List.of());
-    assertEquals(Result.Reason.NOT_FOUND, Driver.reason(driver.run(missing)));
-    assertEquals(Result.Reason.NOT_FOUND, Driver.reason(driver.run(transaction)));
-    assertEquals(Result.Reason.PRECONDITION_FAILED, Driver.reason(driver.run(stale)));
-    assertEquals(Result.Reason.INVALID, Driver.reason(driver.run(update(Map.of("list.n", 2)))));
+        TestOperations.transaction(List.of(), List.of(update(Map.of("m", 1)), missing), List.of());
+    assertEquals(ErrorCode.NOT_FOUND, Driver.reason(driver.run(missing)));
+    assertEquals(ErrorCode.NOT_FOUND, Driver.reason(driver.run(transaction)));
+    assertEquals(ErrorCode.PRECONDITION_FAILED, Driver.reason(driver.run(stale)));
+    assertEquals(
+        ErrorCode.INVALID_ARGUMENT, Driver.reason(driver.run(update(Map.of("list.n", 2)))));
     assertEquals(before, stored());
   }
 
@@ -86,7 +89,7 @@ class DocumentUpdateTest extends EngineFixture {
     create(Map.of("x", "x".repeat(Limits.VALUE_BYTES - 1000)));
     int length = 1000;
     while (Driver.reasonIs(
-        driver.run(update(Map.of("y", "y".repeat(length)))), Result.Reason.TOO_LARGE)) {
+        driver.run(update(Map.of("y", "y".repeat(length)))), ErrorCode.TOO_LARGE)) {
       length--;
     }
     // The largest result of an update is exactly the largest document that a put accepts.
@@ -94,10 +97,11 @@ class DocumentUpdateTest extends EngineFixture {
     assertEquals(Limits.VALUE_BYTES, largest.build().getSerializedSize());
 
     var half = Collections.nCopies(50, Collections.nCopies(1000, true));
-    assertFalse(driver.run(update(Map.of("x", half))).isRejection());
-    assertEquals(Result.Reason.TOO_LARGE, Driver.reason(driver.run(update(Map.of("y", half)))));
+    assertFalse(driver.run(update(Map.of("x", half))).hasRejected());
+    assertEquals(ErrorCode.TOO_LARGE, Driver.reason(driver.run(update(Map.of("y", half)))));
     var indexed = Collections.nCopies(Limits.INDEXED_VALUES + 1, 1);
-    assertEquals(Result.Reason.INVALID, Driver.reason(driver.run(update(Map.of("a.n", indexed)))));
+    assertEquals(
+        ErrorCode.INVALID_ARGUMENT, Driver.reason(driver.run(update(Map.of("a.n", indexed)))));
   }
 
   @Test
@@ -105,16 +109,16 @@ class DocumentUpdateTest extends EngineFixture {
     create(Map.of());
     var ids = IntStream.range(0, 1000).mapToObj(Integer::toString).toList();
     var documents = ids.stream().map(id -> Document.newBuilder().setId(id).build()).toList();
-    driver.run(new DocumentOperation.Put("c", documents, Precondition.NONE));
+    driver.run(TestOperations.putDocuments("c", documents, TestOperations.NONE));
     var large = fields(Map.of("x", "x".repeat(100_000)));
-    Result result =
-        driver.run(new DocumentOperation.Update("c", ids, large, List.of(), Precondition.NONE));
-    assertTrue(((Result.Rejected) result).message().contains("work limit"), result::toString);
+    OperationResult result =
+        driver.run(TestOperations.updateDocuments("c", ids, large, List.of(), TestOperations.NONE));
+    assertTrue(result.getRejected().getMessage().contains("work limit"), result::toString);
     var small = fields(Map.of("a.n", 1));
     assertFalse(
         driver
-            .run(new DocumentOperation.Update("c", ids, small, List.of(), Precondition.NONE))
-            .isRejection());
+            .run(TestOperations.updateDocuments("c", ids, small, List.of(), TestOperations.NONE))
+            .hasRejected());
   }
 
   @Test
@@ -136,7 +140,7 @@ class DocumentUpdateTest extends EngineFixture {
   }
 
   private Collection setEmbedder(EmbedderConfig embedder) {
-    var alter = new DocumentOperation.AlterCollection("c", List.of(), List.of(), embedder);
-    return ((Result.CollectionDone) driver.run(alter)).collection();
+    var alter = TestOperations.alterCollection("c", List.of(), List.of(), embedder);
+    return driver.run(alter).getCollection().getCollection();
   }
 }

@@ -1,14 +1,15 @@
 package io.quorate.engine;
 
+import io.quorate.TestOperations;
+import io.quorate.TestResults;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.Entry;
-import io.quorate.command.KvOperation;
-import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.Result;
-import io.quorate.command.SessionOperation;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.OperationResult;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -34,9 +35,12 @@ final class Driver implements AutoCloseable {
     return engine.apply(1, index, new Entry(timeMs, timeMs, Arrays.asList(commands)));
   }
 
-  /** Applies a command in a log entry of its own, without a client session. */
-  Result run(Command command) {
-    return entry(ProposedCommand.of(command)).getFirst().result();
+  /**
+   * Applies a command in a log entry of its own, without a client session. The result has no
+   * revision.
+   */
+  OperationResult run(Command command) {
+    return TestResults.withoutRevision(entry(ProposedCommand.of(command)).getFirst().result());
   }
 
   AppliedCommand run(long session, long sequence, long acknowledged, Command command) {
@@ -44,23 +48,24 @@ final class Driver implements AutoCloseable {
   }
 
   long openSession() {
-    return ((Result.SessionOpened) run(new SessionOperation.Open("test"))).sessionId();
+    return run(TestOperations.openSession("test")).getSession().getSessionId();
   }
 
   void put(String key, String value) {
-    run(new KvOperation.Put(Bytes.utf8(key), Bytes.utf8(value)));
+    run(TestOperations.put(Bytes.utf8(key), Bytes.utf8(value)));
   }
 
-  static KvOperation.Put put(String key, long leaseId) {
-    return new KvOperation.Put(Bytes.utf8(key), Bytes.utf8("v"), Precondition.NONE, leaseId, false);
+  static ClientOperation put(String key, long leaseId) {
+    return TestOperations.put(
+        Bytes.utf8(key), Bytes.utf8("v"), TestOperations.NONE, leaseId, false);
   }
 
-  static Result.Reason reason(Result result) {
-    return ((Result.Rejected) result).reason();
+  static ErrorCode reason(OperationResult result) {
+    return result.getRejected().getCode();
   }
 
-  static boolean reasonIs(Result result, Result.Reason reason) {
-    return result instanceof Result.Rejected rejected && rejected.reason() == reason;
+  static boolean reasonIs(OperationResult result, ErrorCode reason) {
+    return reason(result) == reason;
   }
 
   @Override

@@ -5,12 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.TestOperations;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Entry;
-import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.Result;
+import io.quorate.command.Results;
+import io.quorate.proto.v1.OperationResult;
 import io.quorate.store.Batch;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.ColumnFamily;
@@ -49,7 +50,7 @@ class HeaderIndexTest {
           List.of("kept", "shrunk", "deleted").forEach(key -> driver.put(key, LARGE));
           driver.put("small", "x");
           driver.put("shrunk", "x");
-          driver.run(new KvOperation.Delete(Bytes.utf8("deleted")));
+          driver.run(TestOperations.delete(Bytes.utf8("deleted")));
         });
     run(
         driver -> {
@@ -96,7 +97,7 @@ class HeaderIndexTest {
     try (var plain = new Driver(directory.resolve("plain"))) {
       plain.entry(initial);
       List<AppliedCommand> expected = plain.entry(tooMany);
-      assertEquals(Result.Rejected.DEFERRED, expected.getLast().result());
+      assertEquals(Results.DEFERRED, expected.getLast().result());
       run(
           driver -> {
             driver.engine.enableHeaderIndex();
@@ -233,8 +234,8 @@ class HeaderIndexTest {
 
   /** Puts a large value, and returns the key's new version. */
   private static long put(Driver driver, String key) {
-    Result result = driver.run(new KvOperation.Put(Bytes.utf8(key), Bytes.utf8(LARGE)));
-    return ((Result.PutDone) result).version();
+    OperationResult result = driver.run(TestOperations.put(Bytes.utf8(key), Bytes.utf8(LARGE)));
+    return result.getPut().getVersion();
   }
 
   private static void apply(Engine engine, ProposedCommand[] commands) {
@@ -244,7 +245,7 @@ class HeaderIndexTest {
 
   private static ProposedCommand[] puts(int from, int to, IntFunction<String> values) {
     return IntStream.range(from, to)
-        .mapToObj(i -> ProposedCommand.of(new KvOperation.Put(key(i), Bytes.utf8(values.apply(i)))))
+        .mapToObj(i -> ProposedCommand.of(TestOperations.put(key(i), Bytes.utf8(values.apply(i)))))
         .toArray(ProposedCommand[]::new);
   }
 

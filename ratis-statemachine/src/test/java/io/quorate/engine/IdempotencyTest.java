@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.TestOperations;
+import io.quorate.TestResults;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
@@ -13,15 +15,13 @@ import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
 import io.quorate.command.IdempotencyKey;
 import io.quorate.command.InvalidCommandException;
-import io.quorate.command.KvOperation;
-import io.quorate.command.OperationCodec;
-import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.Replay;
 import io.quorate.command.Requester;
-import io.quorate.command.Result;
-import io.quorate.command.ResultCodec;
-import io.quorate.command.SessionOperation;
+import io.quorate.command.Results;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.RecordedRequest;
+import io.quorate.proto.v1.Replay;
 import io.quorate.session.IdempotencyTable;
 import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
@@ -40,11 +40,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 class IdempotencyTest {
   private static final Bytes KEY = Bytes.utf8("key");
-  private static final Command PUT = new KvOperation.Put(KEY, Bytes.utf8("v"));
+  private static final Command PUT = TestOperations.put(KEY, Bytes.utf8("v"));
   private static final Command EXPIRE = new Command.ExpireIdempotencyKeys(1000);
 
-  private static final Result ORIGINAL = new Result.PutDone(7, 7, null);
-  private static final Result NOT_REPLAYED = new Result.TransactionDone(false, List.of());
+  private static final OperationResult ORIGINAL = TestResults.put(7, 7, null);
+  private static final OperationResult NOT_REPLAYED = TestResults.transaction(false, List.of());
 
   @TempDir Path directory;
   private Driver driver;
@@ -96,7 +96,7 @@ class IdempotencyTest {
   void aRetryReturnsTheOriginalResultAlsoAfterARestart() {
     List<AppliedCommand> first = driver.entry(keyed("a", PUT), keyed("a", PUT));
     AppliedCommand original = first.getFirst();
-    var replay = new AppliedCommand(original.result(), original.index(), true, original.revision());
+    var replay = new AppliedCommand(original.result(), original.index(), true);
     assertFalse(original.duplicate());
     assertEquals(replay, first.get(1));
 
@@ -113,16 +113,16 @@ class IdempotencyTest {
   void aKeyCannotBeUsedForAnotherRequest() {
     run(keyed("a", PUT));
     var other = ProposedCommand.of(PUT).with(new IdempotencyKey("a", Bytes.utf8("other")));
-    assertEquals(Result.Reason.IDEMPOTENCY_KEY_REUSED, Driver.reason(run(other).result()));
+    assertEquals(ErrorCode.IDEMPOTENCY_KEY_REUSED, Driver.reason(run(other).result()));
     assertTrue(run(keyed("a", PUT)).duplicate());
     assertEquals(1, version());
   }
 
   @Test
   void aLookupReturnsTheRecordedResultAndDoesNotUseUpTheKey() {
-    var lookup = keyed("a", new SessionOperation.Resolve(0, 0));
-    assertFalse(((Result.Resolved) run(lookup).result()).applied());
-    Result applied = run(keyed("a", PUT)).result();
+    var lookup = keyed("a", TestOperations.resolve(0, 0));
+    assertFalse(run(lookup).result().getResolve().getApplied());
+    OperationResult applied = run(keyed("a", PUT)).result();
     assertEquals(1, version());
     assertEquals(applied, run(lookup).result());
   }
@@ -138,9 +138,9 @@ class IdempotencyTest {
 
   @Test
   void aRejectedWriteIsNotAppliedByALaterAttempt() {
-    var conditional = keyed("a", new KvOperation.Delete(KEY, Precondition.version(1), false));
-    Result rejected = run(conditional).result();
-    assertTrue(rejected.isRejection());
+    var conditional = keyed("a", TestOperations.delete(KEY, TestOperations.ifVersion(1), false));
+    OperationResult rejected = run(conditional).result();
+    assertTrue(rejected.hasRejected());
     driver.run(PUT);
     assertEquals(rejected, run(conditional).result());
     assertEquals(1, version());
@@ -168,8 +168,8 @@ class IdempotencyTest {
 
   @Test
   void cleanupStopsAtItsLimitAndAtTheWorkBudget() {
-    driver.run(new KvOperation.Put(KEY, Bytes.wrap(new byte[1 << 20])));
-    var read = new KvOperation.Transaction(List.of(), List.of(new KvOperation.Get(KEY)), List.of());
+    driver.run(TestOperations.put(KEY, Bytes.wrap(new byte[1 << 20])));
+    var read = TestOperations.transaction(List.of(), List.of(TestOperations.get(KEY)), List.of());
     IntStream.range(0, 40).forEach(i -> run(keyed("k" + i, read)));
     driver.timeMs += 2 * IdempotencyTable.RETENTION_MS;
 
@@ -188,7 +188,7 @@ class IdempotencyTest {
         IntStream.range(0, 2000).mapToObj(i -> keyed("k" + i, PUT)).toList();
     var entry = new Entry(Entry.VERSION, driver.timeMs, driver.timeMs, puts, true, 0);
     assertEquals(
-        Result.Rejected.DEFERRED, driver.engine.apply(1, ++driver.index, entry).getLast().result());
+        Results.DEFERRED, driver.engine.apply(1, ++driver.index, entry).getLast().result());
 
     long before = version();
     assertEquals(before, driver.engine.operations(), "a replay would take a change for an answer");
@@ -199,12 +199,18 @@ class IdempotencyTest {
   /** Returns a put that restores a rolled-back request, given the change log as of now. */
   private Command replayOf(ProposedCommand lost, long epoch) {
     var request =
-        new Replay.Request(requireNonNull(lost.requestId()), lost.idempotencyKey(), ORIGINAL);
-    var replay = new Replay(epoch, driver.engine.operations() + 1, List.of(request));
-    var put = new KvOperation.Put(KEY, Bytes.utf8("restored"));
-    var transaction = new KvOperation.Transaction(List.of(), List.of(put), List.of(), replay);
-    assertEquals(transaction, OperationCodec.decode(OperationCodec.encode(transaction)));
-    return transaction;
+        RecordedRequest.newBuilder().setId(requireNonNull(lost.requestId())).setResult(ORIGINAL);
+    if (lost.idempotencyKey() != null) {
+      request.setRequestHash(lost.idempotencyKey().requestHash().toByteString());
+    }
+    var replay =
+        Replay.newBuilder()
+            .setEpoch(epoch)
+            .setNextChange(driver.engine.operations() + 1)
+            .addRequests(request);
+    var put = TestOperations.put(KEY, Bytes.utf8("restored"));
+    return TestOperations.of(
+        it -> it.getTransactionBuilder().addThen(put.operation()).setReplay(replay));
   }
 
   @Test
@@ -214,7 +220,10 @@ class IdempotencyTest {
     for (ProposedCommand lost : List.of(alice, inSession)) {
       List<AppliedCommand> results = driver.entry(ProposedCommand.of(replayOf(lost, 1)), lost);
       assertEquals(
-          new AppliedCommand(ORIGINAL, driver.index, true, results.getFirst().revision()),
+          new AppliedCommand(
+              ORIGINAL.toBuilder().setRevision(results.getFirst().result().getRevision()).build(),
+              driver.index,
+              true),
           results.getLast());
     }
     assertEquals(2, version());
@@ -223,12 +232,16 @@ class IdempotencyTest {
 
   @Test
   void aReplayFailsIfARetryWasAnsweredAfterItsCheck() {
-    var rejected = new KvOperation.Delete(KEY, Precondition.version(9), false);
+    var rejected = TestOperations.delete(KEY, TestOperations.ifVersion(9), false);
 
     Command replay = replayOf(keyed("same entry", rejected), 1);
     assertEquals(
         NOT_REPLAYED,
-        driver.entry(keyed("same entry", rejected), ProposedCommand.of(replay)).getLast().result());
+        TestResults.withoutRevision(
+            driver
+                .entry(keyed("same entry", rejected), ProposedCommand.of(replay))
+                .getLast()
+                .result()));
 
     replay = replayOf(keyed("expired", rejected), 1);
     run(keyed("expired", rejected));
@@ -238,8 +251,8 @@ class IdempotencyTest {
 
     long session = driver.openSession();
     replay = replayOf(new ProposedCommand(session, 1, 0, rejected), 1);
-    driver.run(new SessionOperation.Resolve(session, 1));
-    driver.run(new SessionOperation.Close(session));
+    driver.run(TestOperations.resolve(session, 1));
+    driver.run(TestOperations.closeSession(session));
     assertEquals(NOT_REPLAYED, driver.run(replay));
 
     assertEquals(NOT_REPLAYED, driver.run(replayOf(keyed("other epoch", rejected), 2)));
@@ -255,13 +268,13 @@ class IdempotencyTest {
     try (RocksStore store = new StateDirectory(directory.resolve("s")).open(StoreOptions.SMALL)) {
       var batch = new Batch(store, 1, 1, 0, 0, new RecordHasher());
       var table = new IdempotencyTable(batch, new IdempotencyTable.Quota(10, 60));
-      table.record("alice", key("a"), ResultCodec.encode(new Result.Done()));
-      Result overQuota = table.precheck("alice", key("b")).orElseThrow().result();
-      assertEquals(Result.Reason.OVERLOADED, Driver.reason(overQuota));
+      table.record("alice", key("a"), Results.DONE);
+      OperationResult overQuota = table.precheck("alice", key("b")).orElseThrow().result();
+      assertEquals(ErrorCode.OVERLOADED, Driver.reason(overQuota));
       assertTrue(table.precheck("alice", key("a")).orElseThrow().duplicate());
       assertTrue(table.precheck("bob", key("a")).isEmpty());
 
-      table.record("bob", key("a"), ResultCodec.encode(new Result.Done()));
+      table.record("bob", key("a"), Results.DONE);
       assertTrue(table.precheck("carol", key("a")).isPresent());
     }
   }
@@ -279,7 +292,6 @@ class IdempotencyTest {
     }
     assertThrows(
         InvalidCommandException.class, () -> new ProposedCommand(1, 1, 0, PUT).with(key("a")));
-    assertThrows(
-        InvalidCommandException.class, () -> keyed("a", new SessionOperation.Resolve(1, 1)));
+    assertThrows(InvalidCommandException.class, () -> keyed("a", TestOperations.resolve(1, 1)));
   }
 }

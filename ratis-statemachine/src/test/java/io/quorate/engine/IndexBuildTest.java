@@ -6,18 +6,16 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.Seeds;
+import io.quorate.TestOperations;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
-import io.quorate.command.DocumentOperation;
-import io.quorate.command.KvOperation;
 import io.quorate.command.Limits;
-import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.Result;
 import io.quorate.document.SearchIndex;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.CountDocuments;
 import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.ListCollections;
 import io.quorate.proto.v1.QueryDocuments;
@@ -100,24 +98,27 @@ class IndexBuildTest extends EngineFixture {
     Object items = List.of(Map.of("n", scalar(random)), Map.of("n", List.of(scalar(random), 1)));
     return switch (random.nextInt(8)) {
       case 0 ->
-          new DocumentOperation.Delete(
-              collection, List.of(id), Precondition.NONE, fields(Map.of("a.n", Map.of("$ne", 1))));
+          TestOperations.deleteDocuments(
+              collection,
+              List.of(id),
+              TestOperations.NONE,
+              fields(Map.of("a.n", Map.of("$ne", 1))));
       case 1, 2, 3 -> {
         Map<String, ?> set =
             random.nextBoolean() ? Map.of("a.n", scalar(random)) : Map.of("items", items);
         List<String> unset = List.of(random.nextBoolean() ? "n" : "a.t");
         var update =
-            new DocumentOperation.Update(
-                collection, List.of(id), fields(set), unset, Precondition.NONE);
+            TestOperations.updateDocuments(
+                collection, List.of(id), fields(set), unset, TestOperations.NONE);
         // The second update fails if its document is missing, which rolls back the first one.
         var other =
-            new DocumentOperation.Update(
+            TestOperations.updateDocuments(
                 collection,
                 List.of("d" + random.nextInt(60)),
                 fields(Map.of("n", 1)),
                 List.of(),
-                Precondition.NONE);
-        yield new KvOperation.Transaction(List.of(), List.of(update, other), List.of());
+                TestOperations.NONE);
+        yield TestOperations.transaction(List.of(), List.of(update, other), List.of());
       }
       default ->
           put(
@@ -161,9 +162,9 @@ class IndexBuildTest extends EngineFixture {
     finishTasks();
     assertEquals(1, indexRecords());
     var update =
-        new DocumentOperation.Update(
-            "c", List.of("large"), fields(Map.of("x", 1)), List.of(), Precondition.NONE);
-    assertFalse(driver.run(update).isRejection());
+        TestOperations.updateDocuments(
+            "c", List.of("large"), fields(Map.of("x", 1)), List.of(), TestOperations.NONE);
+    assertFalse(driver.run(update).hasRejected());
     assertEquals(List.of("large"), query("c", fields(Map.of("n", 999))));
     assertEquals(List.of(), query("c", fields(Map.of("n", 1000))));
     driver.run(put("c", "large", Map.of()));
@@ -177,7 +178,7 @@ class IndexBuildTest extends EngineFixture {
     driver.run(put("c", "b", Map.of("n", 1)));
     driver.run(alter(List.of("n"), List.of()));
     driver.run(new Command.MaintainIndexes(1));
-    driver.run(new DocumentOperation.DropCollection("c"));
+    driver.run(TestOperations.dropCollection("c"));
     create("c");
     finishTasks();
     driver.run(new Command.DeleteDropped(100));
@@ -191,11 +192,12 @@ class IndexBuildTest extends EngineFixture {
     driver.run(put("c", "a", Map.of()));
     driver.run(alter(IntStream.range(0, 16).mapToObj(i -> "f" + i).toList(), List.of()));
     finishTasks();
-    assertEquals(Result.Reason.INVALID, Driver.reason(driver.run(alter(List.of("n"), List.of()))));
     assertEquals(
-        Result.Reason.NOT_FOUND, Driver.reason(driver.run(alter(List.of(), List.of("f0", "n")))));
+        ErrorCode.INVALID_ARGUMENT, Driver.reason(driver.run(alter(List.of("n"), List.of()))));
+    assertEquals(
+        ErrorCode.NOT_FOUND, Driver.reason(driver.run(alter(List.of(), List.of("f0", "n")))));
     assertFalse(driver.engine.hasIndexTasks());
-    assertFalse(driver.run(alter(List.of("n"), List.of("f0"))).isRejection());
+    assertFalse(driver.run(alter(List.of("n"), List.of("f0"))).hasRejected());
   }
 
   private void reopen(Path state) {
@@ -205,17 +207,16 @@ class IndexBuildTest extends EngineFixture {
   }
 
   private void create(String name) {
-    driver.run(
-        new DocumentOperation.CreateCollection(Collection.newBuilder().setName(name).build()));
+    driver.run(TestOperations.createCollection(Collection.newBuilder().setName(name).build()));
   }
 
   private static Command put(String collection, String id, Map<String, ?> metadata) {
     var document = Document.newBuilder().setId(id).setMetadata(fields(metadata)).build();
-    return new DocumentOperation.Put(collection, List.of(document), Precondition.NONE);
+    return TestOperations.putDocuments(collection, List.of(document), TestOperations.NONE);
   }
 
   private static Command alter(List<String> add, List<String> drop) {
-    return new DocumentOperation.AlterCollection("c", add, drop, null);
+    return TestOperations.alterCollection("c", add, drop, null);
   }
 
   private void finishTasks() {

@@ -6,13 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.TestOperations;
+import io.quorate.TestResults;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
-import io.quorate.command.KvOperation;
-import io.quorate.command.LeaseOperation;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.Result;
 import io.quorate.lease.LeaseInfo;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.OperationResult;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -27,28 +28,27 @@ class LeaseTest extends EngineFixture {
 
   @Test
   void derivesIdsFromTheEntryIndexAndCommandPosition() {
-    var grant = new LeaseOperation.Grant(0, 1_000);
+    var grant = TestOperations.grantLease(0, 1_000);
     var results =
         driver.entry(
             ProposedCommand.of(new Command.Noop()),
             ProposedCommand.of(grant),
             ProposedCommand.of(grant));
-    assertEquals(4097, ((Result.LeaseDone) results.get(1).result()).leaseId());
-    assertEquals(4098, ((Result.LeaseDone) results.get(2).result()).leaseId());
+    assertEquals(4097, results.get(1).result().getLease().getLeaseId());
+    assertEquals(4098, results.get(2).result().getLease().getLeaseId());
   }
 
   @Test
   void rejectsADuplicateLeaseId() {
-    driver.run(new LeaseOperation.Grant(5, 1_000));
-    assertEquals(
-        Result.Reason.ALREADY_EXISTS, reason(driver.run(new LeaseOperation.Grant(5, 1_000))));
+    driver.run(TestOperations.grantLease(5, 1_000));
+    assertEquals(ErrorCode.ALREADY_EXISTS, reason(driver.run(TestOperations.grantLease(5, 1_000))));
   }
 
   @Test
   void expiresLeasesInDeadlineOrder() {
-    driver.run(new LeaseOperation.Grant(1, 3_000));
-    driver.run(new LeaseOperation.Grant(2, 1_000));
-    driver.run(new LeaseOperation.Grant(3, 2_000));
+    driver.run(TestOperations.grantLease(1, 3_000));
+    driver.run(TestOperations.grantLease(2, 1_000));
+    driver.run(TestOperations.grantLease(3, 2_000));
     for (int lease = 1; lease <= 3; lease++) {
       driver.run(put("key" + lease, lease));
     }
@@ -58,26 +58,25 @@ class LeaseTest extends EngineFixture {
         List.of("key1", "key3"), keys(), "a lease and its key count as two toward the limit");
     driver.run(new Command.ExpireLeases(2));
     assertEquals(List.of("key1"), keys());
-    assertEquals(new Result.LeaseDone(0, 0, 0, 1, false), driver.run(new Command.ExpireLeases(2)));
+    assertEquals(TestResults.lease(0, 0, 0, 1, false), driver.run(new Command.ExpireLeases(2)));
     assertEquals(List.of(), keys());
   }
 
   @Test
   void largeLeaseExpiresOverSeveralEntriesAndIsUnusableMeanwhile() {
-    driver.run(new LeaseOperation.Grant(1, 1_000));
+    driver.run(TestOperations.grantLease(1, 1_000));
     for (int i = 0; i < 5; i++) {
       driver.run(put("key" + i, 1));
     }
     driver.timeMs += 1_000;
-    assertEquals(new Result.LeaseDone(0, 0, 0, 2, true), driver.run(new Command.ExpireLeases(2)));
+    assertEquals(TestResults.lease(0, 0, 0, 2, true), driver.run(new Command.ExpireLeases(2)));
     try (StateView view = driver.engine.view()) {
       assertEquals(new LeaseInfo(1, 1_000, 0, 3, true), view.lease(1).orElseThrow());
     }
-    assertEquals(Result.Reason.NOT_FOUND, reason(driver.run(new LeaseOperation.KeepAlive(1))));
-    assertEquals(Result.Reason.NOT_FOUND, reason(driver.run(new LeaseOperation.Revoke(1))));
-    assertEquals(Result.Reason.NOT_FOUND, reason(driver.run(put("late", 1))));
-    assertEquals(
-        new Result.LeaseDone(0, 0, 0, 3, false), driver.run(new Command.ExpireLeases(100)));
+    assertEquals(ErrorCode.NOT_FOUND, reason(driver.run(TestOperations.keepAlive(1))));
+    assertEquals(ErrorCode.NOT_FOUND, reason(driver.run(TestOperations.revokeLease(1))));
+    assertEquals(ErrorCode.NOT_FOUND, reason(driver.run(put("late", 1))));
+    assertEquals(TestResults.lease(0, 0, 0, 3, false), driver.run(new Command.ExpireLeases(100)));
     assertEquals(List.of(), keys());
     try (StateView view = driver.engine.view()) {
       assertTrue(view.lease(1).isEmpty());
@@ -86,12 +85,12 @@ class LeaseTest extends EngineFixture {
 
   @Test
   void revokingMoreKeysThanOneEntryMayDeleteLeavesTheRestToExpiry() {
-    driver.run(new LeaseOperation.Grant(1, 1_000_000));
+    driver.run(TestOperations.grantLease(1, 1_000_000));
     for (int i = 0; i < 1005; i++) {
       driver.run(put("key" + i, 1));
     }
-    var revoked = (Result.LeaseDone) driver.run(new LeaseOperation.Revoke(1));
-    assertEquals(new Result.LeaseDone(1, 1_000_000, 0, 1000, true), revoked);
+    var revoked = driver.run(TestOperations.revokeLease(1)).getLease();
+    assertEquals(TestResults.lease(1, 1_000_000, 0, 1000, true), revoked);
     assertTrue(driver.engine.nextLeaseExpiryMs() <= driver.engine.timeMs(), "expires immediately");
     driver.run(new Command.ExpireLeases(1000));
     assertEquals(List.of(), keys());
@@ -99,8 +98,8 @@ class LeaseTest extends EngineFixture {
 
   @Test
   void putWithNoLeaseOrAnotherLeaseDetachesTheKey() {
-    driver.run(new LeaseOperation.Grant(1, 1_000));
-    driver.run(new LeaseOperation.Grant(2, 1_000));
+    driver.run(TestOperations.grantLease(1, 1_000));
+    driver.run(TestOperations.grantLease(2, 1_000));
     driver.run(put("a", 1));
     driver.run(put("b", 1));
     driver.run(put("a", 0));
@@ -109,32 +108,32 @@ class LeaseTest extends EngineFixture {
       assertEquals(0, view.lease(1).orElseThrow().keys());
       assertEquals(1, view.lease(2).orElseThrow().keys());
     }
-    driver.run(new LeaseOperation.Revoke(1));
+    driver.run(TestOperations.revokeLease(1));
     assertEquals(List.of("a", "b"), keys());
-    driver.run(new LeaseOperation.Revoke(2));
+    driver.run(TestOperations.revokeLease(2));
     assertEquals(List.of("a"), keys());
   }
 
   @Test
   void expiredLeaseIsUnusableBeforeItIsRemoved() {
-    driver.run(new LeaseOperation.Grant(1, 1_000));
+    driver.run(TestOperations.grantLease(1, 1_000));
     driver.timeMs += 1_000;
-    assertEquals(Result.Reason.NOT_FOUND, reason(driver.run(put("a", 1))));
-    assertEquals(Result.Reason.NOT_FOUND, reason(driver.run(new LeaseOperation.KeepAlive(1))));
+    assertEquals(ErrorCode.NOT_FOUND, reason(driver.run(put("a", 1))));
+    assertEquals(ErrorCode.NOT_FOUND, reason(driver.run(TestOperations.keepAlive(1))));
   }
 
   @Test
   void tracksTheNextExpiration() {
     assertEquals(Long.MAX_VALUE, next());
-    driver.run(new LeaseOperation.Grant(1, 5_000));
+    driver.run(TestOperations.grantLease(1, 5_000));
     long first = driver.timeMs + 5_000;
     assertEquals(first, next());
-    driver.run(new LeaseOperation.Grant(2, 2_000));
+    driver.run(TestOperations.grantLease(2, 2_000));
     assertEquals(driver.timeMs + 2_000, next());
-    driver.run(new LeaseOperation.Revoke(2));
+    driver.run(TestOperations.revokeLease(2));
     assertEquals(first, next());
     driver.timeMs += 100;
-    driver.run(new LeaseOperation.KeepAlive(1));
+    driver.run(TestOperations.keepAlive(1));
     long moved = driver.timeMs + 5_000;
     assertEquals(moved, next());
     driver.engine.flush();
@@ -151,16 +150,16 @@ class LeaseTest extends EngineFixture {
   void rejectedStepRollsBackTheTransaction() {
     driver.put("a", "1");
     var before = driver.engine.digest().root();
-    Result result =
+    OperationResult result =
         driver.run(
-            new KvOperation.Transaction(
+            TestOperations.transaction(
                 List.of(),
                 List.of(
-                    new KvOperation.Put(Bytes.utf8("a"), Bytes.utf8("2")),
-                    new KvOperation.Delete(Bytes.utf8("a")),
+                    TestOperations.put(Bytes.utf8("a"), Bytes.utf8("2")),
+                    TestOperations.delete(Bytes.utf8("a")),
                     put("b", 99)),
                 List.of()));
-    assertEquals(Result.Reason.NOT_FOUND, reason(result));
+    assertEquals(ErrorCode.NOT_FOUND, reason(result));
     assertEquals(before, driver.engine.digest().root());
     try (StateView view = driver.engine.view()) {
       assertEquals(1, view.operations(), "the transaction recorded no changes");

@@ -1,18 +1,27 @@
 package io.quorate.engine;
 
+import io.quorate.TestOperations;
+import io.quorate.TestResults;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
-import io.quorate.command.Compare;
-import io.quorate.command.DocumentOperation;
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.Entry;
 import io.quorate.command.KeyValue;
-import io.quorate.command.KvOperation;
-import io.quorate.command.LeaseOperation;
-import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.Result;
-import io.quorate.command.SessionOperation;
+import io.quorate.command.Results;
+import io.quorate.proto.OperationInfo;
+import io.quorate.proto.v1.Compare;
+import io.quorate.proto.v1.Delete;
+import io.quorate.proto.v1.DeleteRange;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.Precondition;
+import io.quorate.proto.v1.Put;
+import io.quorate.proto.v1.Relation;
+import io.quorate.proto.v1.Resolve;
+import io.quorate.proto.v1.Transaction;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -109,7 +118,7 @@ final class Model {
       return run(proposed, ordinal);
     }
     if (session == null || !alive(session)) {
-      return new AppliedCommand(rejected(Result.Reason.SESSION_EXPIRED), index, false);
+      return new AppliedCommand(rejected(ErrorCode.SESSION_EXPIRED), index, false);
     }
     if (session.expiresMs - timeMs < sessionTtlMs) {
       session.expiresMs = timeMs + sessionTtlMs + sessionTtlMs / 16;
@@ -118,17 +127,17 @@ final class Model {
     session.discardAcknowledged(index);
     long sequence = proposed.sequence();
     if (sequence <= session.acknowledged) {
-      return new AppliedCommand(rejected(Result.Reason.STALE_SEQUENCE), index, false);
+      return new AppliedCommand(rejected(ErrorCode.STALE_SEQUENCE), index, false);
     }
     AppliedCommand before = session.results.get(sequence);
     if (before != null) {
-      return new AppliedCommand(before.result(), before.index(), true, before.revision());
+      return new AppliedCommand(before.result(), before.index(), true);
     }
     if (session.tombstones.contains(sequence)) {
-      return new AppliedCommand(rejected(Result.Reason.ABANDONED), -1, false);
+      return new AppliedCommand(rejected(ErrorCode.ABANDONED), -1, false);
     }
     if (session.retainedResults() >= sessionMaxResults) {
-      return new AppliedCommand(rejected(Result.Reason.OVERLOADED), index, false);
+      return new AppliedCommand(rejected(ErrorCode.OVERLOADED), index, false);
     }
     AppliedCommand applied = run(proposed, ordinal);
     if (!session.ended) {
@@ -152,31 +161,36 @@ final class Model {
 
   private AppliedCommand run(ProposedCommand proposed, int ordinal) {
     int keysBefore = keys.size();
-    expireKeysOf(proposed.command());
+    expireKeysOf(proposed.operation());
     if (keys.size() < keysBefore) {
       revision++;
     }
     changed = false;
-    Result result = execute(proposed, ordinal);
-    boolean hasRevision = changed && !(result instanceof Result.Rejected);
-    return new AppliedCommand(result, index, false, hasRevision ? ++revision : 0);
+    OperationResult result = execute(proposed, ordinal);
+    boolean hasRevision = changed && !result.hasRejected();
+    var numbered =
+        hasRevision
+            ? result.toBuilder().setRevision(++revision)
+            : result.toBuilder().setObservedRevision(revision);
+    return new AppliedCommand(numbered.build(), index, false);
   }
 
   /** Removes the expired keys that a command, or a step of a transaction, is about to use. */
-  private void expireKeysOf(Object operation) {
-    switch (operation) {
-      case KvOperation.Put put -> expireIfDue(put.key());
-      case KvOperation.Delete delete -> expireIfDue(delete.key());
-      case KvOperation.Get get -> expireIfDue(get.key());
-      case KvOperation.Transaction transaction -> {
+  private void expireKeysOf(Operation operation) {
+    switch (operation.getKindCase()) {
+      case PUT -> expireIfDue(Bytes.copyOf(operation.getPut().getKey()));
+      case DELETE -> expireIfDue(Bytes.copyOf(operation.getDelete().getKey()));
+      case GET -> expireIfDue(Bytes.copyOf(operation.getGet().getKey()));
+      case TRANSACTION -> {
+        Transaction transaction = operation.getTransaction();
         boolean succeeded = true;
-        for (Compare compare : transaction.compares()) {
+        for (Compare compare : transaction.getComparesList()) {
           if (succeeded) {
-            expireIfDue(compare.key());
+            expireIfDue(Bytes.copyOf(compare.getKey()));
             succeeded = isSatisfied(compare);
           }
         }
-        (succeeded ? transaction.then() : transaction.otherwise()).forEach(this::expireKeysOf);
+        OperationInfo.branch(transaction, succeeded).forEach(this::expireKeysOf);
       }
       default -> {}
     }
@@ -186,7 +200,7 @@ final class Model {
     keys.computeIfPresent(key, (_, record) -> record.ttlMs() <= 0 ? null : record);
   }
 
-  private Result expireKeys(int limit) {
+  private OperationResult expireKeys(int limit) {
     List<KeyValue> due =
         keys.values().stream()
             .filter(record -> record.ttlMs() <= 0)
@@ -194,77 +208,89 @@ final class Model {
             .limit(limit)
             .toList();
     changed = keys.values().removeAll(due);
-    return new Result.Done();
+    return Results.DONE;
   }
 
-  private static Result preconditionFailed(@Nullable KeyValue old) {
+  private static OperationResult preconditionFailed(@Nullable KeyValue old) {
     return old == null
-        ? rejected(Result.Reason.PRECONDITION_FAILED)
-        : new Result.Rejected(Result.Reason.PRECONDITION_FAILED, "", old.version(), old.revision());
+        ? rejected(ErrorCode.PRECONDITION_FAILED)
+        : TestResults.rejected(ErrorCode.PRECONDITION_FAILED, "", old.version(), old.revision());
   }
 
   private boolean alive(Session session) {
     return !session.ended && session.expiresMs > timeMs;
   }
 
-  private static Result rejected(Result.Reason reason) {
-    return new Result.Rejected(reason, "", 0);
+  private static OperationResult rejected(ErrorCode reason) {
+    return Results.rejected(reason, "");
   }
 
-  private Result execute(ProposedCommand proposed, int ordinal) {
-    long derived = index * 4096 + ordinal;
+  private OperationResult execute(ProposedCommand proposed, int ordinal) {
     return switch (proposed.command()) {
-      case KvOperation.Put put -> put(put);
-      case KvOperation.Delete delete -> delete(delete);
-      case KvOperation.DeleteRange range -> range(range);
-      case KvOperation.Transaction transaction -> transaction(transaction);
-      case LeaseOperation.Grant grant -> {
-        long id = grant.leaseId() == 0 ? derived : grant.leaseId();
+      case ClientOperation(Operation operation) ->
+          execute(operation, proposed, index * 4096 + ordinal);
+      case Command.ExpireKeys expire -> expireKeys(expire.limit());
+      case Command.ExpireLeases expire -> expireLeases(expire.limit());
+      case Command.ChangeAuth _ -> throw new UnsupportedOperationException();
+      // This includes ExpireSessions, because clients cannot observe whether an expired session
+      // is still stored.
+      default -> Results.DONE;
+    };
+  }
+
+  private OperationResult execute(Operation operation, ProposedCommand proposed, long derived) {
+    return switch (operation.getKindCase()) {
+      case PUT -> put(operation.getPut());
+      case DELETE -> delete(operation.getDelete());
+      case GET -> TestResults.get(keys.get(Bytes.copyOf(operation.getGet().getKey())));
+      case DELETE_RANGE -> range(operation.getDeleteRange());
+      case TRANSACTION -> transaction(operation.getTransaction(), proposed);
+      case LEASE_GRANT -> {
+        var grant = operation.getLeaseGrant();
+        long id = grant.getLeaseId() == 0 ? derived : grant.getLeaseId();
         if (leases.containsKey(id)) {
-          yield rejected(Result.Reason.ALREADY_EXISTS);
+          yield rejected(ErrorCode.ALREADY_EXISTS);
         }
-        leases.put(id, new Lease(grant.ttlMs(), timeMs + grant.ttlMs()));
-        yield new Result.LeaseDone(id, grant.ttlMs(), grant.ttlMs(), 0, false);
+        leases.put(id, new Lease(grant.getTtlMs(), timeMs + grant.getTtlMs()));
+        yield TestResults.lease(id, grant.getTtlMs(), grant.getTtlMs(), 0, false);
       }
-      case LeaseOperation.KeepAlive keepAlive -> {
-        Lease lease = leases.get(keepAlive.leaseId());
+      case LEASE_KEEP_ALIVE -> {
+        var keepAlive = operation.getLeaseKeepAlive();
+        Lease lease = leases.get(keepAlive.getLeaseId());
         if (lease == null || !alive(lease)) {
-          yield rejected(Result.Reason.NOT_FOUND);
+          yield rejected(ErrorCode.NOT_FOUND);
         }
         lease.expiresMs = timeMs + lease.ttlMs;
-        yield new Result.LeaseDone(keepAlive.leaseId(), lease.ttlMs, lease.ttlMs, 0, false);
+        yield TestResults.lease(keepAlive.getLeaseId(), lease.ttlMs, lease.ttlMs, 0, false);
       }
-      case LeaseOperation.Revoke revoke -> {
-        Lease lease = leases.get(revoke.leaseId());
+      case LEASE_REVOKE -> {
+        var revoke = operation.getLeaseRevoke();
+        Lease lease = leases.get(revoke.getLeaseId());
         if (lease == null || lease.ending) {
-          yield rejected(Result.Reason.NOT_FOUND);
+          yield rejected(ErrorCode.NOT_FOUND);
         }
-        int deleted = removeLease(revoke.leaseId(), 1000);
-        yield new Result.LeaseDone(revoke.leaseId(), lease.ttlMs, 0, deleted, false);
+        int deleted = removeLease(revoke.getLeaseId(), 1000);
+        yield TestResults.lease(revoke.getLeaseId(), lease.ttlMs, 0, deleted, false);
       }
-      case Command.ChangeAuth _ -> throw new UnsupportedOperationException();
-      case SessionOperation.Open open -> {
-        long id = open.sessionId() != 0 ? open.sessionId() : derived;
+      case OPEN_SESSION -> {
+        var open = operation.getOpenSession();
+        long id = open.getSessionId() != 0 ? open.getSessionId() : derived;
         var session = new Session();
         session.expiresMs = timeMs + sessionTtlMs + sessionTtlMs / 16;
         sessions.put(id, session);
-        yield new Result.SessionOpened(id, sessionTtlMs);
+        yield TestResults.session(id, sessionTtlMs);
       }
-      case SessionOperation.Close close -> {
-        Session session = sessions.get(close.sessionId());
+      case CLOSE_SESSION -> {
+        var close = operation.getCloseSession();
+        Session session = sessions.get(close.getSessionId());
         if (session != null && alive(session)) {
           session.ended = true;
-          sessions.remove(close.sessionId());
+          sessions.remove(close.getSessionId());
         }
-        yield new Result.Done();
+        yield Results.DONE;
       }
-      case SessionOperation.Resolve resolve -> resolve(resolve, proposed);
-      case Command.ExpireKeys expire -> expireKeys(expire.limit());
-      case Command.ExpireLeases expire -> expireLeases(expire.limit());
-      // The model ignores this command, because clients cannot observe whether an expired session
-      // is still stored.
-      case Command.ExpireSessions expire -> new Result.Done();
-      default -> new Result.Done();
+      case RESOLVE -> resolve(operation.getResolve(), proposed);
+      default -> throw new IllegalArgumentException("not modeled: " + operation.getKindCase());
     };
   }
 
@@ -272,32 +298,40 @@ final class Model {
     return lease != null && !lease.ending && lease.expiresMs > timeMs;
   }
 
-  private Result put(KvOperation.Put put) {
-    KeyValue old = keys.get(put.key());
-    if (!isSatisfied(put.precondition(), old)) {
+  private OperationResult put(Put put) {
+    Bytes key = Bytes.copyOf(put.getKey());
+    KeyValue old = keys.get(key);
+    if (!isSatisfied(put.getPrecondition(), old)) {
       return preconditionFailed(old);
     }
-    if (put.leaseId() != 0 && !alive(leases.get(put.leaseId()))) {
-      return new Result.Rejected(Result.Reason.NOT_FOUND, "", old == null ? 0 : old.version());
+    if (put.getLeaseId() != 0 && !alive(leases.get(put.getLeaseId()))) {
+      return TestResults.rejected(ErrorCode.NOT_FOUND, "", old == null ? 0 : old.version(), 0);
     }
     long version = old == null ? 1 : old.version() + 1;
     long next = revision + 1;
     long createRevision = old == null ? next : old.createRevision();
-    long ttlMs = put.ttlMs() == 0 ? KeyValue.NO_TTL : put.ttlMs();
+    long ttlMs = put.getTtlMs() == 0 ? KeyValue.NO_TTL : put.getTtlMs();
     keys.put(
-        put.key(),
-        new KeyValue(put.key(), put.value(), version, put.leaseId(), next, createRevision, ttlMs));
+        key,
+        new KeyValue(
+            key,
+            Bytes.copyOf(put.getValue()),
+            version,
+            put.getLeaseId(),
+            next,
+            createRevision,
+            ttlMs));
     changed = true;
-    return new Result.PutDone(version, createRevision, put.returnPrevious() ? old : null);
+    return TestResults.put(version, createRevision, put.getReturnPrevious() ? old : null);
   }
 
-  private Result delete(KvOperation.Delete delete) {
-    KeyValue old = keys.get(delete.key());
-    if (!isSatisfied(delete.precondition(), old)) {
+  private OperationResult delete(Delete delete) {
+    KeyValue old = keys.get(Bytes.copyOf(delete.getKey()));
+    if (!isSatisfied(delete.getPrecondition(), old)) {
       return preconditionFailed(old);
     }
-    remove(delete.key());
-    return new Result.Deleted(old != null, delete.returnPrevious() ? old : null);
+    remove(Bytes.copyOf(delete.getKey()));
+    return TestResults.delete(old != null, delete.getReturnPrevious() ? old : null);
   }
 
   private void remove(Bytes key) {
@@ -306,108 +340,102 @@ final class Model {
     }
   }
 
-  private Result range(KvOperation.DeleteRange range) {
+  private OperationResult range(DeleteRange range) {
     var inside =
-        range.end().isEmpty()
-            ? keys.tailMap(range.start())
-            : keys.subMap(range.start(), range.end());
+        range.getEnd().isEmpty()
+            ? keys.tailMap(Bytes.copyOf(range.getStart()))
+            : keys.subMap(Bytes.copyOf(range.getStart()), Bytes.copyOf(range.getEnd()));
     List<Bytes> all = List.copyOf(inside.keySet());
-    int count = Math.min(range.limit(), all.size());
+    int count = Math.min(range.getLimit(), all.size());
     all.subList(0, count).forEach(this::remove);
-    return new Result.RangeDeleted(
+    return TestResults.deleteRange(
         count, count < all.size(), count < all.size() ? all.get(count) : Bytes.EMPTY);
   }
 
-  private Result transaction(KvOperation.Transaction transaction) {
-    boolean succeeded = transaction.compares().stream().allMatch(this::isSatisfied);
+  private OperationResult transaction(Transaction transaction, ProposedCommand proposed) {
+    boolean succeeded = transaction.getComparesList().stream().allMatch(this::isSatisfied);
     var keysBefore = new TreeMap<>(keys);
-    var results = new ArrayList<Result>();
-    for (KvOperation.Step step : succeeded ? transaction.then() : transaction.otherwise()) {
-      Result result =
-          switch (step) {
-            case KvOperation.Put put -> put(put);
-            case KvOperation.Delete delete -> delete(delete);
-            case KvOperation.DeleteRange range -> range(range);
-            case KvOperation.Get get -> new Result.Found(keys.get(get.key()));
-            case DocumentOperation _ ->
-                throw new IllegalArgumentException(
-                    "document operations are modeled in DocumentModelTest");
-          };
-      if (result instanceof Result.Rejected) {
+    var results = new ArrayList<OperationResult>();
+    for (Operation step : OperationInfo.branch(transaction, succeeded)) {
+      OperationResult result = execute(step, proposed, 0);
+      if (result.hasRejected()) {
         keys = keysBefore;
         return result;
       }
       results.add(result);
     }
-    return new Result.TransactionDone(succeeded, results);
+    return TestResults.transaction(succeeded, results);
   }
 
   private boolean isSatisfied(Compare compare) {
-    KeyValue record = keys.get(compare.key());
-    if (compare.target() == Compare.Target.VALUE) {
+    KeyValue record = keys.get(Bytes.copyOf(compare.getKey()));
+    if (compare.hasValue()) {
       return record != null
-          && isSatisfied(compare.relation(), record.value().compareTo(compare.requiredValue()));
+          && isSatisfied(
+              compare.getRelation(), record.value().compareTo(Bytes.copyOf(compare.getValue())));
     }
-    long found =
-        record == null
-            ? 0
-            : switch (compare.target()) {
-              case VERSION -> record.version();
-              case REVISION -> record.revision();
-              case CREATE_REVISION -> record.createRevision();
-              case LEASE -> record.leaseId();
-              case EXISTS, VALUE -> 1;
-            };
-    return isSatisfied(compare.relation(), Long.compare(found, compare.number()));
+    KeyValue found =
+        record == null ? new KeyValue(Bytes.EMPTY, Bytes.EMPTY, 0, 0, 0, 0, 0) : record;
+    long order =
+        switch (compare.getTargetCase()) {
+          case VERSION -> found.version() - compare.getVersion();
+          case REVISION -> found.revision() - compare.getRevision();
+          case CREATE_REVISION -> found.createRevision() - compare.getCreateRevision();
+          case LEASE_ID -> found.leaseId() - compare.getLeaseId();
+          default -> (record == null ? 0 : 1) - (compare.getExists() ? 1 : 0);
+        };
+    return isSatisfied(compare.getRelation(), Long.signum(order));
   }
 
-  private static boolean isSatisfied(Compare.Relation relation, int order) {
+  private static boolean isSatisfied(Relation relation, int order) {
     return switch (relation) {
       case EQUAL -> order == 0;
       case NOT_EQUAL -> order != 0;
       case LESS -> order < 0;
       case GREATER -> order > 0;
+      case UNRECOGNIZED -> throw new IllegalArgumentException();
     };
   }
 
   private static boolean isSatisfied(Precondition precondition, @Nullable KeyValue old) {
-    if (precondition.isNone()) {
+    if (precondition.equals(TestOperations.NONE)) {
       return true;
     }
-    if (precondition.absent() || old == null) {
-      return precondition.absent() && old == null;
+    if (precondition.getAbsent() || old == null) {
+      return precondition.getAbsent() && old == null;
     }
-    return List.of(0L, old.version()).contains(precondition.version())
-        && List.of(0L, old.createRevision()).contains(precondition.createRevision())
-        && List.of(0L, old.revision()).contains(precondition.revision());
+    return List.of(0L, old.version()).contains(precondition.getVersion())
+        && List.of(0L, old.createRevision()).contains(precondition.getCreateRevision())
+        && List.of(0L, old.revision()).contains(precondition.getRevision());
   }
 
-  private Result resolve(SessionOperation.Resolve resolve, ProposedCommand proposed) {
-    if (proposed.sessionId() == resolve.sessionId() && proposed.sequence() == resolve.sequence()) {
-      return rejected(Result.Reason.INVALID);
+  private OperationResult resolve(Resolve resolve, ProposedCommand proposed) {
+    if (proposed.sessionId() == resolve.getSessionId()
+        && proposed.sequence() == resolve.getSequence()) {
+      return rejected(ErrorCode.INVALID_ARGUMENT);
     }
-    Session session = sessions.get(resolve.sessionId());
+    Session session = sessions.get(resolve.getSessionId());
     if (session == null || !alive(session)) {
-      return rejected(Result.Reason.SESSION_EXPIRED);
+      return rejected(ErrorCode.SESSION_EXPIRED);
     }
-    if (resolve.sequence() <= session.acknowledged) {
-      return rejected(Result.Reason.STALE_SEQUENCE);
+    if (resolve.getSequence() <= session.acknowledged) {
+      return rejected(ErrorCode.STALE_SEQUENCE);
     }
-    AppliedCommand known = session.results.get(resolve.sequence());
+    AppliedCommand known = session.results.get(resolve.getSequence());
     if (known != null) {
-      return new Result.Resolved(true, known.result(), known.index(), known.revision());
+      return TestResults.resolve(known.result(), known.index());
     }
-    if (!session.tombstones.contains(resolve.sequence())
+    if (!session.tombstones.contains(resolve.getSequence())
         && session.retainedResults() >= 2 * sessionMaxResults) {
-      return rejected(Result.Reason.OVERLOADED);
+      return rejected(ErrorCode.OVERLOADED);
     }
-    if (session.tombstones.add(resolve.sequence())) {
-      session.addOwnGroup(resolve.sequence());
+    if (session.tombstones.add(resolve.getSequence())) {
+      session.addOwnGroup(resolve.getSequence());
     }
-    return new Result.Resolved(false, null, 0, 0);
+    return Results.NOT_APPLIED;
   }
 
-  private Result expireLeases(int limit) {
+  private OperationResult expireLeases(int limit) {
     int remaining = limit;
     int deleted = 0;
     var expired = new TreeMap<Long, TreeSet<Long>>();
@@ -427,7 +455,7 @@ final class Model {
       }
     }
     boolean more = leases.values().stream().anyMatch(lease -> lease.expiresMs <= timeMs);
-    return new Result.LeaseDone(0, 0, 0, deleted, more);
+    return TestResults.lease(0, 0, 0, deleted, more);
   }
 
   private int removeLease(long leaseId, int limit) {

@@ -10,11 +10,11 @@ import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.Result;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.OperationResult;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -99,32 +99,18 @@ class ModelTest {
    * index at which an operation was canceled.
    */
   private static AppliedCommand normalize(AppliedCommand applied) {
-    boolean abandoned =
-        applied.result() instanceof Result.Rejected rejected
-            && rejected.reason() == Result.Reason.ABANDONED;
+    boolean abandoned = Driver.reasonIs(applied.result(), ErrorCode.ABANDONED);
     return new AppliedCommand(
-        normalize(applied.result()),
-        abandoned ? -1 : applied.index(),
-        applied.duplicate(),
-        applied.revision());
+        normalize(applied.result()), abandoned ? -1 : applied.index(), applied.duplicate());
   }
 
-  private static Result normalize(Result result) {
-    return switch (result) {
-      case Result.Rejected rejected ->
-          new Result.Rejected(
-              rejected.reason(), "", rejected.currentVersion(), rejected.currentRevision());
-      case Result.Resolved resolved ->
-          new Result.Resolved(
-              resolved.applied(),
-              normalizeOrNull(resolved.result()),
-              resolved.index(),
-              resolved.revision());
-      default -> result;
-    };
-  }
-
-  private static @Nullable Result normalizeOrNull(@Nullable Result result) {
-    return result == null ? null : normalize(result);
+  private static OperationResult normalize(OperationResult result) {
+    var normalized = result.toBuilder();
+    if (result.hasRejected()) {
+      normalized.getRejectedBuilder().clearMessage();
+    } else if (result.getResolve().hasResult()) {
+      normalized.getResolveBuilder().setResult(normalize(result.getResolve().getResult()));
+    }
+    return normalized.build();
   }
 }

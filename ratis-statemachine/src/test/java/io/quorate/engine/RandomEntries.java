@@ -1,16 +1,16 @@
 package io.quorate.engine;
 
+import io.quorate.TestOperations;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
-import io.quorate.command.Compare;
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.Entry;
-import io.quorate.command.KvOperation;
-import io.quorate.command.LeaseOperation;
-import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.Result;
-import io.quorate.command.SessionOperation;
+import io.quorate.proto.v1.Compare;
+import io.quorate.proto.v1.Compare.TargetCase;
+import io.quorate.proto.v1.Precondition;
+import io.quorate.proto.v1.Relation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -55,13 +55,14 @@ final class RandomEntries {
 
   void observe(List<AppliedCommand> results) {
     for (AppliedCommand applied : results) {
-      lastRevision = Math.max(lastRevision, applied.revision());
-      if (applied.result() instanceof Result.SessionOpened opened
-          && clients.stream().noneMatch(known -> known.session == opened.sessionId())) {
-        clients.add(new Client(opened.sessionId()));
+      lastRevision = Math.max(lastRevision, applied.result().getRevision());
+      var opened = applied.result().getSession();
+      if (applied.result().hasSession()
+          && clients.stream().noneMatch(known -> known.session == opened.getSessionId())) {
+        clients.add(new Client(opened.getSessionId()));
       }
-      if (applied.result() instanceof Result.LeaseDone lease && lease.leaseId() > 0) {
-        leases.add(lease.leaseId());
+      if (applied.result().getLease().getLeaseId() > 0) {
+        leases.add(applied.result().getLease().getLeaseId());
       }
     }
   }
@@ -111,85 +112,84 @@ final class RandomEntries {
     };
   }
 
-  Command.Operation operation() {
+  ClientOperation operation() {
     return switch (random.nextInt(20)) {
       case 0, 1, 2, 3, 4, 5 -> put(precondition());
-      case 6, 7, 8 -> new KvOperation.Delete(key(), precondition(), random.nextBoolean());
+      case 6, 7, 8 -> TestOperations.delete(key(), precondition(), random.nextBoolean());
       case 9 -> range();
       case 10, 11, 12 -> transaction();
       case 13 ->
-          new LeaseOperation.Grant(
+          TestOperations.grantLease(
               random.nextInt(3) == 0 ? 1 + random.nextInt(9) : 0, 1_000 + random.nextInt(20_000));
-      case 14 -> new LeaseOperation.KeepAlive(lease());
-      case 15 -> new LeaseOperation.Revoke(lease());
+      case 14 -> TestOperations.keepAlive(lease());
+      case 15 -> TestOperations.revokeLease(lease());
       case 16, 17 -> resolve();
       case 18 ->
           clients.size() < 6
-              ? new SessionOperation.Open("c" + clients.size(), random.nextLong(Long.MAX_VALUE))
+              ? TestOperations.openSession("c" + clients.size(), random.nextLong(Long.MAX_VALUE))
               : put(precondition());
       default ->
           random.nextInt(10) == 0 && !clients.isEmpty()
-              ? new SessionOperation.Close(clients.get(random.nextInt(clients.size())).session)
-              : put(Precondition.NONE);
+              ? TestOperations.closeSession(clients.get(random.nextInt(clients.size())).session)
+              : put(TestOperations.NONE);
     };
   }
 
-  private Command.Operation resolve() {
+  private ClientOperation resolve() {
     if (clients.isEmpty()) {
-      return put(Precondition.NONE);
+      return put(TestOperations.NONE);
     }
     Client client = clients.get(random.nextInt(clients.size()));
-    return new SessionOperation.Resolve(
-        client.session, Math.max(1, client.next - 6 + random.nextInt(8)));
+    return TestOperations.resolve(client.session, Math.max(1, client.next - 6 + random.nextInt(8)));
   }
 
-  private KvOperation.Put put(Precondition precondition) {
+  private ClientOperation put(Precondition precondition) {
     if (random.nextInt(4) == 0) {
-      return new KvOperation.Put(
+      return TestOperations.put(
           key(), value(), precondition, 0, random.nextBoolean(), 1 + random.nextInt(1_000));
     }
-    return new KvOperation.Put(
+    return TestOperations.put(
         key(), value(), precondition, random.nextInt(4) == 0 ? lease() : 0, random.nextInt(4) == 0);
   }
 
-  private KvOperation.DeleteRange range() {
+  private ClientOperation range() {
     int from = random.nextInt(KEYS - 1);
     Bytes end = random.nextInt(5) == 0 ? Bytes.EMPTY : key(from + 1 + random.nextInt(KEYS - from));
-    return new KvOperation.DeleteRange(key(from), end, 1 + random.nextInt(5));
+    return TestOperations.deleteRange(key(from), end, 1 + random.nextInt(5));
   }
 
-  private KvOperation.Transaction transaction() {
+  private ClientOperation transaction() {
     var compares = new ArrayList<Compare>();
     for (int i = random.nextInt(3); i > 0; i--) {
       compares.add(compare());
     }
-    return new KvOperation.Transaction(compares, steps(1), steps(0));
+    return TestOperations.transaction(compares, steps(1), steps(0));
   }
 
   private Compare compare() {
-    var target = pick(List.of(Compare.Target.values()));
-    var relation = pick(List.of(Compare.Relation.values()));
-    if (target == Compare.Target.REVISION || target == Compare.Target.CREATE_REVISION) {
-      return new Compare(key(), target, relation, revision(), null);
+    var target = pick(List.of(TargetCase.values()));
+    var relation = pick(List.of(Relation.values()));
+    if (target == TargetCase.REVISION || target == TargetCase.CREATE_REVISION) {
+      return TestOperations.compare(key(), target, relation, revision(), null);
     }
-    return target == Compare.Target.VALUE
-        ? new Compare(key(), target, relation, 0, value())
-        : new Compare(key(), target, relation, random.nextInt(4), null);
+    return target == TargetCase.VALUE
+        ? TestOperations.compare(key(), target, relation, 0, value())
+        : TestOperations.compare(key(), target, relation, random.nextInt(4), null);
   }
 
   private <T> T pick(List<T> choices) {
     return choices.get(random.nextInt(choices.size()));
   }
 
-  private List<KvOperation.Step> steps(int min) {
-    var steps = new ArrayList<KvOperation.Step>();
+  private List<ClientOperation> steps(int min) {
+    var steps = new ArrayList<ClientOperation>();
     for (int i = min + random.nextInt(4); i > 0; i--) {
       steps.add(
           switch (random.nextInt(5)) {
-            case 0, 1 -> put(Precondition.NONE);
-            case 2 -> new KvOperation.Delete(key(), Precondition.NONE, random.nextBoolean());
+            case 0, 1 -> put(TestOperations.NONE);
+            case 2 -> TestOperations.delete(key(), TestOperations.NONE, random.nextBoolean());
             case 3 -> range();
-            default -> new KvOperation.Get(key());
+            default -> TestOperations.get(key());
           });
     }
     return steps;
@@ -197,11 +197,11 @@ final class RandomEntries {
 
   private Precondition precondition() {
     return switch (random.nextInt(8)) {
-      case 0 -> Precondition.ABSENT;
-      case 1 -> Precondition.version(1 + random.nextInt(4));
-      case 2 -> new Precondition(false, random.nextInt(3), 1 + random.nextInt(40));
-      case 3 -> Precondition.revision(revision());
-      default -> Precondition.NONE;
+      case 0 -> TestOperations.ABSENT;
+      case 1 -> TestOperations.ifVersion(1 + random.nextInt(4));
+      case 2 -> TestOperations.precondition(false, random.nextInt(3), 1 + random.nextInt(40));
+      case 3 -> TestOperations.ifRevision(revision());
+      default -> TestOperations.NONE;
     };
   }
 

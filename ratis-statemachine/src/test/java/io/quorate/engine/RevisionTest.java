@@ -5,26 +5,25 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.TestOperations;
+import io.quorate.TestResults;
 import io.quorate.change.ChangeRecord;
 import io.quorate.cluster.TermHistory;
-import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
-import io.quorate.command.Compare;
-import io.quorate.command.DocumentOperation;
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.Entry;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.KeyValue;
-import io.quorate.command.KvOperation;
-import io.quorate.command.LeaseOperation;
-import io.quorate.command.OperationCodec;
-import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.Result;
 import io.quorate.proto.internal.v1.Change;
 import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.Compare;
+import io.quorate.proto.v1.Compare.TargetCase;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.GetDocuments;
+import io.quorate.proto.v1.Precondition;
+import io.quorate.proto.v1.Relation;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.StateDirectory;
 import io.quorate.store.StoreOptions;
@@ -39,9 +38,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests revisions and the time to live of keys. {@link ModelTest} covers their combinations. */
 class RevisionTest extends EngineFixture {
   private static final Bytes KEY = Bytes.utf8("key");
-  private static final KvOperation.Put PUT = new KvOperation.Put(KEY, Bytes.utf8("v"));
+  private static final ClientOperation PUT = TestOperations.put(KEY, Bytes.utf8("v"));
   private static final Command CREATE =
-      new DocumentOperation.CreateCollection(Collection.newBuilder().setName("c").build());
+      TestOperations.createCollection(Collection.newBuilder().setName("c").build());
   private static final long WALL_MS = 1_800_000_000_000L;
   private static final long EPOCH_2 = TermHistory.TERMS_PER_EPOCH;
 
@@ -51,7 +50,7 @@ class RevisionTest extends EngineFixture {
 
   private List<Long> revisions(long term, Entry entry) {
     return driver.engine.apply(term, ++driver.index, entry).stream()
-        .map(AppliedCommand::revision)
+        .map(applied -> applied.result().getRevision())
         .toList();
   }
 
@@ -59,12 +58,12 @@ class RevisionTest extends EngineFixture {
     return revisions(1, new Entry(driver.timeMs, WALL_MS, proposed(commands)));
   }
 
-  private static KvOperation.Put putWithTtl(Bytes key, long ttlMs) {
-    return new KvOperation.Put(key, Bytes.utf8("v"), Precondition.NONE, 0, false, ttlMs);
+  private static ClientOperation putWithTtl(Bytes key, long ttlMs) {
+    return TestOperations.put(key, Bytes.utf8("v"), TestOperations.NONE, 0, false, ttlMs);
   }
 
-  private static DocumentOperation.Put putDocument(Precondition precondition) {
-    return new DocumentOperation.Put(
+  private static ClientOperation putDocument(Precondition precondition) {
+    return TestOperations.putDocuments(
         "c", List.of(Document.newBuilder().setId("d").build()), precondition);
   }
 
@@ -90,13 +89,13 @@ class RevisionTest extends EngineFixture {
 
   @Test
   void eachOperationThatChangesDataTakesTheNextRevision() {
-    var delete = new KvOperation.Delete(KEY);
+    var delete = TestOperations.delete(KEY);
     var both =
-        new KvOperation.Transaction(
-            List.of(), List.of(PUT, putDocument(Precondition.NONE)), List.of());
+        TestOperations.transaction(
+            List.of(), List.of(PUT, putDocument(TestOperations.NONE)), List.of());
     assertEquals(
         List.of(2L, 3L, 0L, 0L, 0L, 4L, 5L),
-        revisions(PUT, delete, delete, new LeaseOperation.Grant(1, 1_000), both, CREATE, both));
+        revisions(PUT, delete, delete, TestOperations.grantLease(1, 1_000), both, CREATE, both));
     assertEquals(5, driver.engine.revision());
     assertEquals(5, get().orElseThrow().createRevision());
     assertEquals(5, document().getRevision());
@@ -106,18 +105,18 @@ class RevisionTest extends EngineFixture {
 
   @Test
   void documentsAreComparedByRevision() {
-    revisions(CREATE, putDocument(Precondition.NONE));
+    revisions(CREATE, putDocument(TestOperations.NONE));
     assertEquals(3, document().getRevision());
-    var swap = putDocument(Precondition.revision(3));
+    var swap = putDocument(TestOperations.ifRevision(3));
     assertEquals(List.of(4L, 0L), revisions(swap, swap));
     assertEquals(3, document().getCreateRevision());
     var compare =
-        new Compare("c", Bytes.utf8("d"), Compare.Target.REVISION, Compare.Relation.EQUAL, 4, null);
+        TestOperations.compare("c", Bytes.utf8("d"), TargetCase.REVISION, Relation.EQUAL, 4, null);
     var guarded =
-        new KvOperation.Transaction(
-            List.of(compare), List.of(putDocument(Precondition.NONE)), List.of());
+        TestOperations.transaction(
+            List.of(compare), List.of(putDocument(TestOperations.NONE)), List.of());
     assertEquals(List.of(5L, 0L), revisions(guarded, guarded));
-    assertEquals(5, ((Result.Rejected) driver.run(swap)).currentRevision());
+    assertEquals(5, driver.run(swap).getRejected().getCurrentRevision());
   }
 
   @Test
@@ -170,20 +169,21 @@ class RevisionTest extends EngineFixture {
     new StateDirectory(copies.resolve("state")).install(initial);
     try (Engine engine = Engine.open(copies.resolve("state"), StoreOptions.SMALL)) {
       var expire = new Entry(driver.timeMs + 10, WALL_MS, proposed(new Command.ExpireKeys(1)));
-      assertEquals(WALL_MS * 1_000_000 + 1, engine.apply(1, 2, expire).getFirst().revision());
+      assertEquals(
+          WALL_MS * 1_000_000 + 1, engine.apply(1, 2, expire).getFirst().result().getRevision());
     }
   }
 
   @Test
   void rejectsAnInvalidTimeToLive() {
     for (long ttlMs : List.of(0L, -1L, Long.MAX_VALUE)) {
-      var wire = OperationCodec.encode(PUT).toBuilder();
+      var wire = PUT.operation().toBuilder();
       wire.getPutBuilder().setTtlMs(ttlMs);
-      assertThrows(InvalidCommandException.class, () -> OperationCodec.decode(wire.build()));
+      assertThrows(InvalidCommandException.class, () -> new ClientOperation(wire.build()));
     }
     assertThrows(
         InvalidCommandException.class,
-        () -> new KvOperation.Put(KEY, Bytes.EMPTY, Precondition.NONE, 7, false, 1));
+        () -> TestOperations.put(KEY, Bytes.EMPTY, TestOperations.NONE, 7, false, 1));
   }
 
   @Test
@@ -205,10 +205,10 @@ class RevisionTest extends EngineFixture {
   void expiryScansOnlyOneSecondAheadAndStillFindsLaterKeys() {
     var expire = new Command.ExpireKeys(10);
     revisions(putWithTtl(KEY, 60_000), putWithTtl(Bytes.utf8("short"), 1));
-    var inMissingCollection = putDocument(Precondition.NONE);
+    var inMissingCollection = putDocument(TestOperations.NONE);
     var rolledBack =
-        new KvOperation.Transaction(
-            List.of(), List.of(new KvOperation.Delete(KEY), inMissingCollection), List.of());
+        TestOperations.transaction(
+            List.of(), List.of(TestOperations.delete(KEY), inMissingCollection), List.of());
     assertEquals(List.of(0L), revisions(rolledBack));
     driver.timeMs++;
     assertEquals(List.of(4L), revisions(expire));
@@ -231,7 +231,7 @@ class RevisionTest extends EngineFixture {
     driver.timeMs += 5;
     assertEquals(
         List.of(4L),
-        revisions(new KvOperation.Put(KEY, Bytes.EMPTY, Precondition.ABSENT, 0, false)));
+        revisions(TestOperations.put(KEY, Bytes.EMPTY, TestOperations.ABSENT, 0, false)));
     assertEquals(new KeyValue(KEY, Bytes.EMPTY, 1, 0, 4, 4, KeyValue.NO_TTL), get().orElseThrow());
     Change expiry = changes().get(1);
     assertTrue(expiry.getExpired() && expiry.getLast());
@@ -242,21 +242,20 @@ class RevisionTest extends EngineFixture {
   void aDueKeyDoesNotChargeATransactionForKeysThatItSkips() {
     var value = Bytes.wrap(new byte[1 << 20]);
     var compares = new ArrayList<Compare>();
-    var deletes = new ArrayList<KvOperation.Step>();
-    compares.add(new Compare(KEY, Compare.Target.VERSION, Compare.Relation.EQUAL, 1, null));
+    var deletes = new ArrayList<ClientOperation>();
+    compares.add(TestOperations.compare(KEY, TargetCase.VERSION, Relation.EQUAL, 1, null));
     for (int i = 0; i < 40; i++) {
       Bytes key = Bytes.utf8("large" + i);
-      revisions(new KvOperation.Put(key, value));
-      compares.add(new Compare(key, Compare.Target.VERSION, Compare.Relation.EQUAL, 1, null));
-      deletes.add(new KvOperation.Delete(key));
+      revisions(TestOperations.put(key, value));
+      compares.add(TestOperations.compare(key, TargetCase.VERSION, Relation.EQUAL, 1, null));
+      deletes.add(TestOperations.delete(key));
     }
     revisions(putWithTtl(KEY, 5));
     driver.timeMs += 5;
     var transaction =
-        new KvOperation.Transaction(compares, deletes, List.of(new KvOperation.Get(KEY)));
+        TestOperations.transaction(compares, deletes, List.of(TestOperations.get(KEY)));
     assertEquals(
-        new Result.TransactionDone(false, List.of(new Result.Found(null))),
-        driver.run(transaction));
+        TestResults.transaction(false, List.of(TestResults.get(null))), driver.run(transaction));
     assertTrue(get().isEmpty());
   }
 
@@ -264,7 +263,7 @@ class RevisionTest extends EngineFixture {
   void expiryContinuesAfterTheWorkLimit() {
     var value = Bytes.wrap(new byte[1 << 20]);
     for (int i = 0; i < 40; i++) {
-      revisions(new KvOperation.Put(Bytes.utf8("k" + i), value, Precondition.NONE, 0, false, 1));
+      revisions(TestOperations.put(Bytes.utf8("k" + i), value, TestOperations.NONE, 0, false, 1));
     }
     driver.run(new Command.ExpireKeys(1000));
     assertEquals(driver.timeMs, driver.engine.nextKeyExpiryMs());
@@ -276,14 +275,14 @@ class RevisionTest extends EngineFixture {
 
   @Test
   void onlyTheKeysOfAnExpiredLeaseAreMarkedAsExpired() {
-    driver.run(new LeaseOperation.Grant(1, 1_000));
-    driver.run(new LeaseOperation.Grant(2, 1_000));
+    driver.run(TestOperations.grantLease(1, 1_000));
+    driver.run(TestOperations.grantLease(2, 1_000));
     driver.run(Driver.put("expires", 1));
     for (int i = 0; i < 1_001; i++) {
       driver.run(Driver.put("revoked" + i, 2));
       driver.timeMs--;
     }
-    driver.run(new LeaseOperation.Revoke(2));
+    driver.run(TestOperations.revokeLease(2));
     driver.timeMs += 1_000;
     driver.run(new Command.ExpireLeases(1000));
     assertEquals(1_002, changes().stream().filter(Change::hasDelete).count());

@@ -5,21 +5,22 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.TestOperations;
+import io.quorate.TestResults;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
-import io.quorate.command.KvOperation;
-import io.quorate.command.Precondition;
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.Result;
-import io.quorate.command.SessionOperation;
+import io.quorate.command.Results;
+import io.quorate.proto.v1.ErrorCode;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class SessionTest extends EngineFixture {
   private static final long DAY_MS = 24L * 3600 * 1000;
   private static final Bytes KEY = Bytes.utf8("key");
-  private static final KvOperation.Put PUT = new KvOperation.Put(KEY, Bytes.utf8("v"));
+  private static final ClientOperation PUT = TestOperations.put(KEY, Bytes.utf8("v"));
 
   @AfterEach
   void scrub() {
@@ -32,23 +33,23 @@ class SessionTest extends EngineFixture {
   void aRetryGetsTheFirstResultEvenAfterARestart() {
     long session = driver.openSession();
     var command =
-        new KvOperation.Put(KEY, Bytes.wrap(new byte[100_000]), Precondition.NONE, 0, true);
+        TestOperations.put(KEY, Bytes.wrap(new byte[100_000]), TestOperations.NONE, 0, true);
     driver.run(PUT);
     AppliedCommand first = driver.run(session, 1, 0, command);
     assertFalse(first.duplicate());
-    driver.run(new KvOperation.Delete(KEY));
+    driver.run(TestOperations.delete(KEY));
     assertEquals(
-        new AppliedCommand(first.result(), first.index(), true, first.revision()),
+        new AppliedCommand(first.result(), first.index(), true),
         driver.run(session, 1, 0, command));
     driver.engine.flush();
     driver.close();
     driver = new Driver(directory);
     assertEquals(
-        new AppliedCommand(first.result(), first.index(), true, first.revision()),
+        new AppliedCommand(first.result(), first.index(), true),
         driver.run(session, 1, 0, command));
     try (StateView view = driver.engine.view()) {
       assertEquals(
-          new AppliedCommand(first.result(), first.index(), true, first.revision()),
+          new AppliedCommand(first.result(), first.index(), true),
           view.recordedResult(session, 1).orElseThrow());
       assertTrue(view.get(KEY).isEmpty(), "the retries had no effect");
     }
@@ -57,9 +58,9 @@ class SessionTest extends EngineFixture {
   @Test
   void aRetryReportsTheRevisionThatTheFirstAttemptSaw() {
     long session = driver.openSession();
-    var nothing = new ProposedCommand(session, 1, 0, new KvOperation.Delete(Bytes.utf8("absent")));
+    var nothing = new ProposedCommand(session, 1, 0, TestOperations.delete(Bytes.utf8("absent")));
     var results = driver.entry(ProposedCommand.of(PUT), nothing, ProposedCommand.of(PUT));
-    long seen = results.getFirst().revision();
+    long seen = results.getFirst().result().getRevision();
     assertEquals(seen, results.get(1).stateRevision());
     assertEquals(seen, driver.entry(nothing).getFirst().stateRevision());
   }
@@ -71,22 +72,20 @@ class SessionTest extends EngineFixture {
         driver.entry(
             new ProposedCommand(session, 1, 0, PUT), new ProposedCommand(session, 1, 0, PUT));
     assertEquals(
-        new AppliedCommand(
-            results.get(0).result(), results.get(0).index(), true, results.get(0).revision()),
-        results.get(1));
+        new AppliedCommand(results.get(0).result(), results.get(0).index(), true), results.get(1));
   }
 
   @Test
   void retryGetsTheRecordedRejection() {
     long session = driver.openSession();
-    var onlyNew = new KvOperation.Put(KEY, Bytes.EMPTY, Precondition.ABSENT, 0, false);
+    var onlyNew = TestOperations.put(KEY, Bytes.EMPTY, TestOperations.ABSENT, 0, false);
     driver.run(PUT);
     assertEquals(
-        Result.Reason.PRECONDITION_FAILED, reason(driver.run(session, 1, 0, onlyNew).result()));
-    driver.run(new KvOperation.Delete(KEY));
+        ErrorCode.PRECONDITION_FAILED, reason(driver.run(session, 1, 0, onlyNew).result()));
+    driver.run(TestOperations.delete(KEY));
     AppliedCommand retry = driver.run(session, 1, 0, onlyNew);
     assertTrue(retry.duplicate());
-    assertEquals(Result.Reason.PRECONDITION_FAILED, reason(retry.result()));
+    assertEquals(ErrorCode.PRECONDITION_FAILED, reason(retry.result()));
   }
 
   @Test
@@ -111,14 +110,14 @@ class SessionTest extends EngineFixture {
       assertTrue(view.recordedResult(session, 4).isEmpty());
       assertTrue(view.recordedResult(session, 5).isPresent());
     }
-    assertEquals(Result.Reason.STALE_SEQUENCE, reason(driver.run(session, 4, 0, PUT).result()));
+    assertEquals(ErrorCode.STALE_SEQUENCE, reason(driver.run(session, 4, 0, PUT).result()));
     // The session must remember the acknowledged sequence number after the result record that
     // stored it is deleted, and across a restart.
     driver.run(session, 7, 6, PUT);
     driver.engine.flush();
     driver.close();
     driver = new Driver(directory);
-    assertEquals(Result.Reason.STALE_SEQUENCE, reason(driver.run(session, 6, 0, PUT).result()));
+    assertEquals(ErrorCode.STALE_SEQUENCE, reason(driver.run(session, 6, 0, PUT).result()));
     assertTrue(driver.run(session, 7, 0, PUT).duplicate());
   }
 
@@ -132,7 +131,7 @@ class SessionTest extends EngineFixture {
     driver.engine.flush();
     driver.close();
     driver = new Driver(directory);
-    assertEquals(Result.Reason.STALE_SEQUENCE, reason(driver.run(session, 2, 0, PUT).result()));
+    assertEquals(ErrorCode.STALE_SEQUENCE, reason(driver.run(session, 2, 0, PUT).result()));
   }
 
   @Test
@@ -141,11 +140,11 @@ class SessionTest extends EngineFixture {
     driver.entry(
         new ProposedCommand(session, 1, 0, PUT),
         new ProposedCommand(session, 2, 0, PUT),
-        ProposedCommand.of(new SessionOperation.Resolve(session, 1_000_000)));
+        ProposedCommand.of(TestOperations.resolve(session, 1_000_000)));
     driver.run(session, 3, 1, PUT);
     assertEquals(
         4, retainedResults(session), "result 1 is retained until result 2 is acknowledged");
-    assertEquals(Result.Reason.STALE_SEQUENCE, reason(driver.run(session, 1, 0, PUT).result()));
+    assertEquals(ErrorCode.STALE_SEQUENCE, reason(driver.run(session, 1, 0, PUT).result()));
     reopen();
     assertEquals(4, retainedResults(session));
     assertTrue(driver.run(session, 2, 0, PUT).duplicate());
@@ -163,7 +162,7 @@ class SessionTest extends EngineFixture {
     driver.entry(
         new ProposedCommand(session, 13, 10, PUT), new ProposedCommand(session, 12, 11, PUT));
     reopen();
-    assertEquals(Result.Reason.STALE_SEQUENCE, reason(driver.run(session, 11, 0, PUT).result()));
+    assertEquals(ErrorCode.STALE_SEQUENCE, reason(driver.run(session, 11, 0, PUT).result()));
     assertTrue(driver.run(session, 12, 0, PUT).duplicate());
     assertTrue(driver.run(session, 13, 0, PUT).duplicate());
   }
@@ -173,9 +172,9 @@ class SessionTest extends EngineFixture {
     long session = driver.openSession();
     driver.entry(
         new ProposedCommand(session, 1, 0, PUT),
-        ProposedCommand.of(new SessionOperation.Close(session)),
+        ProposedCommand.of(TestOperations.closeSession(session)),
         ProposedCommand.of(new Command.ExpireSessions(10)));
-    assertEquals(Result.Reason.SESSION_EXPIRED, reason(driver.run(session, 1, 0, PUT).result()));
+    assertEquals(ErrorCode.SESSION_EXPIRED, reason(driver.run(session, 1, 0, PUT).result()));
     reopen();
     driver.run(new Command.ExpireSessions(10));
     assertEquals(Long.MAX_VALUE, driver.engine.nextSessionExpiryMs());
@@ -209,7 +208,7 @@ class SessionTest extends EngineFixture {
     try (StateView view = driver.engine.view()) {
       assertEquals(601 - 256, view.session(session).orElseThrow().results());
     }
-    assertEquals(Result.Reason.STALE_SEQUENCE, reason(driver.run(session, 599, 0, PUT).result()));
+    assertEquals(ErrorCode.STALE_SEQUENCE, reason(driver.run(session, 599, 0, PUT).result()));
     driver.run(session, 602, 600, PUT);
     driver.run(session, 603, 600, PUT);
     try (StateView view = driver.engine.view()) {
@@ -226,7 +225,7 @@ class SessionTest extends EngineFixture {
     }
     try (StateView view = driver.engine.view()) {
       long version = view.get(KEY).orElseThrow().version();
-      assertEquals(Result.Reason.OVERLOADED, reason(driver.run(session, 4, 0, PUT).result()));
+      assertEquals(ErrorCode.OVERLOADED, reason(driver.run(session, 4, 0, PUT).result()));
       try (StateView after = driver.engine.view()) {
         assertEquals(version, after.get(KEY).orElseThrow().version());
       }
@@ -238,22 +237,22 @@ class SessionTest extends EngineFixture {
   void limitsTheTotalSizeOfResults() {
     driver.run(new Command.Configure(0, 0, 0, 0, 0, 10_000));
     long session = driver.openSession();
-    driver.run(new KvOperation.Put(KEY, Bytes.wrap(new byte[12_000])));
-    driver.run(session, 1, 0, new KvOperation.Delete(KEY, Precondition.NONE, true));
-    assertEquals(Result.Reason.OVERLOADED, reason(driver.run(session, 2, 0, PUT).result()));
+    driver.run(TestOperations.put(KEY, Bytes.wrap(new byte[12_000])));
+    driver.run(session, 1, 0, TestOperations.delete(KEY, TestOperations.NONE, true));
+    assertEquals(ErrorCode.OVERLOADED, reason(driver.run(session, 2, 0, PUT).result()));
   }
 
   @Test
   void resolvingAnUnknownOperationAbandonsItPermanently() {
     long session = driver.openSession();
-    var resolve = new SessionOperation.Resolve(session, 3);
-    assertEquals(new Result.Resolved(false, null, 0, 0), driver.run(resolve));
-    assertEquals(new Result.Resolved(false, null, 0, 0), driver.run(resolve));
-    assertEquals(Result.Reason.ABANDONED, reason(driver.run(session, 3, 0, PUT).result()));
+    var resolve = TestOperations.resolve(session, 3);
+    assertEquals(Results.NOT_APPLIED, driver.run(resolve));
+    assertEquals(Results.NOT_APPLIED, driver.run(resolve));
+    assertEquals(ErrorCode.ABANDONED, reason(driver.run(session, 3, 0, PUT).result()));
     driver.engine.flush();
     driver.close();
     driver = new Driver(directory);
-    assertEquals(Result.Reason.ABANDONED, reason(driver.run(session, 3, 0, PUT).result()));
+    assertEquals(ErrorCode.ABANDONED, reason(driver.run(session, 3, 0, PUT).result()));
     try (StateView view = driver.engine.view()) {
       assertTrue(view.get(KEY).isEmpty());
     }
@@ -262,18 +261,17 @@ class SessionTest extends EngineFixture {
   @Test
   void orderWithinAnEntryDecidesBetweenAnOperationAndItsResolve() {
     long session = driver.openSession();
-    var resolve = ProposedCommand.of(new SessionOperation.Resolve(session, 1));
+    var resolve = ProposedCommand.of(TestOperations.resolve(session, 1));
     var results = driver.entry(new ProposedCommand(session, 1, 0, PUT), resolve);
     assertEquals(
-        new Result.Resolved(
-            true, results.get(0).result(), results.get(0).index(), results.get(0).revision()),
-        results.get(1).result());
+        TestResults.resolve(results.get(0).result(), results.get(0).index()),
+        TestResults.withoutRevision(results.get(1).result()));
     results =
         driver.entry(
-            ProposedCommand.of(new SessionOperation.Resolve(session, 2)),
+            ProposedCommand.of(TestOperations.resolve(session, 2)),
             new ProposedCommand(session, 2, 0, PUT));
-    assertEquals(new Result.Resolved(false, null, 0, 0), results.get(0).result());
-    assertEquals(Result.Reason.ABANDONED, reason(results.get(1).result()));
+    assertEquals(Results.NOT_APPLIED, TestResults.withoutRevision(results.get(0).result()));
+    assertEquals(ErrorCode.ABANDONED, reason(results.get(1).result()));
   }
 
   @Test
@@ -281,14 +279,12 @@ class SessionTest extends EngineFixture {
     long session = driver.openSession();
     driver.run(session, 1, 0, PUT);
     driver.run(session, 2, 1, PUT);
+    assertEquals(ErrorCode.STALE_SEQUENCE, reason(driver.run(TestOperations.resolve(session, 1))));
     assertEquals(
-        Result.Reason.STALE_SEQUENCE, reason(driver.run(new SessionOperation.Resolve(session, 1))));
+        ErrorCode.SESSION_EXPIRED, reason(driver.run(TestOperations.resolve(session + 1, 1))));
     assertEquals(
-        Result.Reason.SESSION_EXPIRED,
-        reason(driver.run(new SessionOperation.Resolve(session + 1, 1))));
-    assertEquals(
-        Result.Reason.INVALID,
-        reason(driver.run(session, 3, 0, new SessionOperation.Resolve(session, 3)).result()));
+        ErrorCode.INVALID_ARGUMENT,
+        reason(driver.run(session, 3, 0, TestOperations.resolve(session, 3)).result()));
   }
 
   @Test
@@ -300,12 +296,12 @@ class SessionTest extends EngineFixture {
       driver.run(used, hour + 1, hour, PUT);
     }
     assertFalse(
-        Driver.reasonIs(driver.run(unused, 1, 0, PUT).result(), Result.Reason.SESSION_EXPIRED),
+        Driver.reasonIs(driver.run(unused, 1, 0, PUT).result(), ErrorCode.SESSION_EXPIRED),
         "a session lasts at least a day");
     driver.timeMs += DAY_MS + DAY_MS / 16;
-    assertEquals(Result.Reason.SESSION_EXPIRED, reason(driver.run(unused, 2, 0, PUT).result()));
+    assertEquals(ErrorCode.SESSION_EXPIRED, reason(driver.run(unused, 2, 0, PUT).result()));
     assertEquals(
-        Result.Reason.SESSION_EXPIRED,
+        ErrorCode.SESSION_EXPIRED,
         reason(driver.run(unused, 1, 0, PUT).result()),
         "a retry is rejected too");
   }
@@ -333,12 +329,12 @@ class SessionTest extends EngineFixture {
     long session = driver.openSession();
     driver.run(session, 1, 0, PUT);
     assertEquals(
-        new Result.Done(), driver.run(session, 2, 0, new SessionOperation.Close(session)).result());
-    assertEquals(Result.Reason.SESSION_EXPIRED, reason(driver.run(session, 1, 0, PUT).result()));
+        Results.DONE,
+        TestResults.withoutRevision(
+            driver.run(session, 2, 0, TestOperations.closeSession(session)).result()));
+    assertEquals(ErrorCode.SESSION_EXPIRED, reason(driver.run(session, 1, 0, PUT).result()));
     assertEquals(
-        new Result.Done(),
-        driver.run(new SessionOperation.Close(session)),
-        "closing again succeeds");
+        Results.DONE, driver.run(TestOperations.closeSession(session)), "closing again succeeds");
     assertEquals(Long.MAX_VALUE, driver.engine.nextSessionExpiryMs());
   }
 
@@ -348,8 +344,7 @@ class SessionTest extends EngineFixture {
     assertEquals(id, openSession(id));
     driver.run(id, 1, 0, PUT);
     assertTrue(
-        Driver.reasonIs(
-            driver.run(new SessionOperation.Open("other", id)), Result.Reason.OVERLOADED),
+        Driver.reasonIs(driver.run(TestOperations.openSession("other", id)), ErrorCode.OVERLOADED),
         "two clients never share a session");
     assertTrue(driver.run(id, 1, 0, PUT).duplicate(), "the first client's session is unaffected");
   }
@@ -361,7 +356,7 @@ class SessionTest extends EngineFixture {
   }
 
   private long openSession(long id) {
-    var result = driver.run(new SessionOperation.Open("test", id));
-    return ((Result.SessionOpened) result).sessionId();
+    var result = driver.run(TestOperations.openSession("test", id));
+    return result.getSession().getSessionId();
   }
 }

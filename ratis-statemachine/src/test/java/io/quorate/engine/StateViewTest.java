@@ -6,17 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.TestOperations;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.ElectionDetails;
 import io.quorate.command.Entry;
 import io.quorate.command.KeyValue;
-import io.quorate.command.KvOperation;
-import io.quorate.command.LeaseOperation;
-import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.Result;
-import io.quorate.command.SessionOperation;
 import io.quorate.store.StateReplacedException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,8 +36,8 @@ class StateViewTest {
       driver.put("b", "1");
       try (StateView view = driver.engine.view()) {
         driver.put("a", "2");
-        driver.run(new KvOperation.Delete(Bytes.utf8("b")));
-        driver.run(new LeaseOperation.Grant(5, 10_000));
+        driver.run(TestOperations.delete(Bytes.utf8("b")));
+        driver.run(TestOperations.grantLease(5, 10_000));
         driver.engine.flush();
         assertEquals(Bytes.utf8("1"), view.get(Bytes.utf8("a")).orElseThrow().value());
         assertEquals(2, view.scan(Bytes.EMPTY, Bytes.EMPTY, 0, 1000, false).records().size());
@@ -119,13 +115,13 @@ class StateViewTest {
       driver.put("a", "1");
       var read = new CompletableFuture<Optional<KeyValue>>();
       Command put =
-          new KvOperation.Put(Bytes.utf8("a"), Bytes.utf8("2"), Precondition.NONE, 0, false);
+          TestOperations.put(Bytes.utf8("a"), Bytes.utf8("2"), TestOperations.NONE, 0, false);
       driver.engine.apply(
           1,
           driver.index + 1,
           new Entry(driver.timeMs, driver.timeMs, List.of(ProposedCommand.of(put))),
           results -> {
-            assertEquals(2, ((Result.PutDone) results.getFirst().result()).version());
+            assertEquals(2, results.getFirst().result().getPut().getVersion());
             Thread reader =
                 Thread.ofPlatform()
                     .start(
@@ -238,8 +234,7 @@ class StateViewTest {
         driver.run(election(term));
       }
       driver.run(new Command.Configure(0, 0, 0, 5_000, 0, 0));
-      assertEquals(
-          5_000, ((Result.SessionOpened) driver.run(new SessionOperation.Open("c"))).ttlMs());
+      assertEquals(5_000, driver.run(TestOperations.openSession("c")).getSession().getTtlMs());
       try (StateView view = driver.engine.view()) {
         assertEquals(List.of(node), view.nodes());
         assertEquals(List.of(election(3), election(2)), view.elections(2));

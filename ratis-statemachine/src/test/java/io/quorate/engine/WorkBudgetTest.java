@@ -2,28 +2,29 @@ package io.quorate.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.Seeds;
+import io.quorate.TestOperations;
+import io.quorate.TestResults;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
-import io.quorate.command.DocumentOperation;
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
-import io.quorate.command.KvOperation;
-import io.quorate.command.LeaseOperation;
-import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.Result;
-import io.quorate.command.SessionOperation;
+import io.quorate.command.Results;
 import io.quorate.document.SearchIndex;
 import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.DeleteDocumentsResult;
 import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.ListCollections;
+import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.OperationResult.KindCase;
 import io.quorate.proto.v1.Value;
 import io.quorate.proto.v1.Values;
 import java.nio.file.Path;
@@ -50,7 +51,7 @@ class WorkBudgetTest {
   void createCollection() {
     driver = new Driver(directory);
     driver.run(
-        new DocumentOperation.CreateCollection(
+        TestOperations.createCollection(
             Collection.newBuilder().setName("c").addIndexes("f0").build()));
   }
 
@@ -80,15 +81,14 @@ class WorkBudgetTest {
     putOneByOne("c", documents(0, 100, tags(0)));
     assertTooLarge(
         driver.run(
-            new DocumentOperation.Delete(
-                "c", ids(0, 100), Precondition.NONE, Fields.getDefaultInstance())));
+            TestOperations.deleteDocuments(
+                "c", ids(0, 100), TestOperations.NONE, Fields.getDefaultInstance())));
     assertEquals(100, documents());
   }
 
   @Test
   void filterEvaluationCountsTowardTheBudget() {
-    driver.run(
-        new DocumentOperation.CreateCollection(Collection.newBuilder().setName("lists").build()));
+    driver.run(TestOperations.createCollection(Collection.newBuilder().setName("lists").build()));
     Fields lists = lists(1, 1000, 0);
     putOneByOne("lists", documents(0, 200, lists));
     Fields filter =
@@ -96,15 +96,16 @@ class WorkBudgetTest {
             .addFields(Field.newBuilder().setName("f0").setValue(Value.newBuilder().setInteger(-1)))
             .build();
     assertTooLarge(
-        driver.run(new DocumentOperation.Delete("lists", ids(0, 200), Precondition.NONE, filter)));
+        driver.run(
+            TestOperations.deleteDocuments("lists", ids(0, 200), TestOperations.NONE, filter)));
   }
 
   @Test
   void rollsBackATransactionThatExceedsTheBudget() {
-    var steps = new ArrayList<KvOperation.Step>();
-    steps.add(new KvOperation.Put(Bytes.utf8("marker"), Bytes.EMPTY));
+    var steps = new ArrayList<ClientOperation>();
+    steps.add(TestOperations.put(Bytes.utf8("marker"), Bytes.EMPTY));
     IntStream.range(0, 100).forEach(i -> steps.add(put(i, i + 1, tags(0))));
-    assertTooLarge(driver.run(new KvOperation.Transaction(List.of(), steps, List.of())));
+    assertTooLarge(driver.run(TestOperations.transaction(List.of(), steps, List.of())));
     try (StateView view = driver.engine.view()) {
       assertTrue(view.get(Bytes.utf8("marker")).isEmpty());
     }
@@ -114,29 +115,30 @@ class WorkBudgetTest {
   @Test
   void aRangeDeleteOfLargeValuesContinuesInChunks() {
     putLargeValues(0);
-    var all = new KvOperation.DeleteRange(Bytes.EMPTY, Bytes.EMPTY, 1000);
-    assertTooLarge(driver.run(new KvOperation.Transaction(List.of(), List.of(all), List.of())));
-    var first = (Result.RangeDeleted) driver.run(all);
-    assertTrue(first.more());
-    int deleted = first.deleted();
-    for (var last = first; last.more(); deleted += last.deleted()) {
+    var all = TestOperations.deleteRange(Bytes.EMPTY, Bytes.EMPTY, 1000);
+    assertTooLarge(driver.run(TestOperations.transaction(List.of(), List.of(all), List.of())));
+    var first = driver.run(all).getDeleteRange();
+    assertTrue(first.getMore());
+    int deleted = first.getDeleted();
+    for (var last = first; last.getMore(); deleted += last.getDeleted()) {
       last =
-          (Result.RangeDeleted)
-              driver.run(new KvOperation.DeleteRange(last.resume(), Bytes.EMPTY, 1000));
+          driver
+              .run(TestOperations.deleteRange(Bytes.copyOf(last.getResume()), Bytes.EMPTY, 1000))
+              .getDeleteRange();
     }
     assertEquals(40, deleted);
   }
 
   @Test
   void revokesALeaseWithLargeValuesInChunks() {
-    driver.run(new LeaseOperation.Grant(7, 60_000));
+    driver.run(TestOperations.grantLease(7, 60_000));
     putLargeValues(7);
-    var last = (Result.LeaseDone) driver.run(new LeaseOperation.Revoke(7));
-    assertTrue(last.more());
-    long deleted = last.keysDeleted();
-    while (last.more()) {
-      last = (Result.LeaseDone) driver.run(new Command.ExpireLeases(1000));
-      deleted += last.keysDeleted();
+    var last = driver.run(TestOperations.revokeLease(7)).getLease();
+    assertTrue(last.getMore());
+    long deleted = last.getKeysDeleted();
+    while (last.getMore()) {
+      last = driver.run(new Command.ExpireLeases(1000)).getLease();
+      deleted += last.getKeysDeleted();
     }
     assertEquals(40, deleted);
   }
@@ -151,7 +153,7 @@ class WorkBudgetTest {
                     .setValue(Value.newBuilder().setText("x".repeat(1_000_000))))
             .build();
     IntStream.range(0, 40).forEach(i -> driver.run(put(i, i + 1, text)));
-    driver.run(new DocumentOperation.DropCollection("c"));
+    driver.run(TestOperations.dropCollection("c"));
     driver.run(new Command.DeleteDropped(1000));
     assertTrue(driver.engine.hasDropped());
     IntStream.range(0, 5).forEach(_ -> driver.run(new Command.DeleteDropped(1000)));
@@ -160,10 +162,10 @@ class WorkBudgetTest {
 
   @Test
   void sessionsWithLargeResultsExpireInChunks() {
-    driver.run(new KvOperation.Put(Bytes.utf8("k"), MEBIBYTE));
+    driver.run(TestOperations.put(Bytes.utf8("k"), MEBIBYTE));
     var read =
-        new KvOperation.Transaction(
-            List.of(), List.of(new KvOperation.Get(Bytes.utf8("k"))), List.of());
+        TestOperations.transaction(
+            List.of(), List.of(TestOperations.get(Bytes.utf8("k"))), List.of());
     IntStream.range(0, 40).forEach(_ -> driver.run(driver.openSession(), 1, 0, read));
     driver.timeMs += 365L * 24 * 3600 * 1000;
     driver.run(new Command.ExpireSessions(1000));
@@ -174,16 +176,15 @@ class WorkBudgetTest {
 
   @Test
   void defersAnOperationAfterAnExpensiveOneWithoutRecordingIt() {
-    long session =
-        ((Result.SessionOpened) driver.run(new SessionOperation.Open("test"))).sessionId();
+    long session = driver.run(TestOperations.openSession("test")).getSession().getSessionId();
     var second = new ProposedCommand(session, 2, 0, put(30, 60, tags(0)));
     List<AppliedCommand> results =
         driver.entry(new ProposedCommand(session, 1, 0, put(0, 30, tags(0))), second);
-    assertInstanceOf(Result.DocumentsPut.class, results.get(0).result());
-    assertTrue(Driver.reasonIs(results.get(1).result(), Result.Reason.OVERLOADED));
+    TestResults.assertKind(KindCase.PUT_DOCUMENTS, results.get(0).result());
+    assertTrue(Driver.reasonIs(results.get(1).result(), ErrorCode.OVERLOADED));
     assertEquals(30, documents());
 
-    assertInstanceOf(Result.DocumentsPut.class, driver.entry(second).getFirst().result());
+    TestResults.assertKind(KindCase.PUT_DOCUMENTS, driver.entry(second).getFirst().result());
     assertEquals(60, documents());
   }
 
@@ -194,20 +195,20 @@ class WorkBudgetTest {
     driver.entry(first);
     var tooLarge = new ProposedCommand(session, 2, 1, put(0, 100, tags(0)));
     assertEquals(
-        Result.Rejected.DEFERRED,
+        Results.DEFERRED,
         driver.entry(ProposedCommand.of(new Command.Noop()), tooLarge).getLast().result());
 
     reopen();
 
-    Result duplicate = driver.entry(first).getFirst().result();
-    assertTrue(Driver.reasonIs(duplicate, Result.Reason.STALE_SEQUENCE), duplicate::toString);
+    OperationResult duplicate = driver.entry(first).getFirst().result();
+    assertTrue(Driver.reasonIs(duplicate, ErrorCode.STALE_SEQUENCE), duplicate::toString);
   }
 
   @Test
   void randomDeferralsHaveTheSameOutcomeOnANodeThatRestarts(@TempDir Path otherDirectory) {
     try (var other = new Driver(otherDirectory)) {
       other.run(
-          new DocumentOperation.CreateCollection(
+          TestOperations.createCollection(
               Collection.newBuilder().setName("c").addIndexes("f0").build()));
       Seeds.check(2, random -> compareWithRestarts(other, random));
     }
@@ -259,10 +260,10 @@ class WorkBudgetTest {
   void aPartialDeleteReportsTheRemainingIds() {
     putOneByOne("c", documents(0, 100, tags(0)));
     var first = deletePartially(ids(0, 100));
-    assertEquals(100 - first.deleted(), first.remaining());
-    assertTrue(first.remaining() > 0);
-    for (var last = first; last.remaining() > 0; ) {
-      last = deletePartially(ids(100 - last.remaining(), 100));
+    assertEquals(100 - first.getDeleted(), first.getRemaining());
+    assertTrue(first.getRemaining() > 0);
+    for (var last = first; last.getRemaining() > 0; ) {
+      last = deletePartially(ids(100 - last.getRemaining(), 100));
     }
     assertEquals(0, documents());
   }
@@ -279,9 +280,9 @@ class WorkBudgetTest {
       filter.addFieldsBuilder().setName("f" + i).getValueBuilder().setInteger(1);
     }
     assertEquals(
-        new Result.DocumentsDeleted(1),
+        TestResults.deleteDocuments(1),
         driver.run(
-            new DocumentOperation.Delete("c", ids(0, 1), Precondition.NONE, filter.build())));
+            TestOperations.deleteDocuments("c", ids(0, 1), TestOperations.NONE, filter.build())));
   }
 
   @Test
@@ -289,18 +290,19 @@ class WorkBudgetTest {
     var commands =
         List.of(
             ProposedCommand.of(put(0, 30, tags(0))),
-            ProposedCommand.of(new KvOperation.Put(key(0), Bytes.EMPTY)));
+            ProposedCommand.of(TestOperations.put(key(0), Bytes.EMPTY)));
     var entry =
         EntryCodec.decode(EntryCodec.encode(new Entry(Entry.VERSION, 1, 1, commands, true, 0)));
-    assertInstanceOf(
-        Result.PutDone.class, driver.engine.apply(1, ++driver.index, entry).getLast().result());
+    TestResults.assertKind(
+        KindCase.PUT, driver.engine.apply(1, ++driver.index, entry).getLast().result());
   }
 
-  private Result.DocumentsDeleted deletePartially(List<String> ids) {
-    return (Result.DocumentsDeleted)
-        driver.run(
-            new DocumentOperation.Delete(
-                "c", ids, Precondition.NONE, Fields.getDefaultInstance(), true));
+  private DeleteDocumentsResult deletePartially(List<String> ids) {
+    return driver
+        .run(
+            TestOperations.deleteDocuments(
+                "c", ids, TestOperations.NONE, Fields.getDefaultInstance(), true))
+        .getDeleteDocuments();
   }
 
   /** Overwrites large values in one entry, and returns how many of the puts took effect. */
@@ -308,16 +310,16 @@ class WorkBudgetTest {
     return driver
         .entry(
             IntStream.range(from, to)
-                .mapToObj(i -> ProposedCommand.of(new KvOperation.Put(key(i), Bytes.EMPTY)))
+                .mapToObj(i -> ProposedCommand.of(TestOperations.put(key(i), Bytes.EMPTY)))
                 .toArray(ProposedCommand[]::new))
         .stream()
-        .filter(applied -> applied.result() instanceof Result.PutDone)
+        .filter(applied -> applied.result().hasPut())
         .count();
   }
 
   private void putLargeValues(long lease) {
     for (int i = 0; i < 40; i++) {
-      driver.run(new KvOperation.Put(key(i), MEBIBYTE, Precondition.NONE, lease, false));
+      driver.run(TestOperations.put(key(i), MEBIBYTE, TestOperations.NONE, lease, false));
     }
   }
 
@@ -327,8 +329,8 @@ class WorkBudgetTest {
 
   private void putOneByOne(String collection, List<Document> documents) {
     for (Document document : documents) {
-      var put = new DocumentOperation.Put(collection, List.of(document), Precondition.NONE);
-      assertInstanceOf(Result.DocumentsPut.class, driver.run(put));
+      var put = TestOperations.putDocuments(collection, List.of(document), TestOperations.NONE);
+      TestResults.assertKind(KindCase.PUT_DOCUMENTS, driver.run(put));
     }
   }
 
@@ -340,15 +342,15 @@ class WorkBudgetTest {
     }
   }
 
-  private static void assertTooLarge(Result result) {
-    assertEquals(Result.Rejected.class, result.getClass());
-    var rejected = (Result.Rejected) result;
-    assertEquals("TOO_LARGE", rejected.reason().name());
-    assertTrue(rejected.message().contains("work limit"), rejected.message());
+  private static void assertTooLarge(OperationResult result) {
+
+    var rejected = result.getRejected();
+    assertEquals(ErrorCode.TOO_LARGE, rejected.getCode());
+    assertTrue(rejected.getMessage().contains("work limit"), rejected.getMessage());
   }
 
-  private static DocumentOperation.Put put(int from, int to, Fields metadata) {
-    return new DocumentOperation.Put("c", documents(from, to, metadata), Precondition.NONE);
+  private static ClientOperation put(int from, int to, Fields metadata) {
+    return TestOperations.putDocuments("c", documents(from, to, metadata), TestOperations.NONE);
   }
 
   private static List<Document> documents(int from, int to, Fields metadata) {

@@ -4,7 +4,6 @@ import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
-import io.quorate.command.Result;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -26,7 +25,7 @@ import org.openjdk.jmh.infra.BenchmarkParams;
 /**
  * Measures the time per put in {@code Engine.apply}, which writes the key's record, the session's
  * result, the change log and the digest to RocksDB in one batch per entry. The {@code leader…}
- * benchmarks start from an entry object, which takes about ten nanoseconds per put to build. The
+ * benchmarks start from an entry object, and include building and validating its operations. The
  * {@code follower…} benchmarks start from bytes and include decoding.
  *
  * <p>RocksDB flushes and compacts on background threads, which slows the benchmark on machines with
@@ -112,7 +111,7 @@ public class ApplyBench {
 
   private List<AppliedCommand> apply(Entry entry) {
     var applied = engine.apply(entry);
-    if (!(applied.getLast().result() instanceof Result.PutDone)) {
+    if (!applied.getLast().result().hasPut()) {
       throw new IllegalStateException("unexpected result of a put: " + applied.getLast());
     }
     return applied;

@@ -1,7 +1,7 @@
 package io.quorate.bench.micro;
 
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.Entry;
-import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
 import java.util.ArrayList;
 import java.util.function.Supplier;
@@ -21,7 +21,7 @@ final class EntryBatcher {
     this.sessionId = sessionId;
   }
 
-  Entry next(int count, Supplier<KvOperation.Put> puts) {
+  Entry next(int count, Supplier<ClientOperation> puts) {
     var first = sequences.begin(count);
     var commands = new ArrayList<ProposedCommand>(count);
     for (var i = 0; i < count; i++) {

@@ -2,11 +2,13 @@ package io.quorate.bench.micro;
 
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.Entry;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.Result;
-import io.quorate.command.SessionOperation;
 import io.quorate.engine.Engine;
+import io.quorate.proto.v1.OpenSession;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.OperationResult;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.StorageSettings;
 import io.quorate.store.DurableFiles;
@@ -37,7 +39,8 @@ final class PreloadedEngine implements AutoCloseable {
   private long lastFlushNanos = System.nanoTime();
 
   PreloadedEngine(PutGenerator puts) {
-    sessionId = ((Result.SessionOpened) apply(new SessionOperation.Open("micro"))).sessionId();
+    var open = Operation.newBuilder().setOpenSession(OpenSession.newBuilder().setClient("micro"));
+    sessionId = apply(new ClientOperation(open.build())).getSession().getSessionId();
     for (var key = 0; key < PutGenerator.KEYS; key += LOAD_BATCH_SIZE) {
       var chunk =
           IntStream.range(key, key + LOAD_BATCH_SIZE)
@@ -64,7 +67,7 @@ final class PreloadedEngine implements AutoCloseable {
     return sessionId;
   }
 
-  Result apply(Command command) {
+  OperationResult apply(Command command) {
     return apply(entry(List.of(ProposedCommand.of(command)))).getFirst().result();
   }
 

@@ -1,7 +1,9 @@
 package io.quorate.bench.micro;
 
-import io.quorate.command.Bytes;
-import io.quorate.command.KvOperation;
+import com.google.protobuf.ByteString;
+import io.quorate.command.Command.ClientOperation;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.Put;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 
@@ -21,26 +23,27 @@ final class PutGenerator {
   private static final int VALUES = 1_024;
 
   private final SplittableRandom random = new SplittableRandom(SEED);
-  private final Bytes[] keys = new Bytes[KEYS];
-  private final Bytes[] values = new Bytes[VALUES];
+  private final ByteString[] keys = new ByteString[KEYS];
+  private final ByteString[] values = new ByteString[VALUES];
 
   PutGenerator() {
-    Arrays.setAll(keys, i -> Bytes.utf8("bench/%010d".formatted(i)));
+    Arrays.setAll(keys, i -> ByteString.copyFromUtf8("bench/%010d".formatted(i)));
     Arrays.setAll(values, i -> value());
   }
 
-  private Bytes value() {
+  private ByteString value() {
     var bytes = new byte[VALUE_BYTES];
     random.nextBytes(bytes);
-    return Bytes.wrap(bytes);
+    return ByteString.copyFrom(bytes);
   }
 
-  KvOperation.Put next() {
+  ClientOperation next() {
     return to(random.nextInt(KEYS));
   }
 
   /** Returns a put to the key with the given number. */
-  KvOperation.Put to(int key) {
-    return new KvOperation.Put(keys[key], values[random.nextInt(VALUES)]);
+  ClientOperation to(int key) {
+    var put = Put.newBuilder().setKey(keys[key]).setValue(values[random.nextInt(VALUES)]);
+    return new ClientOperation(Operation.newBuilder().setPut(put).build());
   }
 }

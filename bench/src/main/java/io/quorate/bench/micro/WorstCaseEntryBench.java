@@ -1,20 +1,18 @@
 package io.quorate.bench.micro;
 
-import io.quorate.command.Bytes;
+import com.google.protobuf.ByteString;
 import io.quorate.command.Command;
-import io.quorate.command.DocumentOperation;
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
 import io.quorate.command.Filter;
-import io.quorate.command.KvOperation;
-import io.quorate.command.LeaseOperation;
-import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.Result;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Fields;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Value;
 import io.quorate.proto.v1.Values;
 import io.quorate.store.StateDirectory;
@@ -29,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
@@ -95,7 +94,7 @@ public final class WorstCaseEntryBench {
         "entry: a near-maximum put followed by a delete",
         put("tags", 200, 213, tags),
         delete("tags", 60, 150, NONE));
-    store(new DocumentOperation.DropCollection("tags"));
+    store(operation(it -> it.getDropCollectionBuilder().setName("tags")));
     measure("drop: one chunk", new Command.DeleteDropped(1000));
   }
 
@@ -107,7 +106,7 @@ public final class WorstCaseEntryBench {
       IntStream.range(0, 512).forEach(_ -> document.addVector(random.nextFloat()));
       vectors.add(document.build());
     }
-    measure("put: 2 MiB of vectors", new DocumentOperation.Put("c", vectors, Precondition.NONE));
+    measure("put: 2 MiB of vectors", put("c", vectors));
     IntFunction<Value.Builder> number = _ -> Value.newBuilder().setInteger(random.nextInt(60));
     measure("put: 100,000 list values", put("c", 0, 1, lists(99, 1000, number)));
     var fields = Fields.newBuilder();
@@ -137,7 +136,12 @@ public final class WorstCaseEntryBench {
     engine.flush();
     measure(
         "update: a document of 80,000 fields",
-        new DocumentOperation.Update("u", ids(100, 101), NONE, List.of("x"), Precondition.NONE));
+        operation(
+            it ->
+                it.getUpdateDocumentsBuilder()
+                    .setCollection("u")
+                    .addAllIds(ids(100, 101))
+                    .addUnset("x")));
     var filter = Fields.newBuilder();
     var alternatives = filter.addFieldsBuilder().setName("$or").getValueBuilder().getListBuilder();
     for (int i = 0; i < Filter.MAX_SUBSTRING_SEARCHES; i++) {
@@ -148,67 +152,65 @@ public final class WorstCaseEntryBench {
     measure("delete: 16 substring searches in 1 MB", delete("u", 101, 102, filter.build()));
     measure(
         "index build: one chunk",
-        new DocumentOperation.AlterCollection("u", List.of("f0"), List.of(), null),
+        operation(it -> it.getAlterCollectionBuilder().setName("u").addAddIndexes("f0")),
         new Command.MaintainIndexes(1000));
   }
 
   private void keys() {
-    store(new LeaseOperation.Grant(1, 3_600_000));
+    store(operation(it -> it.getLeaseGrantBuilder().setLeaseId(1).setTtlMs(3_600_000)));
     byte[] value = new byte[1 << 20];
     random.nextBytes(value);
     for (int i = 0; i < 80; i++) {
-      store(
-          new KvOperation.Put(
-              key("a", i), Bytes.wrap(value), Precondition.NONE, i < 35 ? 1 : 0, false));
+      store(putKey("a", i, ByteString.copyFrom(value), i < 35 ? 1 : 0));
     }
-    store(new LeaseOperation.Grant(2, 3_600_000));
+    store(operation(it -> it.getLeaseGrantBuilder().setLeaseId(2).setTtlMs(3_600_000)));
     for (int i = 0; i < 1000; i++) {
-      store(new KvOperation.Put(key("b", i), Bytes.EMPTY, Precondition.NONE, 2, false));
+      store(putKey("b", i, ByteString.EMPTY, 2));
     }
     engine.flush();
-    measure("revoke: a lease whose keys have 1 MiB values", new LeaseOperation.Revoke(1));
-    measure("revoke: a lease with 1,000 keys of 4 KiB each", new LeaseOperation.Revoke(2));
+    measure(
+        "revoke: a lease whose keys have 1 MiB values",
+        operation(it -> it.getLeaseRevokeBuilder().setLeaseId(1)));
+    measure(
+        "revoke: a lease with 1,000 keys of 4 KiB each",
+        operation(it -> it.getLeaseRevokeBuilder().setLeaseId(2)));
     measure(
         "entry: small puts replacing 1 MiB values",
         IntStream.range(35, 80)
-            .mapToObj(i -> new KvOperation.Put(key("a", i), Bytes.EMPTY))
+            .mapToObj(i -> putKey("a", i, ByteString.EMPTY, 0))
             .toArray(Command[]::new));
     measure(
         "range delete: 1 MiB values",
-        new KvOperation.DeleteRange(Bytes.utf8("a"), Bytes.utf8("b"), 1000));
+        operation(it -> it.getDeleteRangeBuilder().setEnd(ByteString.copyFromUtf8("b"))));
   }
 
   private void measure(String name, Command... commands) {
     byte[] encoded = EntryCodec.encode(entry(commands));
     var threads = ManagementFactory.getThreadMXBean();
     long began = threads.getCurrentThreadCpuTime();
-    Result result = engine.apply(1, ++index, EntryCodec.decode(encoded)).getLast().result();
+    OperationResult result =
+        engine.apply(1, ++index, EntryCodec.decode(encoded)).getLast().result();
     millis
         .computeIfAbsent(name, _ -> new ArrayList<>())
         .add((threads.getCurrentThreadCpuTime() - began) / 1e6);
     outcomes.put(
         name,
-        result instanceof Result.Rejected rejected
-            ? rejected.reason().name()
-            : result.getClass().getSimpleName());
+        result.hasRejected() ? result.getRejected().getCode().name() : result.getKindCase().name());
   }
 
   /** Applies a command that prepares data, one document at a time to stay within the work limit. */
   private void store(Command command) {
-    if (command instanceof DocumentOperation.Put put && put.documents().size() > 1) {
-      put.documents()
-          .forEach(
-              document ->
-                  store(
-                      new DocumentOperation.Put(
-                          put.collection(), List.of(document), Precondition.NONE)));
+    var put = ProposedCommand.of(command).operation().getPutDocuments();
+    if (put.getDocumentsCount() > 1) {
+      put.getDocumentsList()
+          .forEach(document -> store(put(put.getCollection(), List.of(document))));
     } else {
       var _ = engine.apply(1, ++index, entry(command));
     }
   }
 
   private void create(Collection.Builder collection) {
-    store(new DocumentOperation.CreateCollection(collection.build()));
+    store(operation(it -> it.getCreateCollectionBuilder().setCollection(collection)));
   }
 
   private static Entry entry(Command... commands) {
@@ -216,16 +218,32 @@ public final class WorstCaseEntryBench {
   }
 
   private static Command put(String collection, int from, int to, Fields metadata) {
-    return new DocumentOperation.Put(
+    return put(
         collection,
         ids(from, to).stream()
             .map(id -> Document.newBuilder().setId(id).setMetadata(metadata).build())
-            .toList(),
-        Precondition.NONE);
+            .toList());
+  }
+
+  private static Command put(String collection, List<Document> documents) {
+    return operation(
+        it -> it.getPutDocumentsBuilder().setCollection(collection).addAllDocuments(documents));
+  }
+
+  private static Command operation(Consumer<Operation.Builder> fields) {
+    var operation = Operation.newBuilder();
+    fields.accept(operation);
+    return new ClientOperation(operation.build());
   }
 
   private static Command delete(String collection, int from, int to, Fields filter) {
-    return new DocumentOperation.Delete(collection, ids(from, to), Precondition.NONE, filter, true);
+    return operation(
+        it ->
+            it.getDeleteDocumentsBuilder()
+                .setCollection(collection)
+                .addAllIds(ids(from, to))
+                .setFilter(filter)
+                .setPartial(true));
   }
 
   private static Fields noMatch(int fields) {
@@ -257,7 +275,8 @@ public final class WorstCaseEntryBench {
     return IntStream.range(from, to).mapToObj("%0200d"::formatted).toList();
   }
 
-  private static Bytes key(String prefix, int number) {
-    return Bytes.utf8(prefix + "%04095d".formatted(number));
+  private static Command putKey(String prefix, int number, ByteString value, long leaseId) {
+    var key = ByteString.copyFromUtf8(prefix + "%04095d".formatted(number));
+    return operation(it -> it.getPutBuilder().setKey(key).setValue(value).setLeaseId(leaseId));
   }
 }

@@ -6,10 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.Bytes;
-import io.quorate.command.KvOperation;
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.engine.Engine;
 import io.quorate.engine.StateView;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.TestOperations;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.repository.FileRepository;
 import io.quorate.server.backup.repository.Repository;
@@ -419,11 +420,11 @@ class BackupStoreTest {
   }
 
   private static void putAll(SourceNode to, Random random, int[] keys) {
-    var puts = new ArrayList<KvOperation.Put>();
+    var puts = new ArrayList<ClientOperation>();
     for (int key : keys) {
       byte[] value = new byte[256];
       random.nextBytes(value);
-      puts.add(new KvOperation.Put(Bytes.utf8("key" + key), Bytes.wrap(value)));
+      puts.add(TestOperations.put(Bytes.utf8("key" + key), Bytes.wrap(value)));
       if (puts.size() == 100) {
         to.put(puts);
         puts.clear();

@@ -2,10 +2,11 @@ package io.quorate.server.backup;
 
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.Bytes;
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.Entry;
-import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.engine.Engine;
+import io.quorate.server.TestOperations;
 import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.peer.ChunkStream;
 import io.quorate.server.peer.Manifest;
@@ -90,11 +91,11 @@ public final class SourceNode implements SnapshotDownloadClient, AutoCloseable {
   }
 
   public void put(String key, String value) {
-    put(List.of(new KvOperation.Put(Bytes.utf8(key), Bytes.utf8(value))));
+    put(List.of(TestOperations.put(Bytes.utf8(key), Bytes.utf8(value))));
   }
 
   /** Applies the put operations to this node's storage engine as a single log entry. */
-  void put(List<KvOperation.Put> puts) {
+  void put(List<ClientOperation> puts) {
     long index = Math.max(0, engine.applied().index()) + 1;
     engine.apply(
         term, index, new Entry(index, index, puts.stream().map(ProposedCommand::of).toList()));

@@ -4,7 +4,7 @@ import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
 import io.quorate.command.Command.RecordElection;
 import io.quorate.command.Command.RegisterNode;
-import io.quorate.command.Result;
+import io.quorate.command.Results;
 import io.quorate.server.cluster.membership.MembershipChanger;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.Replicator;
@@ -81,7 +81,7 @@ public final class FakeRegistry implements ClusterRegistry, CommandProposer {
             case RecordElection election -> elections.addFirst(election);
             default -> throw new AssertionError("unexpected command: " + command);
           }
-          return new AppliedCommand(new Result.Done(), log.size(), false);
+          return new AppliedCommand(Results.DONE, log.size(), false);
         },
         Runnable::run);
   }

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.Entry;
-import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.engine.Engine;
 import io.quorate.engine.StateView;
@@ -15,6 +14,7 @@ import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.proto.v1.RollbackRequest;
+import io.quorate.server.TestOperations;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
@@ -118,7 +118,7 @@ class MirrorStateTest {
   }
 
   private void put(long term, long index, String key) {
-    var put = new KvOperation.Put(Bytes.utf8(key), Bytes.utf8("v" + index));
+    var put = TestOperations.put(Bytes.utf8(key), Bytes.utf8("v" + index));
     var _ = source.apply(term, index, new Entry(index, index, List.of(ProposedCommand.of(put))));
   }
 
@@ -152,7 +152,7 @@ class MirrorStateTest {
 
   @Test
   void keepsTheHeaderIndexOfItsUpstreamUpToDate() throws IOException {
-    var put = new KvOperation.Put(Bytes.utf8("key"), Bytes.wrap(new byte[200]));
+    var put = TestOperations.put(Bytes.utf8("key"), Bytes.wrap(new byte[200]));
     var entry = new Entry(1, 1, List.of(ProposedCommand.of(put)));
     source.enableHeaderIndex();
     var _ = source.apply(1, 1, entry);

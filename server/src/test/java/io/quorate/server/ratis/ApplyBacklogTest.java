@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.quorate.command.Bytes;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
-import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.engine.Engine;
+import io.quorate.server.TestOperations;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.ReplicationTracker;
@@ -106,7 +106,7 @@ class ApplyBacklogTest {
   }
 
   private LogEntryProto entry(long index) {
-    var put = ProposedCommand.of(new KvOperation.Put(key(index), value(index)));
+    var put = ProposedCommand.of(TestOperations.put(key(index), value(index)));
     var data = ByteString.copyFrom(EntryCodec.encode(new Entry(0, 0, List.of(put))));
     appendedData.add(new WeakReference<>(data));
     return LogEntryProto.newBuilder()

@@ -8,13 +8,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.Entry;
-import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.Result;
-import io.quorate.command.SessionOperation;
 import io.quorate.engine.Engine;
+import io.quorate.proto.v1.OperationResult.KindCase;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.server.TestOperations;
+import io.quorate.server.TestResults;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.GroupSpec;
@@ -50,8 +51,8 @@ class FailedApplyTest {
   private static final Entry ENTRY =
       new Entry(0, 0, List.of(ProposedCommand.of(new Command.Noop())));
 
-  private static final KvOperation.Put PUT =
-      new KvOperation.Put(Bytes.utf8("key"), Bytes.utf8("value"));
+  private static final ClientOperation PUT =
+      TestOperations.put(Bytes.utf8("key"), Bytes.utf8("value"));
 
   private final Ticker ticker = new Ticker();
   private final LocalState state = new LocalState(Runnable::run);
@@ -135,17 +136,19 @@ class FailedApplyTest {
     // Close the store so that writing to it fails. The next put can still compute its result,
     // because it reads nothing from the store.
     opened.getLast().close();
-    var reported =
-        assertInstanceOf(Result.PutDone.class, propose(ProposedCommand.of(PUT)).result());
+    var reported = propose(ProposedCommand.of(PUT)).result();
+    TestResults.assertKind(KindCase.PUT, reported);
     restartAfterFailure();
     try (var view = state.view()) {
-      assertEquals(reported.version(), view.get(PUT.key()).orElseThrow().version());
+      assertEquals(
+          reported.getPut().getVersion(),
+          view.get(Bytes.copyOf(PUT.operation().getPut().getKey())).orElseThrow().version());
     }
   }
 
   @Test
   void reportsAWriteThatCannotBeEvaluatedAsAppliedOnRetry() throws Exception {
-    store(ProposedCommand.of(new SessionOperation.Open("client", 1)));
+    store(ProposedCommand.of(TestOperations.openSession("client", 1)));
     opened.getLast().close();
     var put = new ProposedCommand(1, 1, 0, PUT);
     var failure = assertThrows(ExecutionException.class, () -> propose(put));

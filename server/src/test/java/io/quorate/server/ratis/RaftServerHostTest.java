@@ -1,18 +1,16 @@
 package io.quorate.server.ratis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Entry;
-import io.quorate.command.KvOperation;
-import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.Result;
-import io.quorate.command.SessionOperation;
 import io.quorate.engine.Engine;
+import io.quorate.proto.v1.OperationResult.KindCase;
+import io.quorate.server.TestOperations;
+import io.quorate.server.TestResults;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
@@ -154,7 +152,7 @@ class RaftServerHostTest {
 
     @Override
     public void run() {
-      write(new ProposedCommand(0, 0, 0, new SessionOperation.Open("client", 7)));
+      write(new ProposedCommand(0, 0, 0, TestOperations.openSession("client", 7)));
       while (!stop.get()) {
         Bytes key = Bytes.utf8("key/" + ++written);
         AppliedCommand result =
@@ -163,8 +161,8 @@ class RaftServerHostTest {
                     7,
                     written,
                     written - 1,
-                    new KvOperation.Put(key, key, Precondition.ABSENT, 0, false)));
-        assertInstanceOf(Result.PutDone.class, result.result());
+                    TestOperations.put(key, key, TestOperations.ABSENT, 0, false)));
+        TestResults.assertKind(KindCase.PUT, result.result());
       }
     }
 

@@ -160,7 +160,7 @@ final class AccessCases {
             + " } } } }",
         OK,
         READ_DOCUMENTS);
-    branches("get { key: 'a/k' }", READ_KEYS);
+    step("get { key: 'a/k' }", READ_KEYS);
     write("transaction { replay {} }", OK, ADMIN_CLUSTER);
   }
 

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.quorate.command.Bytes;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
-import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
@@ -15,6 +14,7 @@ import io.quorate.proto.internal.v1.UpstreamNode;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.StatusRequest;
+import io.quorate.server.TestOperations;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.raft.RetainedLog;
 import io.quorate.server.storage.state.LocalState;
@@ -44,7 +44,7 @@ final class FakeUpstream implements Upstream, AutoCloseable {
   /** Logs and applies a put. */
   void put(long term, String value) {
     long index = engine.applied().index() + 1;
-    var put = new KvOperation.Put(Bytes.utf8("key-" + index), Bytes.utf8(value));
+    var put = TestOperations.put(Bytes.utf8("key-" + index), Bytes.utf8(value));
     var entry = new Entry(index + 1, index + 1, List.of(ProposedCommand.of(put)));
     entries.put(
         index,

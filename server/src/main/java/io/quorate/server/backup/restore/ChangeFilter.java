@@ -2,9 +2,9 @@ package io.quorate.server.backup.restore;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
-import io.quorate.command.DocumentOperation;
-import io.quorate.command.KvOperation;
-import io.quorate.command.LeaseOperation;
+import io.quorate.command.Command.ClientOperation;
+import io.quorate.proto.OperationInfo;
+import io.quorate.proto.v1.Operation;
 
 /**
  * Selects the changes to a key, to the keys with a prefix, to a document or to a collection.
@@ -22,17 +22,18 @@ public record ChangeFilter(String collection, Bytes key, boolean isPrefix) {
   /** Returns false if a command cannot make a selected change, whatever the state is. */
   boolean mayMatch(Command command) {
     boolean keys = collection.isEmpty();
-    return switch (command) {
-      case KvOperation.Put put -> keys && matchesKey(put.key());
-      case KvOperation.Delete delete -> keys && matchesKey(delete.key());
-      case KvOperation.DeleteRange _,
-          LeaseOperation.Revoke _,
-          Command.ExpireLeases _,
-          Command.ExpireKeys _ ->
-          keys;
-      case KvOperation.Transaction _ -> true;
-      case DocumentOperation _ -> !keys;
-      default -> false;
+    if (!(command instanceof ClientOperation(Operation operation))) {
+      return keys
+          && (command instanceof Command.ExpireLeases || command instanceof Command.ExpireKeys);
+    }
+    OperationInfo info = OperationInfo.of(operation);
+    return switch (info.scope()) {
+      case KEYS -> keys && info.keys().stream().map(Bytes::copyOf).anyMatch(this::matchesKey);
+      case KEY_RANGE -> keys;
+      case LEASE -> keys && info.effect() == OperationInfo.Effect.DELETE;
+      case DOCUMENTS, COLLECTION -> !keys;
+      case TRANSACTION -> true;
+      case SESSION -> false;
     };
   }
 

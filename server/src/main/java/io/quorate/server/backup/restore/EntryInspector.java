@@ -6,16 +6,13 @@ import io.quorate.change.ChangeRecord;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
-import io.quorate.command.DocumentOperation;
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.Entry;
-import io.quorate.command.KvOperation;
-import io.quorate.command.LeaseOperation;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.Result;
-import io.quorate.command.SessionOperation;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
 import io.quorate.engine.StateView;
+import io.quorate.proto.OperationInfo;
 import io.quorate.proto.internal.v1.Change;
 import io.quorate.session.SessionInfo;
 import java.util.ArrayList;
@@ -84,8 +81,8 @@ record EntryInspector(ArchiveLog.Query query, Consumer<LoggedEntry> consumer)
     }
     return hasChanges
         || query.index() != null
-        || command instanceof KvOperation
-        || command instanceof DocumentOperation
+        || (command instanceof ClientOperation client
+            && OperationInfo.of(client.operation()).scope().isUserData())
         || command instanceof Command.ChangeAuth;
   }
 
@@ -139,8 +136,8 @@ record EntryInspector(ArchiveLog.Query query, Consumer<LoggedEntry> consumer)
   private static String note(AppliedCommand applied, boolean trimmed) {
     if (applied.duplicate()) {
       return "retry of an operation at index " + applied.index();
-    } else if (applied.result() instanceof Result.Rejected rejected) {
-      return "rejected: " + words(rejected.reason(), ' ');
+    } else if (applied.result().hasRejected()) {
+      return "rejected: " + words(applied.result().getRejected().getCode(), ' ');
     }
     return trimmed ? "changes not recorded" : "";
   }
@@ -151,22 +148,7 @@ record EntryInspector(ArchiveLog.Query query, Consumer<LoggedEntry> consumer)
 
   private static String name(Command command) {
     return switch (command) {
-      case KvOperation.Put _ -> "put";
-      case KvOperation.Delete _ -> "delete";
-      case KvOperation.DeleteRange _ -> "delete-range";
-      case KvOperation.Transaction _ -> "transaction";
-      case DocumentOperation.Put _ -> "put-documents";
-      case DocumentOperation.Delete _ -> "delete-documents";
-      case DocumentOperation.Update _ -> "update-documents";
-      case DocumentOperation.AlterCollection _ -> "alter-collection";
-      case DocumentOperation.CreateCollection _ -> "create-collection";
-      case DocumentOperation.DropCollection _ -> "drop-collection";
-      case LeaseOperation.Grant _ -> "grant-lease";
-      case LeaseOperation.KeepAlive _ -> "renew-lease";
-      case LeaseOperation.Revoke _ -> "revoke-lease";
-      case SessionOperation.Open _ -> "open-session";
-      case SessionOperation.Close _ -> "close-session";
-      case SessionOperation.Resolve _ -> "resolve";
+      case ClientOperation client -> words(client.operation().getKindCase(), '-');
       case Command.ExpireLeases _ -> "expire-leases";
       case Command.ExpireKeys _ -> "expire-keys";
       case Command.ExpireSessions _ -> "expire-sessions";

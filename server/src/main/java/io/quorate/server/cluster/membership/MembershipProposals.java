@@ -3,7 +3,7 @@ package io.quorate.server.cluster.membership;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
-import io.quorate.command.Result;
+import io.quorate.command.Results;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
@@ -70,7 +70,7 @@ public final class MembershipProposals implements CommandProposer {
       }
       track(command, result, proposedIn, 1);
     }
-    return CompletableFuture.completedFuture(new AppliedCommand(new Result.Done(), 0, false));
+    return CompletableFuture.completedFuture(new AppliedCommand(Results.DONE, 0, false));
   }
 
   @GuardedBy("this")

@@ -5,7 +5,7 @@ import static io.quorate.server.http.route.JsonFields.orEmpty;
 
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.quorate.command.DocumentOperation;
+import io.quorate.command.DocumentValidator;
 import io.quorate.proto.v1.AlterCollection;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.DistanceMetric;
@@ -214,7 +214,7 @@ public final class CollectionRoutes {
 
   private static CollectionWritten existing(Collection wanted, ReadReply reply, ApiCall call) {
     Collection found = reply.getCollections().getCollections(0);
-    Collection normalized = new DocumentOperation.CreateCollection(wanted).collection();
+    Collection normalized = DocumentValidator.normalize(wanted);
     if (!definition(found).equals(definition(normalized))) {
       throw new HttpException(
           409,

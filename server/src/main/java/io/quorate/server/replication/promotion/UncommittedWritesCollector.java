@@ -1,11 +1,10 @@
 package io.quorate.server.replication.promotion;
 
-import com.google.protobuf.ByteString;
-import io.quorate.command.Bytes;
-import io.quorate.command.DocumentOperation;
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.Entry;
-import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
+import io.quorate.proto.OperationInfo;
+import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.UncommittedWrites;
 import io.quorate.proto.v1.WriteTarget;
 import java.util.LinkedHashSet;
@@ -24,59 +23,23 @@ final class UncommittedWritesCollector {
 
   void add(Entry entry) {
     for (ProposedCommand proposed : entry.commands()) {
-      switch (proposed.command()) {
-        case KvOperation.Transaction transaction -> {
-          transaction.then().forEach(this::addStep);
-          transaction.otherwise().forEach(this::addStep);
-        }
-        case KvOperation.Step step -> addStep(step);
-        case DocumentOperation.CreateCollection create ->
-            addDocument(create.collection().getName(), "");
-        case DocumentOperation.DropCollection drop -> addDocument(drop.name(), "");
-        case DocumentOperation.AlterCollection alter -> addDocument(alter.name(), "");
-        default -> {
-          continue;
-        }
-      }
-      operations++;
-    }
-  }
-
-  private void addStep(KvOperation.Step step) {
-    switch (step) {
-      case KvOperation.Put put -> addTarget(key(put.key()));
-      case KvOperation.Delete delete -> addTarget(key(delete.key()));
-      case KvOperation.DeleteRange range ->
-          addTarget(key(range.start()).setEnd(ByteString.copyFrom(range.end().array())));
-      case KvOperation.Get _ -> {}
-      case DocumentOperation.Put put ->
-          put.documents().forEach(doc -> addDocument(put.collection(), doc.getId()));
-      case DocumentOperation.Update update ->
-          update.ids().forEach(id -> addDocument(update.collection(), id));
-      case DocumentOperation.Delete delete -> {
-        delete.ids().forEach(id -> addDocument(delete.collection(), id));
-        // A delete by filter lists no document IDs, so record the collection with an empty ID.
-        if (delete.ids().isEmpty()) {
-          addDocument(delete.collection(), "");
-        }
+      if (proposed.command() instanceof ClientOperation(Operation operation)
+          && OperationInfo.of(operation).scope().isUserData()) {
+        operations++;
+        OperationInfo.steps(operation).stream()
+            .map(OperationInfo::of)
+            .filter(step -> step.effect() != OperationInfo.Effect.READ)
+            .flatMap(step -> step.targets().stream())
+            .forEach(this::addTarget);
       }
     }
   }
 
-  private static WriteTarget.Builder key(Bytes key) {
-    return WriteTarget.newBuilder().setKey(ByteString.copyFrom(key.array()));
-  }
-
-  private void addDocument(String collection, String id) {
-    addTarget(
-        WriteTarget.newBuilder().setCollection(collection).setKey(ByteString.copyFromUtf8(id)));
-  }
-
-  private void addTarget(WriteTarget.Builder target) {
+  private void addTarget(WriteTarget target) {
     if (targets.size() < MAX_TARGETS) {
-      targets.add(target.build());
+      targets.add(target);
     } else {
-      truncated |= !targets.contains(target.build());
+      truncated |= !targets.contains(target);
     }
   }
 

@@ -3,15 +3,17 @@ package io.quorate.server.replication.rollback;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.quorate.command.Bytes;
-import io.quorate.command.Command;
-import io.quorate.command.DocumentOperation;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Message;
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.Entry;
-import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.TermIndex;
-import io.quorate.proto.v1.Collection;
-import io.quorate.proto.v1.EmbedderConfig;
+import io.quorate.proto.OperationInfo;
+import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.Fields;
+import io.quorate.proto.v1.Operation;
 import io.quorate.server.api.DocumentJson;
 import io.quorate.server.ratis.log.OfflineLogEditor;
 import io.quorate.store.DurableFiles;
@@ -19,20 +21,18 @@ import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the client operations that are in a node's log but not in the cluster's new history to a
- * file, as one JSON object per line. A key or value that is not valid UTF-8 is stored in {@code
- * key_base64} or {@code value_base64}.
+ * file, as one JSON object per line. An object has the fields of the operation's protobuf message
+ * that are set. A key or value that is not valid UTF-8 is stored in a field such as {@code
+ * key_base64}.
  */
 final class RolledBackOperationsFile implements AutoCloseable {
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -104,8 +104,8 @@ final class RolledBackOperationsFile implements AutoCloseable {
 
   private void entry(TermIndex position, Entry entry) {
     for (ProposedCommand proposed : entry.commands()) {
-      Command command = proposed.command();
-      if (command instanceof KvOperation || command instanceof DocumentOperation) {
+      if (proposed.command() instanceof ClientOperation(Operation operation)
+          && OperationInfo.of(operation).scope().isUserData()) {
         ObjectNode line = JSON.createObjectNode();
         line.put("term", position.term());
         line.put("index", position.index());
@@ -116,29 +116,7 @@ final class RolledBackOperationsFile implements AutoCloseable {
           line.put("user", proposed.requester().user());
           line.put("idempotency_key", proposed.idempotencyKey().key());
         }
-        switch (command) {
-          case KvOperation.Transaction transaction -> describe(transaction, line);
-          case KvOperation.Step step -> describe(step, line);
-          case DocumentOperation.CreateCollection(Collection collection) -> {
-            line.put("operation", "create_collection")
-                .put("collection", collection.getName())
-                .put("dimension", collection.getDimension())
-                .put("metric", collection.getMetric().name())
-                .putPOJO("indexes", List.copyOf(collection.getIndexesList()));
-            line.putPOJO("text_fields", List.copyOf(collection.getTextFieldsList()));
-            describe(collection.hasEmbedder() ? collection.getEmbedder() : null, line);
-          }
-          case DocumentOperation.AlterCollection alter -> {
-            line.put("operation", "alter_collection")
-                .put("collection", alter.name())
-                .putPOJO("add_indexes", alter.addIndexes())
-                .putPOJO("drop_indexes", alter.dropIndexes());
-            describe(alter.embedder(), line);
-          }
-          case DocumentOperation.DropCollection(String name) ->
-              line.put("operation", "drop_collection").put("collection", name);
-          default -> throw new IllegalStateException("not a key or document operation: " + command);
-        }
+        line.setAll(describe(operation));
         write(line);
         operations++;
       }
@@ -154,71 +132,40 @@ final class RolledBackOperationsFile implements AutoCloseable {
     }
   }
 
-  private static void describe(@Nullable EmbedderConfig embedder, ObjectNode json) {
-    if (embedder != null) {
-      json.putObject("embedder")
-          .put("url", embedder.getUrl())
-          .put("model", embedder.getModel())
-          .put("field", embedder.getField());
-    }
+  static ObjectNode describe(Operation operation) {
+    return JSON.createObjectNode()
+        .put("operation", OperationInfo.name(operation))
+        .setAll(fields(OperationInfo.message(operation)));
   }
 
-  private static void describe(KvOperation.Transaction transaction, ObjectNode json) {
-    json.put("operation", "transaction");
-    json.put("conditions", transaction.compares().toString());
-    var then = json.putArray("then");
-    transaction.then().forEach(step -> describe(step, then.addObject()));
-    var otherwise = json.putArray("otherwise");
-    transaction.otherwise().forEach(step -> describe(step, otherwise.addObject()));
+  private static ObjectNode fields(Message message) {
+    ObjectNode json = JSON.createObjectNode();
+    message
+        .getAllFields()
+        .forEach(
+            (field, value) -> {
+              if (value instanceof ByteString bytes && !bytes.isValidUtf8()) {
+                json.put(field.getName() + "_base64", bytes.toByteArray());
+              } else {
+                json.set(field.getName(), toJson(value));
+              }
+            });
+    return json;
   }
 
-  private static void describe(KvOperation.Step step, ObjectNode json) {
-    switch (step) {
-      case KvOperation.Put put -> {
-        json.put("operation", "put");
-        put(json, "key", put.key());
-        put(json, "value", put.value());
-        if (put.ttlMs() != 0) {
-          json.put("ttl_ms", put.ttlMs());
-        }
-      }
-      case KvOperation.Delete delete -> {
-        json.put("operation", "delete");
-        put(json, "key", delete.key());
-      }
-      case KvOperation.DeleteRange range -> {
-        json.put("operation", "delete_range");
-        put(json, "start", range.start());
-        put(json, "end", range.end());
-      }
-      case KvOperation.Get get -> {
-        json.put("operation", "get");
-        put(json, "key", get.key());
-      }
-      case DocumentOperation.Put put -> {
-        json.put("operation", "put_documents").put("collection", put.collection());
-        var documents = json.putArray("documents");
-        put.documents().forEach(document -> documents.add(DocumentJson.of(document)));
-      }
-      case DocumentOperation.Delete delete -> {
-        json.put("operation", "delete_documents").put("collection", delete.collection());
-        json.putPOJO("ids", delete.ids()).set("filter", DocumentJson.of(delete.filter()));
-      }
-      case DocumentOperation.Update update -> {
-        json.put("operation", "update_documents").put("collection", update.collection());
-        json.putPOJO("ids", update.ids()).set("set", DocumentJson.of(update.set()));
-        json.putPOJO("unset", update.unset());
-      }
-    }
-  }
-
-  private static void put(ObjectNode json, String name, Bytes bytes) {
-    byte[] array = bytes.array();
-    try {
-      json.put(name, StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(array)).toString());
-    } catch (CharacterCodingException e) {
-      json.put(name + "_base64", array);
-    }
+  private static JsonNode toJson(Object value) {
+    return switch (value) {
+      case Operation step -> describe(step);
+      case Document document -> DocumentJson.of(document);
+      case Fields metadata -> DocumentJson.of(metadata);
+      case Message message -> fields(message);
+      case List<?> list ->
+          JSON.createArrayNode()
+              .addAll(list.stream().map(RolledBackOperationsFile::toJson).toList());
+      case ByteString bytes -> JSON.valueToTree(bytes.toStringUtf8());
+      case EnumValueDescriptor constant -> JSON.valueToTree(constant.getName());
+      default -> JSON.valueToTree(value);
+    };
   }
 
   @Override

@@ -1,12 +1,9 @@
 package io.quorate.server.request.read;
 
-import static io.quorate.command.KeyValueCodec.encode;
-
 import com.google.protobuf.ByteString;
 import io.quorate.command.Bytes;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.KeyValue;
-import io.quorate.command.KeyValueCodec;
 import io.quorate.command.Limits;
 import io.quorate.command.Requester;
 import io.quorate.command.TooLargeException;
@@ -99,7 +96,7 @@ sealed interface ReadQuery {
       throw RequestException.invalid(
           "key of " + wire.size() + " bytes; 1 to " + Limits.KEY_BYTES + " are allowed");
     }
-    return KeyValueCodec.bytes(wire);
+    return Bytes.copyOf(wire);
   }
 
   /**
@@ -109,7 +106,7 @@ sealed interface ReadQuery {
   static GetResult result(Optional<KeyValue> found, RequestMemoryLimiter.Reservation memory) {
     found.ifPresent(record -> memory.grow(record.key().size() + record.value().size()));
     return found
-        .map(record -> GetResult.newBuilder().setFound(true).setKv(encode(record)).build())
+        .map(record -> GetResult.newBuilder().setFound(true).setKv(record.toProto()).build())
         .orElseGet(GetResult::getDefaultInstance);
   }
 

@@ -2,7 +2,6 @@ package io.quorate.server.request.read;
 
 import com.google.protobuf.ByteString;
 import io.quorate.command.Bytes;
-import io.quorate.command.KeyValueCodec;
 import io.quorate.command.Limits;
 import io.quorate.engine.StateView;
 import io.quorate.kv.RangeScanPage;
@@ -54,7 +53,7 @@ record ScanRange(String group, Bytes start, Bytes end, int limit, int pageBytes,
       throw RequestException.invalid(
           "bound of " + wire.size() + " bytes; at most " + Limits.KEY_BYTES + " are allowed");
     }
-    return KeyValueCodec.bytes(wire);
+    return Bytes.copyOf(wire);
   }
 
   boolean contains(Bytes key) {
@@ -87,7 +86,7 @@ record ScanRange(String group, Bytes start, Bytes end, int limit, int pageBytes,
 
   static ScanPage.Builder page(RangeScanPage slice) {
     var page = ScanPage.newBuilder();
-    slice.records().forEach(record -> page.addKvs(KeyValueCodec.encode(record)));
+    slice.records().forEach(record -> page.addKvs(record.toProto()));
     return page;
   }
 }

@@ -3,7 +3,6 @@ package io.quorate.server.request.watch;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.command.Bytes;
 import io.quorate.command.KeyValue;
-import io.quorate.command.KeyValueCodec;
 import io.quorate.document.DocumentScan;
 import io.quorate.engine.StateView;
 import io.quorate.proto.v1.Document;
@@ -102,8 +101,7 @@ final class SnapshotReader {
     if (!sent.isEmpty() && cursor.counter() < view.operations()) {
       return ChangeBatch.read(view, cursor)
           .toPage(
-              change ->
-                  target.matches(change) && KeyValueCodec.bytes(change.key()).compareTo(sent) <= 0,
+              change -> target.matches(change) && Bytes.copyOf(change.key()).compareTo(sent) <= 0,
               target.keysOnly());
     }
     WatchCursor head = WatchStart.head(view, cursor.group());
@@ -118,7 +116,7 @@ final class SnapshotReader {
   }
 
   private List<Event> keys(StateView view, Bytes from, WatchCursor head) {
-    Bytes name = KeyValueCodec.bytes(target.name());
+    Bytes name = Bytes.copyOf(target.name());
     Bytes end =
         target.kind() == WatchTarget.Kind.KEY ? name.concat(LOWEST_SUFFIX) : name.prefixEnd();
     Bytes start = from.isEmpty() ? name : from;
@@ -128,7 +126,7 @@ final class SnapshotReader {
     var events = new ArrayList<Event>();
     for (KeyValue record :
         view.scan(start, end, KEYS_PER_PAGE, Page.MAX_BYTES / 2, target.keysOnly()).records()) {
-      var wire = KeyValueCodec.encode(record);
+      var wire = record.toProto();
       events.add(
           Event.of(head.withSnapshotKey(record.key()), event(wire.getRevision()).setKv(wire)));
     }

@@ -5,7 +5,6 @@ import io.quorate.change.ChangePosition;
 import io.quorate.change.ChangeRecord;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.Bytes;
-import io.quorate.command.KeyValueCodec;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.StateView;
 import io.quorate.proto.internal.v1.Change;
@@ -201,8 +200,8 @@ sealed interface WatchStart {
     }
     boolean inTarget =
         switch (target.kind()) {
-          case KEY -> KeyValueCodec.wire(key).equals(target.name());
-          case PREFIX -> KeyValueCodec.wire(key).startsWith(target.name());
+          case KEY -> key.toByteString().equals(target.name());
+          case PREFIX -> key.toByteString().startsWith(target.name());
           case COLLECTION -> true;
         };
     if (!inTarget) {

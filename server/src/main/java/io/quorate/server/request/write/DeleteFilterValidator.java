@@ -1,10 +1,10 @@
 package io.quorate.server.request.write;
 
-import io.quorate.command.Command;
-import io.quorate.command.DocumentOperation;
 import io.quorate.command.Filter;
 import io.quorate.command.Filter.Operator;
-import io.quorate.command.KvOperation;
+import io.quorate.proto.OperationInfo;
+import io.quorate.proto.v1.Fields;
+import io.quorate.proto.v1.Operation;
 import io.quorate.server.api.RequestException;
 
 /**
@@ -18,22 +18,19 @@ final class DeleteFilterValidator {
   private DeleteFilterValidator() {}
 
   /**
-   * Throws {@link RequestException} if the command contains a delete whose filter has an empty list
-   * or object that can make it match every document.
+   * Throws {@link RequestException} if the operation contains a delete whose filter has an empty
+   * list or object that can make it match every document.
    */
-  static void check(Command command) {
-    if (command instanceof KvOperation.Transaction transaction) {
-      transaction.then().forEach(DeleteFilterValidator::checkStep);
-      transaction.otherwise().forEach(DeleteFilterValidator::checkStep);
-    } else if (command instanceof DocumentOperation.Delete delete) {
-      checkStep(delete);
+  static void check(Operation operation) {
+    for (Operation step : OperationInfo.steps(operation)) {
+      check(step.getDeleteDocuments().getFilter());
     }
   }
 
-  private static void checkStep(KvOperation.Step step) {
+  private static void check(Fields fields) {
     // A delete without a filter needs no check, because it affects only the listed document IDs.
-    if (step instanceof DocumentOperation.Delete delete && delete.filter().getFieldsCount() > 0) {
-      Filter filter = Filter.of(delete.filter());
+    if (fields.getFieldsCount() > 0) {
+      Filter filter = Filter.of(fields);
       if (isAlways(true, filter) || hasEmptyAll(filter)) {
         throw RequestException.invalid(
             "the filter of this delete has an empty list or object that can make it match every"

@@ -2,9 +2,9 @@ package io.quorate.server.request.write;
 
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
-import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.SessionOperation;
+import io.quorate.proto.OperationInfo;
+import io.quorate.proto.v1.Operation;
 import io.quorate.session.SessionCapacity;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -70,14 +70,24 @@ public final class EarlyAckPolicy {
     void add(ProposedCommand proposed) {
       commands++;
       sequences.merge(
-          proposed.sessionId(), isPlainPut(proposed) ? proposed.sequence() : UNKNOWN, Math::max);
-      switch (proposed.command()) {
-        case SessionOperation.Close close -> sequences.put(close.sessionId(), UNKNOWN);
-        case SessionOperation.Resolve resolve -> sequences.put(resolve.sessionId(), UNKNOWN);
-        case Command.Configure _ -> changesLimits = true;
-        // A replay adds results to other sessions.
-        case KvOperation.Transaction transaction -> changesLimits |= transaction.replay() != null;
-        default -> {}
+          proposed.sessionId(), proposed.isPlainPut() ? proposed.sequence() : UNKNOWN, Math::max);
+      Operation operation = proposed.operation();
+      changesLimits |= proposed.command() instanceof Command.Configure;
+      if (OperationInfo.of(operation).scope() == OperationInfo.Scope.SESSION) {
+        addSessionOperation(operation);
+      }
+      // A replay adds results to other sessions.
+      changesLimits |= operation.getTransaction().hasReplay();
+    }
+
+    private void addSessionOperation(Operation operation) {
+      if (operation.hasCloseSession()) {
+        sequences.put(operation.getCloseSession().getSessionId(), UNKNOWN);
+      } else if (operation.hasResolve()) {
+        sequences.put(operation.getResolve().getSessionId(), UNKNOWN);
+      } else {
+        // Opening a session affects no other one. Assume that any other operation does.
+        changesLimits |= !operation.hasOpenSession();
       }
     }
   }
@@ -132,9 +142,9 @@ public final class EarlyAckPolicy {
     BitSet eligible = new BitSet();
     for (ProposedCommand proposed : entry.commands()) {
       long session = proposed.sessionId();
-      if (isPlainPut(proposed) && session == 0) {
+      if (proposed.isPlainPut() && session == 0) {
         eligible.set(current.commands);
-      } else if (isPlainPut(proposed) && !current.changesLimits) {
+      } else if (proposed.isPlainPut() && !current.changesLimits) {
         SessionCapacity capacity = capacities.computeIfAbsent(session, this::remainingCapacity);
         long last = Math.max(capacity.lastSequence(), current.sequences.getOrDefault(session, 0L));
         eligible.set(
@@ -167,12 +177,5 @@ public final class EarlyAckPolicy {
               last, earlier.changesLimits ? UNKNOWN : earlier.sequences.getOrDefault(session, 0L));
     }
     return new SessionCapacity(last, applied.puts(), applied.owner());
-  }
-
-  private static boolean isPlainPut(ProposedCommand proposed) {
-    // A put with an idempotency key can fail because the key was used before.
-    return proposed.command() instanceof KvOperation.Put put
-        && put.isPlain()
-        && proposed.idempotencyKey() == null;
   }
 }

@@ -1,9 +1,10 @@
 package io.quorate.server.request.write;
 
-import io.quorate.command.Command;
-import io.quorate.command.KvOperation;
-import io.quorate.command.Result;
+import io.quorate.command.Bytes;
 import io.quorate.lease.LockKeyFormat;
+import io.quorate.proto.OperationInfo;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.OperationResult;
 
 /**
  * Recognizes the writes that grant or extend a lock. They need a majority in every mode, or else an
@@ -13,22 +14,21 @@ final class LockWrites {
   private LockWrites() {}
 
   /** Decides by the recorded result, so that a deduplicated retry is treated like the original. */
-  static boolean needsMajority(Command command, Result result) {
-    return switch (result) {
-      case Result.LeaseDone lease -> lease.usedByLock();
-      case Result.Resolved(_, Result.LeaseDone lease, _, _) -> lease.usedByLock();
-      case Result.PutDone _ -> command instanceof KvOperation.Put put && writesLockKey(put);
-      case Result.TransactionDone done ->
-          command instanceof KvOperation.Transaction transaction
-              && (done.succeeded() ? transaction.then() : transaction.otherwise())
-                  .stream().anyMatch(LockWrites::writesLockKey);
-      default -> false;
-    };
+  static boolean needsMajority(Operation operation, OperationResult result) {
+    if (result.hasTransaction()) {
+      return OperationInfo.branch(
+              operation.getTransaction(), result.getTransaction().getSucceeded())
+          .stream()
+          .anyMatch(LockWrites::writesLockKey);
+    }
+    return result.getLease().getUsedByLock()
+        || result.getResolve().getResult().getLease().getUsedByLock()
+        || (!result.hasRejected() && writesLockKey(operation));
   }
 
-  private static boolean writesLockKey(KvOperation.Step step) {
-    return step instanceof KvOperation.Put put
-        && put.leaseId() != 0
-        && LockKeyFormat.matches(put.key());
+  private static boolean writesLockKey(Operation operation) {
+    OperationInfo info = OperationInfo.of(operation);
+    return info.leaseId() != 0
+        && info.keys().stream().map(Bytes::copyOf).anyMatch(LockKeyFormat::matches);
   }
 }

@@ -4,8 +4,10 @@ import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.Result;
+import io.quorate.command.Results;
+import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.PutResult;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
@@ -78,7 +80,8 @@ public final class Proposer implements AutoCloseable {
    * The placeholder result of a put that is acknowledged before it is applied. It cannot be
    * mistaken for a real result, because versions start at 1.
    */
-  private static final Result TENTATIVE = new Result.PutDone(0, 0, null);
+  private static final OperationResult TENTATIVE =
+      OperationResult.newBuilder().setPut(PutResult.getDefaultInstance()).build();
 
   /**
    * The outcome of a proposed command: the term and index of its log entry, and the result that the
@@ -545,8 +548,7 @@ public final class Proposer implements AutoCloseable {
    * that it does per log entry, and skips the remaining commands once that limit is reached.
    */
   private void requeueDeferred(Batch batch, List<AppliedCommand> results) {
-    Predicate<Item> isDeferred =
-        item -> Result.Rejected.DEFERRED.equals(results.get(item.offset).result());
+    Predicate<Item> isDeferred = item -> Results.DEFERRED.equals(results.get(item.offset).result());
     List<Item> retries = batch.items.stream().filter(isDeferred).toList();
     if (retries.isEmpty()) {
       return;

@@ -1,8 +1,8 @@
 package io.quorate.server.request.write;
 
-import io.quorate.command.LeaseOperation;
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.ProposedCommand;
-import io.quorate.command.SessionOperation;
+import io.quorate.proto.v1.Operation;
 import java.security.SecureRandom;
 
 /**
@@ -20,13 +20,18 @@ final class SessionAndLeaseIdGenerator {
    * without specifying an ID. Returns any other command unchanged.
    */
   static ProposedCommand assignId(ProposedCommand proposed) {
-    if (proposed.command() instanceof SessionOperation.Open open) {
-      return proposed.withCommand(new SessionOperation.Open(open.client(), next()));
+    Operation operation = proposed.operation();
+    Operation.Builder assigned;
+    if (operation.hasOpenSession()) {
+      assigned = operation.toBuilder();
+      assigned.getOpenSessionBuilder().setSessionId(next());
+    } else if (operation.hasLeaseGrant() && operation.getLeaseGrant().getLeaseId() == 0) {
+      assigned = operation.toBuilder();
+      assigned.getLeaseGrantBuilder().setLeaseId(next());
+    } else {
+      return proposed;
     }
-    if (proposed.command() instanceof LeaseOperation.Grant grant && grant.leaseId() == 0) {
-      return proposed.withCommand(new LeaseOperation.Grant(next(), grant.ttlMs()));
-    }
-    return proposed;
+    return proposed.withCommand(new ClientOperation(assigned.build()));
   }
 
   private static long next() {

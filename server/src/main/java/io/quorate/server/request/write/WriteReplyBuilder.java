@@ -2,7 +2,6 @@ package io.quorate.server.request.write;
 
 import com.google.protobuf.ByteString;
 import io.quorate.cluster.TermHistory;
-import io.quorate.command.ResultCodec;
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.WriteReply;
@@ -62,7 +61,7 @@ public final class WriteReplyBuilder {
             shared.getToken().toBuilder()
                 .setRevision(proposal.applied().stateRevision())
                 .setOperation(proposal.operation()))
-        .setResult(ResultCodec.encode(proposal.applied()))
+        .setResult(proposal.applied().result())
         .setDuplicate(proposal.applied().duplicate())
         .setTentative(proposal.isTentative())
         .build();

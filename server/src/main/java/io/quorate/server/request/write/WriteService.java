@@ -5,11 +5,11 @@ import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Requester;
-import io.quorate.command.Result;
-import io.quorate.command.ResultCodec;
+import io.quorate.command.Results;
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.Rejected;
 import io.quorate.proto.v1.RequestId;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
@@ -158,7 +158,7 @@ public final class WriteService implements WriteApi {
                   }
                   return awaitReply(
                       write.hasIdempotencyKey() ? this.replies.original(proposal) : proposal,
-                      LockWrites.needsMajority(proposed.command(), proposal.applied().result())
+                      LockWrites.needsMajority(proposed.operation(), proposal.applied().result())
                           ? concerns.atLeastMajority(concern)
                           : concern,
                       deadline,
@@ -231,9 +231,10 @@ public final class WriteService implements WriteApi {
     proposer.propose(List.of(item));
     return item.future.thenCompose(
         proposal -> {
-          if (proposal.applied().result() instanceof Result.Rejected rejected) {
+          if (proposal.applied().result().hasRejected()) {
+            Rejected rejected = proposal.applied().result().getRejected();
             throw RequestException.of(
-                ResultCodec.code(rejected.reason()), Outcome.NOT_APPLIED, rejected.message());
+                rejected.getCode(), Outcome.NOT_APPLIED, rejected.getMessage());
           }
           long index = proposal.entryIndex();
           return concerns.await(MAJORITY, index, deadline).thenApply(_ -> index);
@@ -254,7 +255,7 @@ public final class WriteService implements WriteApi {
           replies.of(proposal, WriteConcernWaiter.LOCAL, concerns.leaderOnly()));
     }
     AppliedCommand applied = proposal.applied();
-    Concern concern = applied.result().isRejection() ? concerns.defaultConcern() : requested;
+    Concern concern = Results.isRejection(applied.result()) ? concerns.defaultConcern() : requested;
     CompletableFuture<List<String>> holders = concerns.await(concern, applied.index(), deadline);
     if (trace != null) {
       holders =

@@ -1,9 +1,9 @@
 package io.quorate.server.request.write;
 
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.IdempotencyKey;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.Limits;
-import io.quorate.command.OperationCodec;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.TooLargeException;
 import io.quorate.proto.OperationInfo;
@@ -39,15 +39,11 @@ public record WriteValidator(int valueBytes) {
     }
     checkConcern(request.getConcern());
     try {
-      var command = OperationCodec.decode(operation);
-      DeleteFilterValidator.check(command);
+      var command = ClientOperation.fromRequest(operation);
+      DeleteFilterValidator.check(command.operation());
       var proposed =
           new ProposedCommand(
-              request.getSessionId(),
-              request.getSequence(),
-              request.getAcknowledged(),
-              command,
-              OperationCodec.isCanonical(operation) ? operation : null);
+              request.getSessionId(), request.getSequence(), request.getAcknowledged(), command);
       return request.hasIdempotencyKey()
           ? proposed.with(IdempotencyKey.decode(request.getIdempotencyKey()))
           : proposed;

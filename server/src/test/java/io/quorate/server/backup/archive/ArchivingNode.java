@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import io.quorate.command.Bytes;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
-import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.ShippedEntry;
+import io.quorate.server.TestOperations;
 import io.quorate.server.backup.BackupJob;
 import io.quorate.server.backup.BackupScheduler;
 import io.quorate.server.backup.BackupStore;
@@ -83,7 +83,7 @@ final class ArchivingNode implements ArchiveSource, AutoCloseable {
   /** Logs and applies one put. */
   TermIndex put(String value) {
     var position = new TermIndex(term, Math.max(0, state.applied().index()) + 1);
-    var put = new KvOperation.Put(Bytes.utf8("key/" + position.index()), Bytes.utf8(value));
+    var put = TestOperations.put(Bytes.utf8("key/" + position.index()), Bytes.utf8(value));
     var entry = new Entry(position.index(), clock.millis(), List.of(ProposedCommand.of(put)));
     entries.put(
         position.index(),

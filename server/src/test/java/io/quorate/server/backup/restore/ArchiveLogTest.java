@@ -7,16 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
-import io.quorate.command.DocumentOperation;
-import io.quorate.command.KvOperation;
-import io.quorate.command.LeaseOperation;
-import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Requester;
-import io.quorate.command.SessionOperation;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Fields;
+import io.quorate.server.TestOperations;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.ProgressListener;
@@ -52,18 +48,18 @@ class ArchiveLogTest {
 
   @Test
   void findsEveryWayInWhichAKeyChanges() throws Exception {
-    var range = new KvOperation.DeleteRange(Bytes.utf8("j"), Bytes.utf8("l"), 10);
+    var range = TestOperations.deleteRange(Bytes.utf8("j"), Bytes.utf8("l"), 10);
     cluster.put("k");
-    cluster.write(new KvOperation.Put(Bytes.utf8("k2"), KEY), range);
-    cluster.write(range, new KvOperation.Delete(KEY));
+    cluster.write(TestOperations.put(Bytes.utf8("k2"), KEY), range);
+    cluster.write(range, TestOperations.delete(KEY));
     cluster.archive();
     cluster.backup();
     cluster.write(
-        new KvOperation.Transaction(
-            List.of(), List.of(new KvOperation.Put(KEY, KEY)), List.of(range)));
+        TestOperations.transaction(
+            List.of(), List.of(TestOperations.put(KEY, KEY)), List.of(range)));
     cluster.write(
-        new LeaseOperation.Grant(7, 60_000),
-        new KvOperation.Put(KEY, KEY, Precondition.NONE, 7, false));
+        TestOperations.grantLease(7, 60_000),
+        TestOperations.put(KEY, KEY, TestOperations.NONE, 7, false));
     cluster.advanceClusterTime(61_000);
     cluster.write(new Command.ExpireLeases(10));
     cluster.archive();
@@ -87,14 +83,14 @@ class ArchiveLogTest {
   void findsTheDropOfADocumentsCollection() throws Exception {
     var document = Document.newBuilder().addVector(1);
     cluster.write(
-        new DocumentOperation.CreateCollection(
+        TestOperations.createCollection(
             Collection.newBuilder().setName("c").setDimension(1).build()),
-        new DocumentOperation.Put(
+        TestOperations.putDocuments(
             "c",
             List.of(document.setId("k").build(), document.setId("other").build()),
-            Precondition.NONE));
+            TestOperations.NONE));
     cluster.put("k");
-    cluster.write(new DocumentOperation.DropCollection("c"));
+    cluster.write(TestOperations.dropCollection("c"));
     cluster.archive();
     assertEquals(
         List.of("2 put-documents: put k", "4 drop-collection: drop "),
@@ -104,13 +100,13 @@ class ArchiveLogTest {
   @Test
   void showsUpdatesAndChangesToACollection() throws Exception {
     cluster.write(
-        new DocumentOperation.CreateCollection(Collection.newBuilder().setName("c").build()),
-        new DocumentOperation.Put(
-            "c", List.of(Document.newBuilder().setId("k").build()), Precondition.NONE));
+        TestOperations.createCollection(Collection.newBuilder().setName("c").build()),
+        TestOperations.putDocuments(
+            "c", List.of(Document.newBuilder().setId("k").build()), TestOperations.NONE));
     cluster.write(
-        new DocumentOperation.Update(
-            "c", List.of("k"), Fields.getDefaultInstance(), List.of("n"), Precondition.NONE),
-        new DocumentOperation.AlterCollection("c", List.of("n"), List.of(), null));
+        TestOperations.updateDocuments(
+            "c", List.of("k"), Fields.getDefaultInstance(), List.of("n"), TestOperations.NONE),
+        TestOperations.alterCollection("c", List.of("n"), List.of(), null));
     cluster.archive();
     assertEquals(
         List.of(
@@ -123,9 +119,9 @@ class ArchiveLogTest {
 
   @Test
   void showsTheOwnerOfTheSessionButNoValues() throws Exception {
-    var open = ProposedCommand.of(new SessionOperation.Open("app", 9));
+    var open = ProposedCommand.of(TestOperations.openSession("app", 9));
     cluster.write(tick(), List.of(open.by(Requester.of("alice", false))));
-    var put = new KvOperation.Put(KEY, Bytes.utf8("secret"));
+    var put = TestOperations.put(KEY, Bytes.utf8("secret"));
     cluster.write(tick(), List.of(new ProposedCommand(9, 1, 0, put)));
     cluster.archive();
     List<LoggedEntry> entries = read(new Query(null, null, 0, Long.MAX_VALUE));
@@ -154,7 +150,7 @@ class ArchiveLogTest {
   void listsADeleteEvenIfTheChangeLogWasDiscarded() throws Exception {
     cluster.put("k");
     cluster.write(new Command.Configure(1, 1, 0, 0, 0, 0));
-    cluster.write(new KvOperation.Delete(KEY));
+    cluster.write(TestOperations.delete(KEY));
     cluster.archive();
     var query = new Query(new ChangeFilter("", KEY, false), null, 0, Long.MAX_VALUE);
     assertEquals("delete", read(query).getLast().operations().getFirst().name());

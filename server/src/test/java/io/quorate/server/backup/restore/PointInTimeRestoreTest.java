@@ -12,10 +12,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
-import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.proto.internal.v1.LogEntry;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.TestOperations;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.BackupJob;
 import io.quorate.server.backup.BackupManifest;
@@ -82,7 +82,7 @@ class PointInTimeRestoreTest {
     marks.add(cluster.put("d"));
     // These entries are decoded in several chunks.
     for (int i = 0; i < 3; i++) {
-      marks.add(cluster.write(new KvOperation.Put(Bytes.utf8("e"), Bytes.wrap(new byte[300_000]))));
+      marks.add(cluster.write(TestOperations.put(Bytes.utf8("e"), Bytes.wrap(new byte[300_000]))));
     }
     cluster.archive();
 

@@ -6,10 +6,10 @@ import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
-import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.LogBatch;
+import io.quorate.server.TestOperations;
 import io.quorate.server.backup.BackupJob;
 import io.quorate.server.backup.BackupManifest;
 import io.quorate.server.backup.BackupStore;
@@ -62,7 +62,7 @@ final class ScriptedArchive implements AutoCloseable {
   }
 
   Mark put(String key) {
-    return write(new KvOperation.Put(Bytes.utf8(key), Bytes.utf8("secret value")));
+    return write(TestOperations.put(Bytes.utf8(key), Bytes.utf8("secret value")));
   }
 
   Mark write(Command... commands) {

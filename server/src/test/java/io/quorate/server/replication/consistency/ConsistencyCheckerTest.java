@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
-import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.engine.Engine;
 import io.quorate.proto.internal.v1.DigestAt;
 import io.quorate.proto.internal.v1.Progress;
+import io.quorate.server.TestOperations;
 import io.quorate.server.cluster.FakeReplicator;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.StateDirectory;
@@ -120,7 +120,7 @@ class ConsistencyCheckerTest {
   }
 
   private static Command put(String key, String value) {
-    return new KvOperation.Put(Bytes.utf8(key), Bytes.utf8(value));
+    return TestOperations.put(Bytes.utf8(key), Bytes.utf8(value));
   }
 
   /**

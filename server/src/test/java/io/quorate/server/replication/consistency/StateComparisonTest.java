@@ -6,10 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
-import io.quorate.command.DocumentOperation;
 import io.quorate.command.Entry;
-import io.quorate.command.KvOperation;
-import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
 import io.quorate.engine.Engine;
 import io.quorate.engine.StateView;
@@ -19,6 +16,7 @@ import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Difference;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.ScrubReport;
+import io.quorate.server.TestOperations;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.FakeReplicator;
 import io.quorate.server.logging.Redactor;
@@ -111,7 +109,7 @@ class StateComparisonTest {
   }
 
   private static Command put(String key, String value) {
-    return new KvOperation.Put(Bytes.utf8(key), Bytes.utf8(value));
+    return TestOperations.put(Bytes.utf8(key), Bytes.utf8(value));
   }
 
   private ScrubReport compare() throws InterruptedException {
@@ -203,13 +201,13 @@ class StateComparisonTest {
   void reportsTheDifferingRecordsAndTheWrongMembers() throws InterruptedException {
     start("a", "b", "c", "d", "e");
     applyToAll(
-        new DocumentOperation.CreateCollection(
+        TestOperations.createCollection(
             Collection.newBuilder().setName("people").setDimension(2).build()));
     Document ada = Document.newBuilder().setId("ada").addVector(1).addVector(0).build();
     Document bob = ada.toBuilder().setId("bob").build();
     applyToAll(documents(ada, bob));
     applyTo("b", put("key-00005", "wrong"), put("key-02000x", "too much"));
-    applyTo("b", new KvOperation.Delete(Bytes.utf8("key-02999")));
+    applyTo("b", TestOperations.delete(Bytes.utf8("key-02999")));
     applyTo("c", documents(ada.toBuilder().setVector(0, 2).build()));
 
     ScrubReport report = compare();
@@ -239,7 +237,7 @@ class StateComparisonTest {
   }
 
   private static Command documents(Document... documents) {
-    return new DocumentOperation.Put("people", List.of(documents), Precondition.NONE);
+    return TestOperations.putDocuments("people", List.of(documents), TestOperations.NONE);
   }
 
   private static String text(Difference difference) {

@@ -3,11 +3,11 @@ package io.quorate.server.request.read;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
-import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
 import io.quorate.engine.StateView;
+import io.quorate.server.TestOperations;
 import io.quorate.server.storage.state.StateAccess;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
@@ -45,7 +45,7 @@ public final class EngineReplica implements StateAccess, AutoCloseable {
   }
 
   void put(long term, long index, String key, String value) {
-    apply(term, index, new KvOperation.Put(Bytes.utf8(key), Bytes.utf8(value)));
+    apply(term, index, TestOperations.put(Bytes.utf8(key), Bytes.utf8(value)));
   }
 
   void apply(long term, long index, Command command) {

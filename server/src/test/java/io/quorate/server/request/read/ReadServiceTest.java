@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.quorate.cluster.TermHistory;
-import io.quorate.command.LeaseOperation;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.ErrorCode;
@@ -21,6 +20,7 @@ import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ResponseHeader;
+import io.quorate.server.TestOperations;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.GroupIdCodec;
 import io.quorate.server.api.Principal;
@@ -665,7 +665,7 @@ class ReadServiceTest {
 
   @Test
   void aRestrictedCallerDoesNotSeeOtherLeases() {
-    replica.apply(5, 11, new LeaseOperation.Grant(7, 60_000));
+    replica.apply(5, 11, TestOperations.grantLease(7, 60_000));
     var alice = Caller.SELF.authorizedAs(new Principal("alice", "", "", true));
     var call = new RequestContext(context.deadline(), alice);
     var read = ReadRequest.newBuilder().setOptions(at(Consistency.EVENTUAL));
@@ -677,8 +677,8 @@ class ReadServiceTest {
 
   @Test
   void getsAndListsLeases() {
-    replica.apply(5, 11, new LeaseOperation.Grant(7, 60_000));
-    replica.apply(5, 12, new LeaseOperation.Grant(8, 60_000));
+    replica.apply(5, 11, TestOperations.grantLease(7, 60_000));
+    replica.apply(5, 12, TestOperations.grantLease(8, 60_000));
     var one =
         eventual(ReadRequest.newBuilder().setLeaseGet(LeaseGet.newBuilder().setLeaseId(7)))
             .join()

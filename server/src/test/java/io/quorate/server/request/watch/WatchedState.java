@@ -5,9 +5,8 @@ import com.google.protobuf.TextFormat;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.Entry;
-import io.quorate.command.KvOperation;
-import io.quorate.command.OperationCodec;
 import io.quorate.command.ProposedCommand;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.Consistency;
@@ -15,6 +14,7 @@ import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.proto.v1.WatchRequest;
+import io.quorate.server.TestOperations;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.GroupIdCodec;
@@ -98,7 +98,7 @@ public final class WatchedState implements AutoCloseable {
   public ConsistencyToken write(String... operations) {
     return apply(
         Stream.of(operations)
-            .map(text -> OperationCodec.decode(parse(text, Operation.class)))
+            .map(text -> new ClientOperation(parse(text, Operation.class)))
             .toList());
   }
 
@@ -107,8 +107,8 @@ public final class WatchedState implements AutoCloseable {
     return apply(putOf(key, value));
   }
 
-  static KvOperation.Put putOf(String key, String value) {
-    return new KvOperation.Put(Bytes.utf8(key), Bytes.utf8(value));
+  static ClientOperation putOf(String key, String value) {
+    return TestOperations.put(Bytes.utf8(key), Bytes.utf8(value));
   }
 
   void retain(long changes, long ageMs) {

@@ -2,7 +2,6 @@ package io.quorate.server.request.write;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.AppliedCommand;
@@ -10,13 +9,11 @@ import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.IdempotencyKey;
-import io.quorate.command.KvOperation;
-import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Requester;
-import io.quorate.command.Result;
-import io.quorate.command.SessionOperation;
 import io.quorate.engine.Engine;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.TestOperations;
 import io.quorate.session.SessionCapacity;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
@@ -39,11 +36,11 @@ import org.junit.jupiter.api.io.TempDir;
 class EarlyAckPolicyTest {
   private static final Requester OWNER = new Requester("owner", true);
   private static final Bytes KEY = Bytes.utf8("key");
-  private static final Command PUT = new KvOperation.Put(KEY, Bytes.utf8("v".repeat(300)));
+  private static final Command PUT = TestOperations.put(KEY, Bytes.utf8("v".repeat(300)));
 
   private final long seed = Long.getLong("quorate.seed", System.nanoTime());
   private final Random random = new Random(seed);
-  private final Set<Result.Reason> rejections = EnumSet.noneOf(Result.Reason.class);
+  private final Set<ErrorCode> rejections = EnumSet.noneOf(ErrorCode.class);
   private long session = 1;
   private long sequence;
   private long acknowledged;
@@ -112,13 +109,13 @@ class EarlyAckPolicyTest {
       }
       assertTrue(eligible > 1000, eligible + " were eligible, seed " + seed);
       assertEquals(
-          EnumSet.complementOf(
-              EnumSet.of(
-                  Result.Reason.ALREADY_EXISTS,
-                  Result.Reason.IDEMPOTENCY_KEY_REUSED,
-                  Result.Reason.INVALID,
-                  Result.Reason.TOO_LARGE,
-                  Result.Reason.REFUSED)),
+          EnumSet.of(
+              ErrorCode.PRECONDITION_FAILED,
+              ErrorCode.NOT_FOUND,
+              ErrorCode.SESSION_EXPIRED,
+              ErrorCode.STALE_SEQUENCE,
+              ErrorCode.ABANDONED,
+              ErrorCode.OVERLOADED),
           rejections,
           "seed " + seed);
     }
@@ -132,10 +129,10 @@ class EarlyAckPolicyTest {
     for (int offset = 0; offset < results.size(); offset++) {
       AppliedCommand result = results.get(offset);
       if (logged.eligible().get(offset)) {
-        assertInstanceOf(Result.PutDone.class, result.result(), () -> result + ", seed " + seed);
+        assertTrue(result.result().hasPut(), () -> result + ", seed " + seed);
         assertFalse(result.duplicate(), "seed " + seed);
-      } else if (result.result() instanceof Result.Rejected rejected) {
-        rejections.add(rejected.reason());
+      } else if (result.result().hasRejected()) {
+        rejections.add(result.result().getRejected().getCode());
       }
     }
     return logged.eligible().cardinality();
@@ -145,17 +142,17 @@ class EarlyAckPolicyTest {
     return switch (random.nextInt(80)) {
       case 0, 1, 2 -> {
         sequence = acknowledged = 0;
-        yield ProposedCommand.of(new SessionOperation.Open("", ++session)).by(OWNER);
+        yield ProposedCommand.of(TestOperations.openSession("", ++session)).by(OWNER);
       }
-      case 3 -> ProposedCommand.of(new SessionOperation.Close(session));
-      case 4 -> ProposedCommand.of(new SessionOperation.Resolve(session, sequence + 2));
+      case 3 -> ProposedCommand.of(TestOperations.closeSession(session));
+      case 4 -> ProposedCommand.of(TestOperations.resolve(session, sequence + 2));
       case 5 ->
           ProposedCommand.of(
               new Command.Configure(
                   0, 0, 0, 1000, 2 + random.nextInt(40), 200 + random.nextInt(4000)));
-      case 6 -> inSession(new KvOperation.Put(KEY, KEY, Precondition.ABSENT, 0, false));
-      case 7 -> inSession(new KvOperation.Put(KEY, KEY, Precondition.NONE, 7, false));
-      case 8, 9 -> inSession(new KvOperation.Put(KEY, KEY, Precondition.NONE, 0, true));
+      case 6 -> inSession(TestOperations.put(KEY, KEY, TestOperations.ABSENT, 0, false));
+      case 7 -> inSession(TestOperations.put(KEY, KEY, TestOperations.NONE, 7, false));
+      case 8, 9 -> inSession(TestOperations.put(KEY, KEY, TestOperations.NONE, 0, true));
       case 10, 11 ->
           new ProposedCommand(session, Math.max(1, sequence - random.nextInt(4)), 0, PUT);
       case 12 -> ProposedCommand.of(PUT);

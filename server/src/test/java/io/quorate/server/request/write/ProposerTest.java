@@ -10,14 +10,13 @@ import io.quorate.command.AppliedCommand;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
-import io.quorate.command.KvOperation;
-import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.ReplicaSet;
-import io.quorate.command.Result;
+import io.quorate.command.Results;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.server.TestOperations;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.ColdReads;
@@ -50,7 +49,7 @@ import org.junit.jupiter.api.Test;
 
 class ProposerTest {
   private static final Command PUT =
-      new KvOperation.Put(Bytes.utf8("key"), Bytes.utf8("value"), Precondition.NONE, 0, false);
+      TestOperations.put(Bytes.utf8("key"), Bytes.utf8("value"), TestOperations.NONE, 0, false);
 
   /**
    * The log entries that the fake Raft group has committed. By default, a proposed entry commits
@@ -61,7 +60,7 @@ class ProposerTest {
   private final AtomicLong nanoTime = new AtomicLong();
   private final FakeGroup group = new FakeGroup("a", "a", "b", "c");
 
-  private static final AppliedCommand APPLIED = new AppliedCommand(new Result.Done(), 1, false);
+  private static final AppliedCommand APPLIED = new AppliedCommand(Results.DONE, 1, false);
 
   private volatile int entryVersion = 1;
   private final Ticker ticker = new Ticker();
@@ -342,8 +341,7 @@ class ProposerTest {
           var results =
               new ArrayList<>(
                   Collections.nCopies(
-                      entry.commands().size(),
-                      new AppliedCommand(Result.Rejected.DEFERRED, 1, false)));
+                      entry.commands().size(), new AppliedCommand(Results.DEFERRED, 1, false)));
           results.set(0, APPLIED);
           return CompletableFuture.completedFuture(
               new CommittedEntry(new TermIndex(2, entries.size()), results, 0));

@@ -8,17 +8,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.quorate.command.AppliedCommand;
-import io.quorate.command.Result;
-import io.quorate.command.ResultCodec;
+import io.quorate.command.Results;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.TestResults;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
@@ -104,7 +105,8 @@ class WriteConcernWaiterTest {
     return Concern.newBuilder().setKind(kind).setMembers(members).setApplied(applied).build();
   }
 
-  private CompletableFuture<WriteReply> write(Result result, Concern concern, Duration timeout) {
+  private CompletableFuture<WriteReply> write(
+      OperationResult result, Concern concern, Duration timeout) {
     group.proposals =
         entry ->
             CompletableFuture.completedFuture(
@@ -123,16 +125,16 @@ class WriteConcernWaiterTest {
 
   @Test
   void aRejectedWriteDoesNotWaitForItsConcern() throws Exception {
-    for (Result rejection :
+    for (OperationResult rejection :
         List.of(
-            new Result.Rejected(Result.Reason.PRECONDITION_FAILED, "exists", 3),
-            new Result.Rejected(Result.Reason.ABANDONED, "resolved", 0),
-            new Result.TransactionDone(false, List.of()),
-            new Result.TransactionDone(false, List.of(new Result.Found(null))))) {
+            TestResults.rejected(ErrorCode.PRECONDITION_FAILED, "exists", 3, 3),
+            Results.rejected(ErrorCode.ABANDONED, "resolved"),
+            TestResults.transaction(false, List.of()),
+            TestResults.transaction(false, List.of(TestResults.get(null))))) {
       for (Concern concern : UNMET) {
         WriteReply reply =
             write(rejection, concern, Duration.ofMinutes(5)).get(1, TimeUnit.MINUTES);
-        assertEquals(ResultCodec.encode(rejection), reply.getResult(), concern::toString);
+        assertEquals(rejection, reply.getResult(), concern::toString);
         assertEquals(7, reply.getToken().getIndex());
       }
     }
@@ -142,7 +144,7 @@ class WriteConcernWaiterTest {
   void noWriteWaitsForAMemberThatIsJoining() throws Exception {
     group.membership = new Membership(Set.of("a"), Set.of(), Set.of("d"), List.of());
     joining.add("d");
-    var done = new Result.PutDone(4, 2, null);
+    var done = TestResults.put(4, 2, null);
     assertEquals(
         7, write(done, ALL, Duration.ofMinutes(5)).get(1, TimeUnit.MINUTES).getToken().getIndex());
     joining.clear();
@@ -151,17 +153,17 @@ class WriteConcernWaiterTest {
 
   @Test
   void aWriteConcernErrorIncludesTheWriteResult() {
-    for (Result done :
+    for (OperationResult done :
         List.of(
-            new Result.PutDone(4, 2, null),
-            new Result.TransactionDone(false, List.of(new Result.PutDone(1, 7, null))))) {
+            TestResults.put(4, 2, null),
+            TestResults.transaction(false, List.of(TestResults.put(1, 7, null))))) {
       var failed =
           assertThrows(
               ExecutionException.class, () -> write(done, ALL, Duration.ofSeconds(1)).get());
       Error error = assertInstanceOf(RequestException.class, failed.getCause()).error();
       assertEquals(ErrorCode.CONCERN_NOT_MET, error.getCode());
       assertEquals(Outcome.APPLIED, error.getOutcome());
-      assertEquals(ResultCodec.encode(done), error.getWrite().getResult());
+      assertEquals(done, error.getWrite().getResult());
       assertEquals(7, error.getWrite().getToken().getIndex());
       assertEquals(error.getAcknowledgedByList(), error.getWrite().getAcknowledgedByList());
       assertTrue(error.getMessage().contains("required 3"), error::getMessage);

@@ -4,11 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.AppliedCommand;
-import io.quorate.command.Result;
-import io.quorate.command.ResultCodec;
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.WriteReply;
+import io.quorate.server.TestResults;
 import io.quorate.server.api.GroupIdCodec;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -37,10 +36,10 @@ class WriteReplyBuilderTest {
       List<String> holders,
       long version,
       boolean duplicate) {
-    var result = new Result.PutDone(version, 1, null);
+    var result = TestResults.put(version, 1, null);
     WriteReply expected =
         WriteReply.newBuilder()
-            .setResult(ResultCodec.encode(result))
+            .setResult(result)
             .setToken(
                 ConsistencyToken.newBuilder()
                     .setGroup(GroupIdCodec.bytes(GROUP))

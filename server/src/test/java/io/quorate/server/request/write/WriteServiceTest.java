@@ -9,11 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.Entry;
-import io.quorate.command.LeaseOperation;
 import io.quorate.command.Requester;
-import io.quorate.command.Result;
-import io.quorate.command.SessionOperation;
+import io.quorate.command.Results;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.ErrorCode;
@@ -23,6 +22,7 @@ import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.TestOperations;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.Principal;
@@ -78,7 +78,7 @@ class WriteServiceTest {
               new CommittedEntry(
                   new TermIndex(2, logged.size()),
                   entry.commands().stream()
-                      .map(proposed -> new AppliedCommand(new Result.Done(), logged.size(), false))
+                      .map(proposed -> new AppliedCommand(Results.DONE, logged.size(), false))
                       .toList(),
                   0));
         };
@@ -186,8 +186,8 @@ class WriteServiceTest {
   void assignsRandomSessionIds() {
     write(OPEN).join();
     write(OPEN).join();
-    long first = ((SessionOperation.Open) logged.get(0)).sessionId();
-    long second = ((SessionOperation.Open) logged.get(1)).sessionId();
+    long first = ((ClientOperation) logged.get(0)).operation().getOpenSession().getSessionId();
+    long second = ((ClientOperation) logged.get(1)).operation().getOpenSession().getSessionId();
     assertNotEquals(first, second);
     // Session IDs derived from log positions would stay far below 2^32, so larger IDs must be
     // random.
@@ -198,7 +198,8 @@ class WriteServiceTest {
   void aLeaseGetsTheRequestedIdOrARandomOne() {
     grant(5).join();
     grant(0).join();
-    assertEquals(new LeaseOperation.Grant(5, 5_000), logged.get(0));
-    assertTrue(((LeaseOperation.Grant) logged.get(1)).leaseId() > 1L << 32);
+    assertEquals(TestOperations.grantLease(5, 5_000), logged.get(0));
+    assertTrue(
+        ((ClientOperation) logged.get(1)).operation().getLeaseGrant().getLeaseId() > 1L << 32);
   }
 }

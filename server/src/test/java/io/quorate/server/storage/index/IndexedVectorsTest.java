@@ -9,11 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
-import io.quorate.command.DocumentOperation;
 import io.quorate.command.Entry;
-import io.quorate.command.KvOperation;
 import io.quorate.command.Limits;
-import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
 import io.quorate.document.DistinctVectors;
 import io.quorate.document.IndexedContent;
@@ -27,6 +24,7 @@ import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.proto.v1.Value;
+import io.quorate.server.TestOperations;
 import io.quorate.server.request.read.EngineReplica;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
@@ -81,7 +79,7 @@ class IndexedVectorsTest {
   private Engine open(String name, int dimension, DistanceMetric metric) {
     var engine = Engine.open(directory.resolve(name), StoreOptions.SMALL);
     var options = Collection.newBuilder().setName(NAME).setDimension(dimension).setMetric(metric);
-    apply(engine, new DocumentOperation.CreateCollection(options.build()));
+    apply(engine, TestOperations.createCollection(options.build()));
     return engine;
   }
 
@@ -94,7 +92,7 @@ class IndexedVectorsTest {
   }
 
   private static void put(Engine engine, List<Document> documents) {
-    apply(engine, new DocumentOperation.Put(NAME, documents, Precondition.NONE));
+    apply(engine, TestOperations.putDocuments(NAME, documents, TestOperations.NONE));
   }
 
   private VectorIndex index(StateView view) throws IOException {
@@ -225,8 +223,8 @@ class IndexedVectorsTest {
         var ids = Stream.concat(far.stream(), crowd.stream().skip(200)).map(Document::getId);
         apply(
             engine,
-            new DocumentOperation.Delete(
-                NAME, ids.toList(), Precondition.NONE, Fields.getDefaultInstance()));
+            TestOperations.deleteDocuments(
+                NAME, ids.toList(), TestOperations.NONE, Fields.getDefaultInstance()));
         try (var view = engine.view()) {
           catchUp(index, view);
           try (var searcher = Objects.requireNonNull(index.searcher(1, view.operations()))) {
@@ -383,7 +381,7 @@ class IndexedVectorsTest {
     try (var engine = open("state")) {
       put(engine, List.of(document("a", randomVector(new Random(1), 0, 1))));
       for (var i = 0; i < 2; i++) {
-        apply(engine, new KvOperation.Put(Bytes.utf8("key" + i), Bytes.utf8("value")));
+        apply(engine, TestOperations.put(Bytes.utf8("key" + i), Bytes.utf8("value")));
         try (var view = engine.view()) {
           try (var index = index(view)) {
             catchUp(index, view);

@@ -6,9 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.Command;
-import io.quorate.command.DocumentOperation;
 import io.quorate.command.Entry;
-import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.Collection;
@@ -16,6 +14,7 @@ import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Hit;
 import io.quorate.proto.v1.ListCollections;
 import io.quorate.proto.v1.SearchDocuments;
+import io.quorate.server.TestOperations;
 import io.quorate.server.request.read.EngineReplica;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
@@ -144,7 +143,7 @@ class MultilingualSearchTest {
   }
 
   private void create(String name) {
-    apply(new DocumentOperation.CreateCollection(options(name)));
+    apply(TestOperations.createCollection(options(name)));
   }
 
   private void put(String id, String text) {
@@ -156,7 +155,7 @@ class MultilingualSearchTest {
         .setName("body")
         .getValueBuilder()
         .setText(text);
-    apply(new DocumentOperation.Put(COLLECTION, List.of(document.build()), Precondition.NONE));
+    apply(TestOperations.putDocuments(COLLECTION, List.of(document.build()), TestOperations.NONE));
   }
 
   private void apply(Command command) {

@@ -6,9 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.Command;
-import io.quorate.command.DocumentOperation;
 import io.quorate.command.Entry;
-import io.quorate.command.Precondition;
 import io.quorate.command.ProposedCommand;
 import io.quorate.document.IndexedContent;
 import io.quorate.engine.Engine;
@@ -18,6 +16,7 @@ import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.proto.v1.SearchResult;
+import io.quorate.server.TestOperations;
 import io.quorate.server.request.read.EngineReplica;
 import io.quorate.store.DurableFiles;
 import io.quorate.store.StoreOptions;
@@ -57,7 +56,7 @@ class SearchIndexesTest {
     this.engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL);
     var options =
         Collection.newBuilder().setName(NAME).setDimension(2).setMetric(DistanceMetric.EUCLIDEAN);
-    apply(new DocumentOperation.CreateCollection(options.build()));
+    apply(TestOperations.createCollection(options.build()));
     var random = new Random(1);
     for (var from = 0; from < 2_000; from += 1_000) {
       var some =
@@ -70,7 +69,7 @@ class SearchIndexesTest {
                           .addVector(random.nextFloat())
                           .build())
               .toList();
-      apply(new DocumentOperation.Put(NAME, some, Precondition.NONE));
+      apply(TestOperations.putDocuments(NAME, some, TestOperations.NONE));
     }
     engine.flush();
   }
@@ -183,10 +182,10 @@ class SearchIndexesTest {
     }
     var added = Document.newBuilder().setId("new").addVector(0).addVector(0).build();
     var moved = Document.newBuilder().setId("d0").addVector(1e-4f).addVector(0).build();
-    apply(new DocumentOperation.Put(NAME, List.of(added, moved), Precondition.NONE));
+    apply(TestOperations.putDocuments(NAME, List.of(added, moved), TestOperations.NONE));
     apply(
-        new DocumentOperation.Delete(
-            NAME, List.of(deleted), Precondition.NONE, Fields.getDefaultInstance()));
+        TestOperations.deleteDocuments(
+            NAME, List.of(deleted), TestOperations.NONE, Fields.getDefaultInstance()));
     return deleted;
   }
 

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.Entry;
-import io.quorate.command.KvOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.engine.Engine;
+import io.quorate.server.TestOperations;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,7 +42,7 @@ class KeyCounterTest {
   private void put(String... keys) {
     for (String key : keys) {
       long index = Math.max(0, engine.applied().index()) + 1;
-      var put = new KvOperation.Put(Bytes.utf8(key), Bytes.utf8("value"));
+      var put = TestOperations.put(Bytes.utf8(key), Bytes.utf8("value"));
       engine.apply(1, index, new Entry(index, index, List.of(ProposedCommand.of(put))));
       // A view passes the buffered write to RocksDB, which then counts it even if it is replaced.
       engine.view().close();

@@ -1,0 +1,442 @@
+package io.quorate.command;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
+import io.quorate.proto.OperationInfo;
+import io.quorate.proto.v1.AlterCollection;
+import io.quorate.proto.v1.Compare;
+import io.quorate.proto.v1.CreateCollection;
+import io.quorate.proto.v1.DeleteDocuments;
+import io.quorate.proto.v1.DeleteRange;
+import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.Fields;
+import io.quorate.proto.v1.LeaseGrant;
+import io.quorate.proto.v1.OpenSession;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.Precondition;
+import io.quorate.proto.v1.Put;
+import io.quorate.proto.v1.PutDocuments;
+import io.quorate.proto.v1.RecordedRequest;
+import io.quorate.proto.v1.Relation;
+import io.quorate.proto.v1.Replay;
+import io.quorate.proto.v1.Resolve;
+import io.quorate.proto.v1.Transaction;
+import io.quorate.proto.v1.UpdateDocuments;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+
+/**
+ * Rejects operations that can never succeed, and normalizes the others.
+ *
+ * <p>The leader validates an operation before it proposes it, and every node does so again when it
+ * decodes the log entry. The outcome must therefore depend only on the operation, and a normalized
+ * operation must pass unchanged. Protobuf's unsigned numbers are negative in Java if they are too
+ * large, so the checks include a lower bound.
+ */
+final class OperationValidator {
+  private boolean inTransaction;
+
+  /** The size of the keys, IDs and data checked so far, for the limit of a transaction. */
+  private long bytes;
+
+  /** The number of documents in the current branch of a transaction. */
+  private int documents;
+
+  private OperationValidator() {}
+
+  /**
+   * Returns the normalized operation.
+   *
+   * @throws InvalidCommandException if the operation is invalid or too large
+   */
+  static Operation validate(Operation operation) {
+    return new OperationValidator().normalize(operation);
+  }
+
+  private Operation normalize(Operation operation) {
+    return switch (operation.getKindCase()) {
+      case PUT -> {
+        check(operation.getPut());
+        yield operation;
+      }
+      case DELETE -> {
+        checkKey(operation.getDelete().getKey());
+        check(operation.getDelete().getPrecondition());
+        yield operation;
+      }
+      case GET -> {
+        checkKey(operation.getGet().getKey());
+        yield operation;
+      }
+      case DELETE_RANGE ->
+          Operation.newBuilder().setDeleteRange(normalize(operation.getDeleteRange())).build();
+      case TRANSACTION ->
+          Operation.newBuilder().setTransaction(normalize(operation.getTransaction())).build();
+      case LEASE_GRANT -> {
+        check(operation.getLeaseGrant());
+        yield operation;
+      }
+      case OPEN_SESSION -> {
+        check(operation.getOpenSession());
+        yield operation;
+      }
+      case RESOLVE -> {
+        check(operation.getResolve());
+        yield operation;
+      }
+      case LEASE_KEEP_ALIVE, LEASE_REVOKE, CLOSE_SESSION -> operation;
+      case CREATE_COLLECTION -> {
+        var collection =
+            DocumentValidator.normalize(operation.getCreateCollection().getCollection());
+        yield Operation.newBuilder()
+            .setCreateCollection(CreateCollection.newBuilder().setCollection(collection))
+            .build();
+      }
+      case ALTER_COLLECTION ->
+          Operation.newBuilder()
+              .setAlterCollection(normalize(operation.getAlterCollection()))
+              .build();
+      case DROP_COLLECTION -> {
+        DocumentValidator.checkCollectionName(operation.getDropCollection().getName());
+        yield operation;
+      }
+      case PUT_DOCUMENTS ->
+          Operation.newBuilder().setPutDocuments(normalize(operation.getPutDocuments())).build();
+      case DELETE_DOCUMENTS ->
+          Operation.newBuilder()
+              .setDeleteDocuments(normalize(operation.getDeleteDocuments()))
+              .build();
+      case UPDATE_DOCUMENTS ->
+          Operation.newBuilder()
+              .setUpdateDocuments(normalize(operation.getUpdateDocuments()))
+              .build();
+      case KIND_NOT_SET ->
+          throw new InvalidCommandException(
+              "the operation is empty or has a type that this version does not support");
+    };
+  }
+
+  private void checkKey(ByteString key) {
+    if (key.isEmpty()) {
+      throw new InvalidCommandException("a key must have at least 1 byte");
+    }
+    checkSize("key", key, Limits.KEY_BYTES);
+  }
+
+  private void checkValue(ByteString value) {
+    checkSize("value", value, Limits.VALUE_BYTES);
+  }
+
+  private void checkSize(String name, ByteString data, int max) {
+    if (data.size() > max) {
+      throw new TooLargeException(
+          "%s has %d bytes, but at most %d are allowed".formatted(name, data.size(), max));
+    }
+    bytes += data.size();
+  }
+
+  private void check(Precondition precondition) {
+    if (PreconditionCheck.isNone(precondition)) {
+      return;
+    }
+    long version = precondition.getVersion();
+    long createRevision = precondition.getCreateRevision();
+    long revision = precondition.getRevision();
+    if (version < 0
+        || createRevision < 0
+        || revision < 0
+        || (precondition.getAbsent() && (version != 0 || createRevision != 0 || revision != 0))) {
+      throw new InvalidCommandException(
+          "invalid precondition: specify either absent, or a positive revision, version or"
+              + " create revision");
+    }
+    if (inTransaction) {
+      throw new InvalidCommandException(
+          "operations in a transaction cannot have preconditions; use compares instead");
+    }
+  }
+
+  private void check(Put put) {
+    checkKey(put.getKey());
+    checkValue(put.getValue());
+    check(put.getPrecondition());
+    checkId("lease", put.getLeaseId());
+    if (put.hasTtlMs() && (put.getTtlMs() < 1 || put.getTtlMs() > Limits.KEY_TTL_MAX_MS)) {
+      throw new InvalidCommandException(
+          "time to live must be 1 ms to 10 years; found %s ms"
+              .formatted(Long.toUnsignedString(put.getTtlMs())));
+    }
+    if (put.hasTtlMs() && put.getLeaseId() != 0) {
+      throw new InvalidCommandException("a key can have a time to live or a lease, but not both");
+    }
+  }
+
+  private static void checkId(String name, long id) {
+    if (id < 0) {
+      throw new InvalidCommandException(name + " ID must be positive; found " + id);
+    }
+  }
+
+  private DeleteRange normalize(DeleteRange range) {
+    int limit = range.getLimit() == 0 ? Limits.KEYS_PER_CHUNK : range.getLimit();
+    if (limit < 1 || limit > Limits.KEYS_PER_CHUNK) {
+      throw new InvalidCommandException(
+          "delete-range limit must be 1 to " + Limits.KEYS_PER_CHUNK + "; found " + limit);
+    }
+    checkSize("range start", range.getStart(), Limits.KEY_BYTES);
+    checkSize("range end", range.getEnd(), Limits.KEY_BYTES);
+    Bytes start = Bytes.copyOf(range.getStart());
+    Bytes end = Bytes.copyOf(range.getEnd());
+    if (!end.isEmpty() && start.compareTo(end) >= 0) {
+      throw new InvalidCommandException(
+          "the range is empty: start " + start + " is not before end " + end);
+    }
+    return range.toBuilder().setLimit(limit).build();
+  }
+
+  private Transaction normalize(Transaction transaction) {
+    int operations =
+        transaction.getComparesCount()
+            + transaction.getThenCount()
+            + transaction.getOtherwiseCount();
+    if (operations == 0 && !transaction.hasReplay()) {
+      throw new InvalidCommandException("a transaction needs at least one compare or operation");
+    }
+    if (operations > Limits.TRANSACTION_OPERATIONS) {
+      throw new TooLargeException(
+          "transaction has %d compares and operations, but at most %d are allowed"
+              .formatted(operations, Limits.TRANSACTION_OPERATIONS));
+    }
+    inTransaction = true;
+    var normalized = Transaction.newBuilder();
+    for (Compare compare : transaction.getComparesList()) {
+      normalized.addCompares(normalize(compare));
+    }
+    normalized.addAllThen(normalizeBranch(transaction.getThenList()));
+    normalized.addAllOtherwise(normalizeBranch(transaction.getOtherwiseList()));
+    if (bytes > Limits.TRANSACTION_BYTES) {
+      throw new TooLargeException(
+          "transaction has %d bytes, but at most %d are allowed"
+              .formatted(bytes, Limits.TRANSACTION_BYTES));
+    }
+    if (transaction.hasReplay()) {
+      check(transaction.getReplay());
+      normalized.setReplay(transaction.getReplay());
+    }
+    return normalized.build();
+  }
+
+  private List<Operation> normalizeBranch(List<Operation> steps) {
+    documents = 0;
+    var normalized = new ArrayList<Operation>(steps.size());
+    for (Operation step : steps) {
+      normalized.add(
+          switch (OperationInfo.of(step).scope()) {
+            case KEYS, KEY_RANGE, DOCUMENTS -> normalize(step);
+            case COLLECTION, TRANSACTION, LEASE, SESSION ->
+                throw new InvalidCommandException(
+                    "a transaction may contain only operations on keys and documents; found "
+                        + OperationInfo.name(step));
+          });
+    }
+    if (documents > Limits.DOCUMENTS) {
+      throw new TooLargeException(
+          "a transaction may write or delete at most %d documents; found %d"
+              .formatted(Limits.DOCUMENTS, documents));
+    }
+    return normalized;
+  }
+
+  private Compare normalize(Compare compare) {
+    if (!compare.hasDocument()) {
+      check(compare);
+      return compare;
+    }
+    DocumentValidator.checkCollectionName(compare.getDocument().getCollection());
+    Compare inner = compare.getDocument().getCompare();
+    check(inner);
+    if (inner.hasValue() || inner.hasLeaseId()) {
+      throw new InvalidCommandException(
+          "cannot compare the %s of a document; only keys have one"
+              .formatted(inner.hasValue() ? "value" : "lease"));
+    }
+    return Compare.newBuilder().setDocument(compare.getDocument()).build();
+  }
+
+  private void check(Compare compare) {
+    long number =
+        switch (compare.getTargetCase()) {
+          case VERSION -> compare.getVersion();
+          case REVISION -> compare.getRevision();
+          case CREATE_REVISION -> compare.getCreateRevision();
+          case LEASE_ID -> compare.getLeaseId();
+          case EXISTS, VALUE -> 0;
+          case DOCUMENT, TARGET_NOT_SET ->
+              throw new InvalidCommandException(
+                  "compare has no target, or has a target that this version does not support");
+        };
+    if (compare.getRelation() == Relation.UNRECOGNIZED) {
+      throw new InvalidCommandException(
+          "relation " + compare.getRelationValue() + " is not supported by this version");
+    }
+    checkKey(compare.getKey());
+    checkValue(compare.getValue());
+    if (number < 0) {
+      throw new InvalidCommandException(
+          "cannot compare with " + number + "; versions and revisions are never negative");
+    }
+  }
+
+  private static void check(Replay replay) {
+    if (replay.getRequestsCount() > Limits.REPLAYED_REQUESTS) {
+      throw new TooLargeException(
+          "a transaction may replay at most %d requests; found %d"
+              .formatted(Limits.REPLAYED_REQUESTS, replay.getRequestsCount()));
+    }
+    for (RecordedRequest request : replay.getRequestsList()) {
+      if (IdempotencyKey.of(request) == null
+          && (request.getId().getSessionId() <= 0 || request.getId().getSequence() <= 0)) {
+        throw new InvalidCommandException(
+            "a replayed request needs a session and a sequence, or an idempotency key");
+      }
+      if (request.hasResult()) {
+        checkReplayed(request.getResult());
+      }
+    }
+  }
+
+  private static void checkReplayed(OperationResult result) {
+    if (result.getKindCase() == OperationResult.KindCase.KIND_NOT_SET) {
+      throw new InvalidCommandException(
+          "the result is empty or has a type that this version does not support");
+    }
+    if (result.hasRejected()) {
+      throw new InvalidCommandException("a rejected request cannot be replayed");
+    }
+    result.getTransaction().getResultsList().forEach(OperationValidator::checkReplayed);
+    if (result.getResolve().hasResult()) {
+      checkReplayed(result.getResolve().getResult());
+    }
+  }
+
+  private static void check(LeaseGrant grant) {
+    checkId("lease", grant.getLeaseId());
+    if (grant.getTtlMs() < Limits.LEASE_TTL_MIN_MS || grant.getTtlMs() > Limits.LEASE_TTL_MAX_MS) {
+      throw new InvalidCommandException(
+          "lease TTL must be %d to %d ms; found %d"
+              .formatted(Limits.LEASE_TTL_MIN_MS, Limits.LEASE_TTL_MAX_MS, grant.getTtlMs()));
+    }
+  }
+
+  private static void check(OpenSession open) {
+    checkId("session", open.getSessionId());
+    if (open.getClient().length() > Limits.CLIENT_NAME_BYTES) {
+      throw new TooLargeException(
+          "client name has %d characters, but the limit is %d"
+              .formatted(open.getClient().length(), Limits.CLIENT_NAME_BYTES));
+    }
+  }
+
+  /** Both numbers are 0 in a request that only looks up the result of an idempotency key. */
+  private static void check(Resolve resolve) {
+    long sessionId = resolve.getSessionId();
+    long sequence = resolve.getSequence();
+    if (sessionId < 0 || sequence < 0 || (sessionId == 0) != (sequence == 0)) {
+      throw new InvalidCommandException(
+          "resolve requires a positive session ID and sequence; found %d/%d"
+              .formatted(sessionId, sequence));
+    }
+  }
+
+  private static AlterCollection normalize(AlterCollection alter) {
+    DocumentValidator.checkCollectionName(alter.getName());
+    List<String> added = alter.getAddIndexesList();
+    List<String> dropped = alter.getDropIndexesList();
+    DocumentValidator.checkFieldNames("indexes", added, Limits.FIELD_INDEXES);
+    DocumentValidator.checkFieldNames("indexes", dropped, Limits.FIELD_INDEXES);
+    if (!Collections.disjoint(added, dropped)) {
+      throw new InvalidCommandException("an index cannot be both added and dropped");
+    }
+    if (added.isEmpty() && dropped.isEmpty() && !alter.hasEmbedder()) {
+      throw new InvalidCommandException("specify indexes to add or drop, or an embedder");
+    }
+    // An empty message removes the embedder.
+    return alter.getEmbedder().getSerializedSize() == 0
+        ? alter
+        : alter.toBuilder().setEmbedder(DocumentValidator.normalize(alter.getEmbedder())).build();
+  }
+
+  private PutDocuments normalize(PutDocuments put) {
+    DocumentValidator.checkCollectionName(put.getCollection());
+    check(put.getPrecondition());
+    List<Document> normalized =
+        put.getDocumentsList().stream().map(DocumentValidator::normalize).toList();
+    checkBatch(normalized.size(), normalized.stream().mapToInt(Document::getSerializedSize).sum());
+    if (!PreconditionCheck.isNone(put.getPrecondition())) {
+      var ids = new HashSet<String>();
+      for (Document document : normalized) {
+        if (!ids.add(document.getId())) {
+          throw new InvalidCommandException(
+              "document \"%s\" occurs twice; only an upsert may repeat an ID"
+                  .formatted(document.getId()));
+        }
+      }
+    }
+    return put.toBuilder().clearEmbed().clearDocuments().addAllDocuments(normalized).build();
+  }
+
+  private DeleteDocuments normalize(DeleteDocuments delete) {
+    DocumentValidator.checkCollectionName(delete.getCollection());
+    check(delete.getPrecondition());
+    List<String> ids = delete.getIdsList().stream().distinct().toList();
+    ids.forEach(DocumentValidator::checkDocumentId);
+    Fields filter = DocumentValidator.normalize(delete.getFilter(), true);
+    var _ = Filter.of(filter);
+    checkBatch(ids.size(), size(ids) + filter.getSerializedSize());
+    boolean atomic = inTransaction || !PreconditionCheck.isNone(delete.getPrecondition());
+    return delete.toBuilder()
+        .clearIds()
+        .addAllIds(ids)
+        .setFilter(filter)
+        .setPartial(delete.getPartial() && !atomic)
+        .build();
+  }
+
+  private UpdateDocuments normalize(UpdateDocuments update) {
+    DocumentValidator.checkCollectionName(update.getCollection());
+    check(update.getPrecondition());
+    if (update.getPrecondition().getAbsent()) {
+      throw new InvalidCommandException("an update cannot require that a document is absent");
+    }
+    List<String> ids = update.getIdsList();
+    ids.forEach(DocumentValidator::checkDocumentId);
+    if (new HashSet<>(ids).size() < ids.size()) {
+      throw new InvalidCommandException("the document IDs of an update must be distinct");
+    }
+    Fields set = DocumentValidator.normalizeUpdate(update.getSet(), update.getUnsetList());
+    checkBatch(ids.size(), size(ids) + set.getSerializedSize() + size(update.getUnsetList()));
+    return update.toBuilder().setSet(set).build();
+  }
+
+  private static int size(List<String> texts) {
+    return texts.stream().mapToInt(CodedOutputStream::computeStringSizeNoTag).sum();
+  }
+
+  private void checkBatch(int count, int size) {
+    if (count > Limits.DOCUMENTS) {
+      throw new InvalidCommandException(
+          "operation has %d documents, but at most %d are allowed; split it into smaller batches"
+              .formatted(count, Limits.DOCUMENTS));
+    }
+    if (size > Limits.TRANSACTION_BYTES) {
+      throw new TooLargeException(
+          "document operation has %d bytes, but at most %d are allowed; split it into smaller batches"
+              .formatted(size, Limits.TRANSACTION_BYTES));
+    }
+    documents += count;
+    bytes += size;
+  }
+}

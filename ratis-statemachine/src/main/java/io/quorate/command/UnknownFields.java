@@ -1,0 +1,61 @@
+package io.quorate.command;
+
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import io.quorate.proto.v1.Document;
+import io.quorate.proto.v1.Operation;
+import java.util.List;
+
+/**
+ * Removes the protobuf fields that this version does not know from a client's operation. They must
+ * never reach the log, because nodes of different versions would interpret the entry differently.
+ */
+final class UnknownFields {
+  private UnknownFields() {}
+
+  /** Returns whether an operation that {@link OperationValidator} has normalized has any. */
+  static boolean existIn(Operation operation) {
+    if (!operation.hasPut()) {
+      return existInMessage(operation);
+    }
+    // Puts are too frequent for reflection. A test compares this shortcut with the descriptors.
+    return !operation.getUnknownFields().isEmpty()
+        || !operation.getPut().getUnknownFields().isEmpty()
+        || !operation.getPut().getPrecondition().getUnknownFields().isEmpty();
+  }
+
+  private static boolean existInMessage(Message message) {
+    // Documents can be large, and DocumentValidator has already rebuilt them.
+    if (message instanceof Document) {
+      return false;
+    }
+    for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
+      if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
+        for (Object child : values(message, field)) {
+          if (existInMessage((Message) child)) {
+            return true;
+          }
+        }
+      }
+    }
+    return !message.getUnknownFields().isEmpty();
+  }
+
+  private static List<?> values(Message message, FieldDescriptor field) {
+    if (field.isRepeated()) {
+      return (List<?>) message.getField(field);
+    }
+    return message.hasField(field) ? List.of(message.getField(field)) : List.of();
+  }
+
+  static Operation discard(Operation operation) {
+    try {
+      return DiscardUnknownFieldsParser.wrap(Operation.parser())
+          .parseFrom(operation.toByteString());
+    } catch (InvalidProtocolBufferException e) {
+      throw new InvalidCommandException("cannot decode the operation: " + e.getMessage());
+    }
+  }
+}
