@@ -12,7 +12,7 @@
  *   <li><b>State.</b> Create the package {@code io.quorate.document}, which writes to a {@code
  *       Batch} and reads from a {@code StateReader}. It must not depend on other features. Effects
  *       on other features go through an interface that {@code CommandApplier} implements, such as
- *       {@code KvChangeListener}. Add a constant to {@code ColumnFamily}, define its key layout in
+ *       {@code KvTable.Listener}. Add a constant to {@code ColumnFamily}, define its key layout in
  *       {@code Keyspace}, and increment {@code Keyspace.FORMAT}.
  *   <li><b>Reads.</b> Add a method to the engine's {@code StateView} for each query.
  * </ol>

@@ -20,16 +20,13 @@ import io.quorate.command.ReplicaSet;
 import io.quorate.command.Requester;
 import io.quorate.command.Results;
 import io.quorate.digest.Digest;
-import io.quorate.document.DocumentChangeListener;
 import io.quorate.document.DocumentTable;
 import io.quorate.document.DroppedCollections;
 import io.quorate.document.IndexMaintenance;
 import io.quorate.kv.HeaderIndex;
 import io.quorate.kv.KeyExpiryIndex;
-import io.quorate.kv.KvChangeListener;
 import io.quorate.kv.KvHeaderCache;
 import io.quorate.kv.KvTable;
-import io.quorate.lease.LeaseChangeListener;
 import io.quorate.lease.LeaseTable;
 import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.Collection;
@@ -147,7 +144,7 @@ final class CommandApplier {
 
   /** Applies the commands of one log entry, and holds the state that those commands share. */
   private final class EntryContext
-      implements KvChangeListener, LeaseChangeListener, DocumentChangeListener {
+      implements KvTable.Listener, LeaseTable.Listener, DocumentTable.Listener {
     private final Batch batch;
     private final KvTable kv;
     private final LeaseTable leases;

@@ -38,11 +38,32 @@ import org.jspecify.annotations.Nullable;
  * removes such keys first with {@link #expireKeysOf}, because an expiry has a revision of its own.
  */
 public final class KvTable {
+  /** Callbacks through which key-value writes update leases and the change log. */
+  public interface Listener {
+    /** Returns why the current command may not attach keys to a lease, or null if it may. */
+    @Nullable OperationResult checkAttach(long leaseId);
+
+    /**
+     * Called after a key is written.
+     *
+     * @param previousLeaseId the lease that the key was attached to before the write, or 0 if there
+     *     was none
+     */
+    void put(KeyValue record, long previousLeaseId);
+
+    /**
+     * Called after a key is deleted, with the deleted record but without its value.
+     *
+     * @param expired whether the cause is that the key's lease or time to live has expired
+     */
+    void deleted(KeyValue record, boolean expired);
+  }
+
   private final Batch batch;
   private final KvHeaderCache headers;
   private final HeaderIndex headerIndex;
   private final KeyExpiryIndex expiries;
-  private final KvChangeListener effects;
+  private final Listener effects;
 
   /**
    * Creates a table for applying one log entry.
@@ -55,7 +76,7 @@ public final class KvTable {
       KvHeaderCache headers,
       HeaderIndex headerIndex,
       KeyExpiryIndex expiries,
-      KvChangeListener effects) {
+      Listener effects) {
     this.batch = batch;
     this.headers = headers;
     this.headerIndex = headerIndex;

@@ -2,7 +2,7 @@
  * The key-value store. Keys and values are byte strings, and each key has a version, a revision, a
  * create revision and an optional lease. {@link io.quorate.kv.KvQuery} implements reads. {@link
  * io.quorate.kv.KvTable} implements writes and reports them to {@link
- * io.quorate.kv.KvChangeListener}, which updates leases and the change log. {@link
+ * io.quorate.kv.KvTable.Listener}, which updates leases and the change log. {@link
  * io.quorate.kv.KvHeaderCache} caches the metadata that a put needs about the record it replaces.
  */
 @NullMarked

@@ -24,8 +24,26 @@ import org.jspecify.annotations.Nullable;
 
 /** Applies the lease operations of one log entry. Used only by the apply thread. */
 public final class LeaseTable {
+  /** Callbacks through which lease changes affect keys and the change log. */
+  public interface Listener {
+    /**
+     * Deletes a key whose lease was revoked or has expired. The implementation must call {@link
+     * LeaseTable#detach} for the key.
+     *
+     * @param expired whether to record the deletion as an expiry
+     */
+    void deleteKey(Bytes key, boolean expired);
+
+    /**
+     * Called when a lease is granted, is revoked or expires.
+     *
+     * @param kind the event: "granted", "revoked" or "expired"
+     */
+    void changed(long leaseId, long ttlMs, String kind);
+  }
+
   private final Batch batch;
-  private final LeaseChangeListener effects;
+  private final Listener effects;
   private final Consumer<String> onDenied;
 
   /**
@@ -33,7 +51,7 @@ public final class LeaseTable {
    *
    * @param onDenied receives the description of a lease that a requester may not use
    */
-  public LeaseTable(Batch batch, LeaseChangeListener effects, Consumer<String> onDenied) {
+  public LeaseTable(Batch batch, Listener effects, Consumer<String> onDenied) {
     this.onDenied = onDenied;
     this.batch = batch;
     this.effects = effects;

@@ -35,6 +35,20 @@ import org.jspecify.annotations.Nullable;
  * <p>If a batch fails to be written, replace this instance with a new one. Not thread-safe.
  */
 public final class SessionTable {
+  /** Receives session events so that they can be recorded in the change log. */
+  @FunctionalInterface
+  public interface Listener {
+    /**
+     * Called when a session is opened, is closed or expires, or when one of its operations is
+     * abandoned. An operation is abandoned (canceled) if the client asks for its outcome before it
+     * has been applied.
+     *
+     * @param kind the event: "opened", "closed", "expired" or "abandoned"
+     * @param sequence the sequence number of the abandoned operation, or 0 for other events
+     */
+    void changed(long sessionId, String kind, long sequence, Batch batch);
+  }
+
   /**
    * The maximum number of acknowledged results that one operation deletes from its session. Later
    * operations delete the rest.
@@ -47,7 +61,7 @@ public final class SessionTable {
   private static final int MAX_CACHED_SESSIONS = 10_000;
   private static final int MAX_CACHED_RESULTS = 200_000;
 
-  private final SessionChangeListener effects;
+  private final Listener effects;
   private final Consumer<String> onDenied;
   private final LinkedHashMap<Long, Session> cache = new LinkedHashMap<>(16, 0.75f, true);
   private int cachedResults;
@@ -65,7 +79,7 @@ public final class SessionTable {
    *
    * @param onDenied receives the description of a session that a requester may not use
    */
-  public SessionTable(SessionChangeListener effects, Consumer<String> onDenied) {
+  public SessionTable(Listener effects, Consumer<String> onDenied) {
     this.effects = effects;
     this.onDenied = onDenied;
   }
