@@ -42,7 +42,6 @@ public final class ClientImpl implements QuorateClient {
    */
   private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(250);
 
-  private final @Nullable OperationRecorder log;
   private final ClientContext context;
   private final KvCalls kvCalls;
   private final CallOptions callOptions;
@@ -59,9 +58,12 @@ public final class ClientImpl implements QuorateClient {
     var tracer = CallTracer.of(openTelemetry, listener);
     // Open the operation history file first, so that no threads are leaked if the file cannot be
     // opened.
-    log = recording == null ? null : new OperationRecorder(recording, settings);
+    var history = recording == null ? null : RecordedKvCalls.openHistory(recording, settings);
     context = new ClientContext(settings, security, callbacks, tracer);
-    kvCalls = log == null ? new KvCalls(context) : new RecordedKvCalls(context, log);
+    kvCalls =
+        recording == null || history == null
+            ? new KvCalls(context)
+            : new RecordedKvCalls(context, history, recording.file());
     callOptions = CallOptions.of(settings);
     unary = new UnaryRpcClient(context);
   }
@@ -189,8 +191,8 @@ public final class ClientImpl implements QuorateClient {
     context.renewers.forEach(LeaseRenewer::close);
     // Another thread may have started a watch while the client was closing.
     context.watches.forEach(WatchCall::close);
-    if (log != null) {
-      log.close();
+    if (kvCalls instanceof RecordedKvCalls recorded) {
+      recorded.close();
     }
   }
 
