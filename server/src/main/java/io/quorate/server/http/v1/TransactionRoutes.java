@@ -140,20 +140,38 @@ public final class TransactionRoutes {
       @Nullable DocumentVersions updateDocuments,
       @Nullable DeletedDocumentCount deleteDocuments) {
     public static StepResult of(OperationResult result) {
-      return new StepResult(
-          result.hasPut() ? KeyPutResult.of(result.getPut()) : null,
-          result.hasDelete() ? KeyDeleteResult.of(result.getDelete()) : null,
-          result.hasDeleteRange() ? RangeDeleteResult.of(result.getDeleteRange()) : null,
-          result.hasGet() ? GetStepResult.of(result.getGet()) : null,
-          result.hasPutDocuments()
-              ? new DocumentVersions(result.getPutDocuments().getVersionsList())
-              : null,
-          result.hasUpdateDocuments()
-              ? new DocumentVersions(result.getUpdateDocuments().getVersionsList())
-              : null,
-          result.hasDeleteDocuments()
-              ? new DeletedDocumentCount(result.getDeleteDocuments().getDeleted())
-              : null);
+      return switch (result.getKindCase()) {
+        case PUT -> {
+          var json = KeyPutResult.of(result.getPut());
+          yield new StepResult(json, null, null, null, null, null, null);
+        }
+        case DELETE -> {
+          var json = KeyDeleteResult.of(result.getDelete());
+          yield new StepResult(null, json, null, null, null, null, null);
+        }
+        case DELETE_RANGE -> {
+          var json = RangeDeleteResult.of(result.getDeleteRange());
+          yield new StepResult(null, null, json, null, null, null, null);
+        }
+        case GET -> {
+          var json = GetStepResult.of(result.getGet());
+          yield new StepResult(null, null, null, json, null, null, null);
+        }
+        case PUT_DOCUMENTS -> {
+          var json = new DocumentVersions(result.getPutDocuments().getVersionsList());
+          yield new StepResult(null, null, null, null, json, null, null);
+        }
+        case UPDATE_DOCUMENTS -> {
+          var json = new DocumentVersions(result.getUpdateDocuments().getVersionsList());
+          yield new StepResult(null, null, null, null, null, json, null);
+        }
+        case DELETE_DOCUMENTS -> {
+          var json = new DeletedDocumentCount(result.getDeleteDocuments().getDeleted());
+          yield new StepResult(null, null, null, null, null, null, json);
+        }
+        case TRANSACTION, LEASE, SESSION, RESOLVE, REJECTED, EMPTY, COLLECTION, KIND_NOT_SET ->
+            new StepResult(null, null, null, null, null, null, null);
+      };
     }
   }
 
