@@ -94,7 +94,8 @@ class KvTest extends EngineFixture {
 
   @Test
   void aValueComparisonFailsForAnAbsentKey() {
-    for (Relation relation : Relation.values()) {
+    for (Relation relation :
+        List.of(Relation.EQUAL, Relation.NOT_EQUAL, Relation.LESS, Relation.GREATER)) {
       var compare = TestOperations.compare(KEY, TargetCase.VALUE, relation, 0, Bytes.EMPTY);
       var done =
           driver

@@ -89,7 +89,7 @@ class LeaseTest extends EngineFixture {
     for (int i = 0; i < 1005; i++) {
       driver.run(put("key" + i, 1));
     }
-    var revoked = driver.run(TestOperations.revokeLease(1)).getLease();
+    var revoked = driver.run(TestOperations.revokeLease(1));
     assertEquals(TestResults.lease(1, 1_000_000, 0, 1000, true), revoked);
     assertTrue(driver.engine.nextLeaseExpiryMs() <= driver.engine.timeMs(), "expires immediately");
     driver.run(new Command.ExpireLeases(1000));

@@ -167,8 +167,17 @@ final class RandomEntries {
   }
 
   private Compare compare() {
-    var target = pick(List.of(TargetCase.values()));
-    var relation = pick(List.of(Relation.values()));
+    var target =
+        pick(
+            List.of(
+                TargetCase.VERSION,
+                TargetCase.REVISION,
+                TargetCase.CREATE_REVISION,
+                TargetCase.LEASE_ID,
+                TargetCase.EXISTS,
+                TargetCase.VALUE));
+    var relation =
+        pick(List.of(Relation.EQUAL, Relation.NOT_EQUAL, Relation.LESS, Relation.GREATER));
     if (target == TargetCase.REVISION || target == TargetCase.CREATE_REVISION) {
       return TestOperations.compare(key(), target, relation, revision(), null);
     }
