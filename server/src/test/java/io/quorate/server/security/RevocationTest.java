@@ -55,8 +55,7 @@ class RevocationTest {
           // This can only advance a file-based replica to newer data and a newer policy.
           "POST /reload",
           // Invalid forms. The valid ones are tested separately.
-          "quorate.v1.Cluster/SetReplicationMode |.*'mode':''.*|.*'(role|as)':'none'}|.*as:"
-              + " 'none'.*",
+          "quorate.v1.Cluster/SetReplicationMode |.*'mode':''.*|.*'?role'?: ?'none'.*",
           ".*/n9/(drain|resync|staged-backup).*|POST /v1/cluster/restore .*|PATCH /v1/auth .*");
 
   private final SecuredCluster cluster = new SecuredCluster();
