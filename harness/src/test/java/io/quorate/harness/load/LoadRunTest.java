@@ -154,7 +154,7 @@ class LoadRunTest {
     assertEquals(
         0L, json.requiredAt("/errors").longValue(), "errors during the warm-up should not count");
     assertEquals("false", json.requiredAt("/partial").toString());
-    assertEquals("done", json.requiredAt("/ended").asText());
+    assertEquals("done", json.requiredAt("/stop_reason").asText());
     assertEquals(2.0, json.requiredAt("/seconds").doubleValue());
     assertEquals(42L, json.requiredAt("/outcomes/ok").longValue());
     assertEquals(2L, json.requiredAt("/outcomes/ok_late").longValue());
