@@ -91,7 +91,8 @@ class UnresponsivePeerTest {
     public void onNext(PeerFrame frame) {
       if (frame.hasHello() && frame.getId() == 0 && hellos.incrementAndGet() <= maxHelloReplies) {
         replies.onNext(
-            PeerFrame.newBuilder().setHello(PeerHello.newBuilder().setFrom("b")).build());
+            PeerFrameHeaderCodec.of(FakeGroup.GROUP)
+                .stamp(PeerFrame.newBuilder().setHello(PeerHello.newBuilder().setFrom("b"))));
       }
     }
 
