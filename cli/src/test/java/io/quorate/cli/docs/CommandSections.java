@@ -1,10 +1,14 @@
 package io.quorate.cli.docs;
 
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.joining;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
@@ -13,6 +17,9 @@ import picocli.CommandLine.Model.OptionSpec;
 
 /** Generates the sections of docs/reference/cli.md from picocli's model of the commands. */
 public final class CommandSections {
+  /** The number of commands from which an option is described once, instead of with each. */
+  private static final int COMMON_OPTION_USES = 4;
+
   private CommandSections() {}
 
   /** Returns a list of the top-level commands, with links to their sections. */
@@ -44,30 +51,55 @@ public final class CommandSections {
    * empty string if it declares none.
    */
   public static String arguments(CommandSpec command) {
-    var rows = new ArrayList<List<String>>();
-    for (var argument : ownArguments(command)) {
-      var name = argument instanceof OptionSpec option ? usage(option) : argument.paramLabel();
-      var description = expand(String.join(" ", argument.description())).replace('\n', ' ');
-      rows.add(List.of("`" + name + "`", description));
-    }
+    return table(ownArguments(command).stream().map(CommandSections::row).toList());
+  }
+
+  /**
+   * Returns a table of the options that many commands have in common, and a section for each
+   * command below {@code root}.
+   */
+  public static String commands(CommandSpec root) {
+    List<List<String>> common =
+        descendants(root)
+            .flatMap(command -> ownArguments(command).stream())
+            .filter(ArgSpec::isOption)
+            .collect(groupingBy(CommandSections::row, LinkedHashMap::new, counting()))
+            .entrySet()
+            .stream()
+            .filter(entry -> entry.getValue() >= COMMON_OPTION_USES)
+            .map(Map.Entry::getKey)
+            .toList();
+    return "## Common options\n\nEach command lists those of these options that it accepts.\n\n"
+        + table(common)
+        + descendants(root).map(command -> section(command, common)).collect(joining());
+  }
+
+  private static Stream<CommandSpec> descendants(CommandSpec parent) {
+    return subcommands(parent)
+        .flatMap(command -> Stream.concat(Stream.of(command), descendants(command)));
+  }
+
+  private static List<String> row(ArgSpec argument) {
+    var name = argument instanceof OptionSpec option ? usage(option) : argument.paramLabel();
+    var description = expand(String.join(" ", argument.description())).replace('\n', ' ');
+    return List.of("`" + name + "`", description);
+  }
+
+  private static String table(List<List<String>> rows) {
     return rows.isEmpty() ? "" : ReferencePage.table(rows, "Argument", "Description") + "\n";
   }
 
-  /** Returns a section for each command below {@code parent}, recursively. */
-  public static String commands(CommandSpec parent) {
-    return subcommands(parent)
-        .map(command -> section(command) + commands(command))
-        .collect(joining());
-  }
-
-  private static String section(CommandSpec command) {
+  private static String section(CommandSpec command, List<List<String>> common) {
+    var rows = ownArguments(command).stream().map(CommandSections::row).toList();
+    var shared = rows.stream().filter(common::contains).map(List::getFirst).collect(joining(", "));
     var name = command.qualifiedName();
     var aliases = Arrays.stream(command.aliases()).map(alias -> "`" + alias + "`").toList();
     return "%s %s\n\n".formatted("#".repeat(name.split(" ", -1).length), name)
         + "```text\n%s\n```\n\n".formatted(synopsis(command))
         + prose(command.usageMessage().description())
         + (aliases.isEmpty() ? "" : "Alias: " + String.join(", ", aliases) + "\n\n")
-        + arguments(command)
+        + table(rows.stream().filter(row -> !common.contains(row)).toList())
+        + (shared.isEmpty() ? "" : "[Common options](#common-options): " + shared + "\n\n")
         + prose(command.usageMessage().footer());
   }
 
