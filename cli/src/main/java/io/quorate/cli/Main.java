@@ -5,10 +5,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.quorate.client.QuorateException;
 import io.quorate.harness.HarnessException;
 import io.quorate.server.api.ExceptionMessages;
+import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import picocli.CommandLine;
 
 /**
@@ -116,5 +124,61 @@ public final class Main {
   private static Throwable cause(Throwable thrown) {
     var wrapped = thrown instanceof ExecutionException || thrown instanceof CompletionException;
     return wrapped && thrown.getCause() != null ? cause(thrown.getCause()) : thrown;
+  }
+
+  /** Decodes the command-line arguments as UTF-8, regardless of the locale. */
+  static final class ArgumentDecoder {
+    private ArgumentDecoder() {}
+
+    /*
+     * In the C locale, which is common in containers and cron jobs, the JVM decodes arguments as
+     * ASCII, so other characters are lost before main is called. Keys and values must not depend on
+     * the locale, so this method rereads the raw bytes from /proc/self/cmdline.
+     */
+    static String[] utf8(String[] args) {
+      var encoding = System.getProperty("sun.jnu.encoding", "UTF-8");
+      if (Charset.forName(encoding).equals(StandardCharsets.UTF_8)) return args;
+      try {
+        var line =
+            new String(Files.readAllBytes(Path.of("/proc/self/cmdline")), StandardCharsets.UTF_8);
+        // Each argument ends with a NUL byte, so the last element is empty.
+        var all = line.split("\0", -1);
+        var end = all.length - 1;
+        return end < args.length ? args : Arrays.copyOfRange(all, end - args.length, end);
+      } catch (IOException e) {
+        // Keep the arguments as the JVM decoded them, because /proc exists only on Linux.
+        return args;
+      }
+    }
+  }
+
+  /**
+   * Disables logging for every command except {@code server}, along with library features that only
+   * benefit long-running processes. Commands print their own messages, so connection events logged
+   * by gRPC and Netty would only be noise. Initializing a logging framework also takes longer than
+   * many commands take to run.
+   */
+  static final class QuietLogging {
+    // java.util.logging holds loggers weakly. This strong reference keeps the logger and its
+    // configured level from being garbage collected.
+    private static final Logger GRPC = Logger.getLogger("io.grpc");
+
+    private static final String NETTY = "io.grpc.netty.shaded.io.netty.";
+
+    private QuietLogging() {}
+
+    /**
+     * Disables logging and the Netty features that the CLI does not need. Must be called before any
+     * logger is created.
+     */
+    static void install() {
+      GRPC.setLevel(Level.OFF);
+      System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
+      System.setProperty("slf4j.internal.verbosity", "ERROR");
+      System.setProperty(NETTY + "jfr.enabled", "false");
+      // Skip loading Netty's native transport, because the client uses JDK sockets.
+      System.setProperty(NETTY + "transport.noNative", "true");
+      System.setProperty(NETTY + "leakDetection.level", "disabled");
+    }
   }
 }

@@ -43,7 +43,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import picocli.AutoComplete;
 import picocli.CommandLine;
+import picocli.CommandLine.Command;
 
 /**
  * The registry of top-level commands, in the order in which the help lists them. Only the command
@@ -138,5 +140,17 @@ final class SubcommandRegistry {
       if (OPTIONS_WITH_VALUE.contains(word) && words.hasNext()) words.next();
     }
     return null;
+  }
+
+  @Command(
+      name = "generate-completion",
+      description = "Prints a shell completion script for bash and zsh.",
+      footer = {"", "Example:", "  source <(quorate generate-completion)"})
+  static final class CompletionCommand extends Subcommand {
+    @Override
+    public Integer call() {
+      output().text(AutoComplete.bash("quorate", spec().root().commandLine()));
+      return ExitCode.OK;
+    }
   }
 }

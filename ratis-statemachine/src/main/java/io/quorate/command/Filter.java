@@ -6,8 +6,11 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A predicate on document metadata. The filter language is specified in document.proto. Evaluation
@@ -217,6 +220,74 @@ public sealed interface Filter {
     @Override
     public List<Comparison> requiredComparisons() {
       return List.of(this);
+    }
+  }
+
+  /**
+   * A view of document metadata for evaluating a {@link Filter}. Each list is sorted only once, so
+   * hundreds of comparisons cost little more than one. This matters because a filtered delete is
+   * evaluated on the apply thread and blocks all other commands. Not thread-safe.
+   */
+  public static final class SortedMetadata {
+    private final MetadataPaths paths;
+    private final Map<String, List<Value>> lists = new TreeMap<>();
+
+    SortedMetadata(Fields fields) {
+      this.paths = new MetadataPaths(fields);
+    }
+
+    /**
+     * Returns the comparable forms of the values at a dotted path, sorted and without duplicates,
+     * or null if the path does not exist.
+     */
+    @Nullable List<Value> values(String path) {
+      List<Value> found = lists.get(path);
+      if (found == null) {
+        found = paths.values(path);
+        if (found != null) {
+          found = MetadataValueOrder.sorted(found);
+          lists.put(path, found);
+        }
+      }
+      return found;
+    }
+
+    /** Returns the values at a dotted path as they are stored. */
+    List<Value> storedValues(String path) {
+      return paths.scalars(path);
+    }
+  }
+
+  /**
+   * Searches for substrings in linear time (Knuth, Morris and Pratt, 1977). {@link String#contains}
+   * can take quadratic time, which the apply thread cannot afford.
+   */
+  static final class Substrings {
+    private Substrings() {}
+
+    static boolean contains(String text, String part) {
+      if (part.length() > text.length()) {
+        return false;
+      }
+      // fallback[i] is the length of the longest proper prefix of part[0..i] that is also its
+      // suffix.
+      int[] fallback = new int[part.length()];
+      for (int i = 1; i < part.length(); i++) {
+        fallback[i] = advance(part, fallback, fallback[i - 1], part.charAt(i));
+      }
+      int matched = 0;
+      for (int i = 0; i < text.length() && matched < part.length(); i++) {
+        matched = advance(part, fallback, matched, text.charAt(i));
+      }
+      return matched == part.length();
+    }
+
+    private static int advance(String part, int[] fallback, int matched, char next) {
+      int length = matched;
+      while (length > 0 && part.charAt(length) != next) {
+        length = fallback[length - 1];
+      }
+      return part.charAt(length) == next ? length + 1 : 0;
     }
   }
 }

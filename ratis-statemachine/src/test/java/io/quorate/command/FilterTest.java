@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.Seeds;
 import io.quorate.TestOperations;
+import io.quorate.command.Filter.Substrings;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;

@@ -13,6 +13,7 @@ import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.ProposedCommand;
+import io.quorate.engine.Engine.EngineStats;
 import io.quorate.proto.internal.v1.Change;
 import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;

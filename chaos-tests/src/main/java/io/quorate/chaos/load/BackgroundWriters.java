@@ -1,5 +1,6 @@
 package io.quorate.chaos.load;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.chaos.Await;
 import io.quorate.chaos.TestScale;
 import io.quorate.chaos.cluster.Cluster;
@@ -164,6 +165,32 @@ public final class BackgroundWriters implements AutoCloseable {
         }
       }
       return text.toString();
+    }
+  }
+
+  /** Tracks the longest interval between two acknowledged writes. Thread-safe. */
+  public static final class WriteGapTracker {
+    @GuardedBy("this")
+    private long last = System.nanoTime();
+
+    @GuardedBy("this")
+    private long longest;
+
+    synchronized void endGap() {
+      var now = System.nanoTime();
+      longest = Math.max(longest, now - last);
+      last = now;
+    }
+
+    /**
+     * Returns the longest time without an acknowledged write since the previous call, and resets
+     * the measurement. The time from the latest acknowledgment until now also counts.
+     */
+    public synchronized Duration longest() {
+      endGap();
+      var result = Duration.ofNanos(longest);
+      longest = 0;
+      return result;
     }
   }
 }

@@ -1,16 +1,21 @@
 package io.quorate.server.metrics;
 
 import io.micrometer.core.instrument.DistributionSummary;
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.quorate.engine.Engine;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.WriteApi;
 import io.quorate.server.raft.Consensus;
+import io.quorate.server.raft.Leadership;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.server.storage.state.StateAccess;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -324,5 +329,55 @@ public final class Metrics implements AutoCloseable {
 
   MeterRegistry registry() {
     return registry;
+  }
+
+  /**
+   * Counts the terms in which this node has seen a leader, except for the first one, so that a
+   * restart of this node does not count as a leader change. Thread-safe.
+   */
+  static final class LeaderChangeCounter implements LongSupplier {
+    private long lastTerm = -1;
+    private long changes;
+
+    synchronized void observe(Leadership leadership) {
+      if (!leadership.leader().isEmpty() && leadership.term() > lastTerm) {
+        changes += lastTerm < 0 ? 0 : 1;
+        lastTerm = leadership.term();
+      }
+    }
+
+    @Override
+    public synchronized long getAsLong() {
+      return changes;
+    }
+  }
+
+  /**
+   * Exports a request counter for every outcome, starting at 0. A latency histogram appears only
+   * with its first request, so Prometheus' {@code rate} would miss the first errors of each kind.
+   * The counters add up the histograms during a scrape, and cost nothing on the request path.
+   */
+  static final class RequestCounters {
+    private RequestCounters() {}
+
+    static void register(MeterRegistry registry) {
+      for (String type : List.of("read", "write")) {
+        for (ErrorCode code : ErrorCode.values()) {
+          if (code != ErrorCode.UNRECOGNIZED) {
+            String outcome = OutcomeTimers.name(code);
+            FunctionCounter.builder("quorate.requests", registry, it -> count(it, type, outcome))
+                .description("Reads and writes that this node received from clients and completed")
+                .tags("type", type, "outcome", outcome)
+                .register(registry);
+          }
+        }
+      }
+    }
+
+    private static double count(MeterRegistry registry, String type, String outcome) {
+      return registry.find("quorate." + type).tag("outcome", outcome).timers().stream()
+          .mapToDouble(Timer::count)
+          .sum();
+    }
   }
 }

@@ -29,6 +29,7 @@ import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WriteApi;
+import io.quorate.server.metrics.Metrics.LeaderChangeCounter;
 import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.GroupSpec;

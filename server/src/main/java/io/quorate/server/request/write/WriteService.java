@@ -2,12 +2,14 @@ package io.quorate.server.request.write;
 
 import io.quorate.command.AppliedCommand;
 import io.quorate.command.Command;
+import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.Entry;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Requester;
 import io.quorate.command.Results;
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.Error;
+import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.Rejected;
 import io.quorate.proto.v1.RequestId;
@@ -24,6 +26,7 @@ import io.quorate.server.api.WriteApi;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.security.Authorizer;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -287,5 +290,39 @@ public final class WriteService implements WriteApi {
     Error error = unmet.error();
     WriteReply reply = replies.of(proposal, concern, error.getAcknowledgedByList());
     return new RequestException(error.toBuilder().setWrite(reply).build());
+  }
+
+  /**
+   * Assigns random IDs to new client sessions and leases on the leader, before the command is
+   * appended to the log. IDs derived from log positions would be reused if the cluster were
+   * recreated, so a client could end up with another client's session or lease. Thread-safe.
+   */
+  static final class SessionAndLeaseIdGenerator {
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    private SessionAndLeaseIdGenerator() {}
+
+    /**
+     * Returns a copy with a new random ID if the command opens a client session, or grants a lease
+     * without specifying an ID. Returns any other command unchanged.
+     */
+    static ProposedCommand assignId(ProposedCommand proposed) {
+      Operation operation = proposed.operation();
+      Operation.Builder assigned;
+      if (operation.hasOpenSession()) {
+        assigned = operation.toBuilder();
+        assigned.getOpenSessionBuilder().setSessionId(next());
+      } else if (operation.hasLeaseGrant() && operation.getLeaseGrant().getLeaseId() == 0) {
+        assigned = operation.toBuilder();
+        assigned.getLeaseGrantBuilder().setLeaseId(next());
+      } else {
+        return proposed;
+      }
+      return proposed.withCommand(new ClientOperation(assigned.build()));
+    }
+
+    private static long next() {
+      return RANDOM.nextLong(1, Long.MAX_VALUE);
+    }
   }
 }
