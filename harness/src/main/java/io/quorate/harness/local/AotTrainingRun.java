@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * works, but starts as slowly as without a cache.
  *
  * <p>The workload must not use the command-line parser. The cache does not support the parser's
- * class file version, and JDK 25.0.3 crashes when it archives a lambda that refers to such a type.
+ * class file version.
  */
 public final class AotTrainingRun {
   private static final int NODES = 3;
