@@ -155,6 +155,13 @@
         <version>33.6.0-jre</version>
       </dependency>
 
+      <!-- Encrypts backups. -->
+      <dependency>
+        <groupId>com.google.crypto.tink</groupId>
+        <artifactId>tink</artifactId>
+        <version>1.24.0</version>
+      </dependency>
+
       <!-- Parses PEM files and issues certificates. -->
       <dependency>
         <groupId>org.bouncycastle</groupId>

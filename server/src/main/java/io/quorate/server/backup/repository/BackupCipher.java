@@ -1,45 +1,45 @@
 package io.quorate.server.backup.repository;
 
+import com.google.common.hash.Hashing;
+import com.google.crypto.tink.StreamingAead;
+import com.google.crypto.tink.subtle.AesGcmHkdfStreaming;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.HexFormat;
-import javax.crypto.AEADBadTagException;
-import javax.crypto.Cipher;
-import javax.crypto.Mac;
-import javax.crypto.spec.GCMParameterSpec;
-import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Encrypts and authenticates backup files of any size with AES-GCM. The encrypted format is:
- *
- * <pre>
- * "QBK1" salt:16 (encrypted segment of up to 1 MiB, tag:16)…
- * </pre>
- *
- * <p>Each file is encrypted with its own key, the HMAC-SHA-256 of its salt under the user's key, so
- * the segment number is sufficient as a unique nonce. The nonce also marks the last segment, so
- * segments cannot be removed, reordered or appended without detection.
+ * Encrypts and authenticates backup files of any size. An encrypted file is "QBK1", followed by
+ * Tink's AES-256-GCM-HKDF streaming ciphertext, whose segments cannot be removed, reordered or
+ * appended without detection.
  */
 public final class BackupCipher {
   private static final byte[] MAGIC = {'Q', 'B', 'K', '1'};
-  private static final int SALT_BYTES = 16;
-  private static final int HEADER_BYTES = MAGIC.length + SALT_BYTES;
-  private static final int TAG_BYTES = 16;
-  private static final int SEGMENT_BYTES = 1 << 20;
-  private static final int NONCE_BYTES = 12;
+  private static final int SEGMENT_BYTES = 64 << 10;
 
-  private final SecretKeySpec key;
+  // The sizes that Tink's format specifies for a 256-bit key.
+  private static final int HEADER_BYTES = 40;
+  private static final int TAG_BYTES = 16;
+
+  private final StreamingAead aead;
+  private final String id;
 
   private BackupCipher(byte[] key) {
-    this.key = new SecretKeySpec(key, "HmacSHA256");
+    try {
+      this.aead = new AesGcmHkdfStreaming(key, "HmacSha256", key.length, SEGMENT_BYTES, 0);
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("AES-GCM is unavailable in this JDK", e);
+    }
+    this.id =
+        Hashing.hmacSha256(key)
+            .hashString("id", StandardCharsets.US_ASCII)
+            .toString()
+            .substring(0, 8);
   }
 
   /** Creates a cipher from a key file that contains 64 hexadecimal digits. */
@@ -54,82 +54,61 @@ public final class BackupCipher {
 
   /** Returns a short fingerprint that identifies the key without revealing it. */
   String id() {
-    return HexFormat.of().formatHex(hmac("id".getBytes(StandardCharsets.US_ASCII)), 0, 4);
+    return id;
   }
 
-  /**
-   * Returns whether the content is encrypted, judging by the header that {@link #encrypt} writes.
-   */
+  /** Returns whether the content starts like the output of {@link #encrypt}. */
   public static boolean isEncrypted(byte[] content) {
-    return content.length >= HEADER_BYTES
+    return content.length >= MAGIC.length
         && Arrays.equals(content, 0, MAGIC.length, MAGIC, 0, MAGIC.length);
   }
 
   /** Returns the plaintext size of an encrypted file with the given size. */
   static long plaintextSize(long encryptedBytes) {
-    long bodyBytes = encryptedBytes - HEADER_BYTES;
-    return bodyBytes - TAG_BYTES * Math.ceilDiv(bodyBytes, (long) SEGMENT_BYTES + TAG_BYTES);
+    // The header is part of the first segment.
+    long segmentedBytes = encryptedBytes - MAGIC.length;
+    return segmentedBytes - HEADER_BYTES - TAG_BYTES * Math.ceilDiv(segmentedBytes, SEGMENT_BYTES);
   }
 
-  /** Encrypts the input stream to the output stream, without closing either. */
+  /** Encrypts the input stream to the output stream, and closes the output. */
   void encrypt(InputStream content, OutputStream ciphertext) throws IOException {
-    byte[] salt = new byte[SALT_BYTES];
-    new SecureRandom().nextBytes(salt);
     ciphertext.write(MAGIC);
-    ciphertext.write(salt);
-    var _ = transform(Cipher.ENCRYPT_MODE, salt, SEGMENT_BYTES, content, ciphertext);
+    try (OutputStream encrypting = aead.newEncryptingStream(ciphertext, MAGIC)) {
+      content.transferTo(encrypting);
+    } catch (GeneralSecurityException e) {
+      throw new IOException("cannot encrypt a backup file", e);
+    }
   }
 
   /**
    * Decrypts the input stream to the output stream, without closing either. Returns false if the
-   * input was encrypted with another key or has been modified, in which case the output must be
-   * discarded.
+   * input was encrypted with another key, has been modified or cannot be read, in which case the
+   * output must be discarded.
+   *
+   * @throws IOException if the output cannot be written
    */
   boolean decrypt(InputStream ciphertext, OutputStream content) throws IOException {
-    byte[] header = ciphertext.readNBytes(HEADER_BYTES);
-    if (!isEncrypted(header)) {
+    if (!isEncrypted(ciphertext.readNBytes(MAGIC.length))) {
       return false;
     }
-    byte[] salt = Arrays.copyOfRange(header, MAGIC.length, HEADER_BYTES);
-    return transform(Cipher.DECRYPT_MODE, salt, SEGMENT_BYTES + TAG_BYTES, ciphertext, content);
-  }
-
-  private byte[] hmac(byte[] text) {
+    InputStream decrypting;
     try {
-      Mac mac = Mac.getInstance("HmacSHA256");
-      mac.init(key);
-      return mac.doFinal(text);
+      decrypting = aead.newDecryptingStream(ciphertext, MAGIC);
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("HmacSHA256 is unavailable in this JDK", e);
+      throw new IOException("cannot decrypt a backup file", e);
     }
-  }
-
-  /**
-   * Encrypts or decrypts a stream segment by segment. Returns false if a segment fails
-   * authentication.
-   */
-  private boolean transform(
-      int mode, byte[] salt, int segmentBytes, InputStream from, OutputStream to)
-      throws IOException {
-    var fileKey = new SecretKeySpec(hmac(salt), "AES");
-    try {
-      Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
-      byte[] segment = from.readNBytes(segmentBytes);
-      for (int number = 0; ; number++) {
-        byte[] next = from.readNBytes(segmentBytes);
-        int last = next.length == 0 ? 1 : 0;
-        byte[] nonce = ByteBuffer.allocate(NONCE_BYTES).putInt(number).putInt(last).array();
-        cipher.init(mode, fileKey, new GCMParameterSpec(TAG_BYTES * Byte.SIZE, nonce));
-        to.write(cipher.doFinal(segment));
-        if (last == 1) {
-          return true;
-        }
-        segment = next;
+    byte[] buffer = new byte[SEGMENT_BYTES];
+    while (true) {
+      int length;
+      try {
+        length = decrypting.read(buffer);
+      } catch (IOException notAuthentic) {
+        return false;
       }
-    } catch (AEADBadTagException e) {
-      return false;
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("AES-GCM is unavailable in this JDK", e);
+      if (length < 0) {
+        return true;
+      }
+      content.write(buffer, 0, length);
     }
   }
 }
