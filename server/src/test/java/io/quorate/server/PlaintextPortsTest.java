@@ -42,8 +42,6 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
@@ -52,7 +50,6 @@ import org.slf4j.LoggerFactory;
  * ports in {@code /proc}, and tries each in plaintext.
  */
 @Tag("integration")
-@EnabledOnOs(OS.LINUX)
 class PlaintextPortsTest {
   private static final String HOST = "localhost";
   private static final String TLS_REQUIRED = "this port requires TLS";
