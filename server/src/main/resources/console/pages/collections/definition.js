@@ -22,8 +22,8 @@ export function FieldNames({ names, building = [] }) {
 /** Shows the definition of a collection and the state of its indexes. */
 export function Definition({ collection }) {
   const { embedder, header } = collection;
-  const progress = ({ content, documents, remaining_ms: remainingMs }) => [
-    content === "vectors" ? "Vector index" : "Full-text index",
+  const progress = ({ kind, documents, remaining_ms: remainingMs }) => [
+    kind === "vectors" ? "Vector index" : "Full-text index",
     `${plural(documents, "document")} indexed on ${header.node}` +
       (remainingMs > 0 ? `, about ${formatDuration(remainingMs)} left` : ""),
   ];
