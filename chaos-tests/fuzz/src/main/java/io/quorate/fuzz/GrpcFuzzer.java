@@ -12,6 +12,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import io.grpc.CallOptions;
+import io.grpc.ClientInterceptors;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
@@ -26,7 +27,9 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.LockGrpc;
 import io.quorate.proto.v1.ServerFrame;
+import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.proto.v1.WatchGrpc;
+import io.quorate.server.peer.SnapshotRequester;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -156,8 +159,11 @@ public final class GrpcFuzzer {
         CallOptions.DEFAULT.withDeadlineAfter(
             endless ? FuzzedNode.STREAM_TIMEOUT : FuzzedNode.TIMEOUT);
     var response = new Response<T>();
-    var call =
-        ClientCalls.asyncBidiStreamingCall(node.channel(role).newCall(raw, options), response);
+    // The snapshot service admits a mirror only if the call's header names it as one.
+    var reader =
+        role == Role.MIRROR ? SnapshotRequester.Kind.MIRROR : SnapshotRequester.Kind.BACKUP;
+    var channel = ClientInterceptors.intercept(node.channel(role), reader.interceptor());
+    var call = ClientCalls.asyncBidiStreamingCall(channel.newCall(raw, options), response);
     requests.forEach(request -> call.onNext(new ByteArrayInputStream(request)));
     // The node stops shipping its log as soon as the mirror closes its side of the stream.
     if (!isTail) call.onCompleted();
@@ -186,6 +192,7 @@ public final class GrpcFuzzer {
     return switch (requireNonNull(method.getServiceName())) {
       case NodeGrpc.SERVICE_NAME -> false;
       case LogShippingGrpc.SERVICE_NAME -> role == Role.MIRROR;
+      case SnapshotsGrpc.SERVICE_NAME -> role == Role.ADMIN || role == Role.MIRROR;
       case KvGrpc.SERVICE_NAME, WatchGrpc.SERVICE_NAME, LockGrpc.SERVICE_NAME ->
           role == Role.ADMIN || role == Role.RESTRICTED;
       default ->
