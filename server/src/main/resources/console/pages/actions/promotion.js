@@ -71,7 +71,11 @@ export function promoteLearner(name) {
       };
     },
     async run() {
-      const { voters, duration_ms: durationMs } = await change("POST", memberPath(name, "promote"), {});
+      const { voters, duration_ms: durationMs } = await change(
+        "POST",
+        memberPath(name, "promote"),
+        {},
+      );
       return {
         title: `${name} is now a voter`,
         facts: [
