@@ -3,9 +3,11 @@ package io.quorate.server.backup.repository;
 import com.google.common.hash.Hashing;
 import com.google.crypto.tink.StreamingAead;
 import com.google.crypto.tink.subtle.AesGcmHkdfStreaming;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -82,18 +84,30 @@ public final class BackupCipher {
 
   /**
    * Decrypts the input stream to the output stream, without closing either. Returns false if the
-   * input was encrypted with another key, has been modified or cannot be read, in which case the
-   * output must be discarded.
+   * input was encrypted with another key or has been modified, in which case the output must be
+   * discarded.
    *
-   * @throws IOException if the output cannot be written
+   * @throws IOException if the input cannot be read or the output cannot be written
    */
   boolean decrypt(InputStream ciphertext, OutputStream content) throws IOException {
     if (!isEncrypted(ciphertext.readNBytes(MAGIC.length))) {
       return false;
     }
+    // Tink reports a failed authentication as an IOException, so read errors take another type.
+    var input =
+        new FilterInputStream(ciphertext) {
+          @Override
+          public int read(byte[] bytes, int offset, int length) {
+            try {
+              return in.read(bytes, offset, length);
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          }
+        };
     InputStream decrypting;
     try {
-      decrypting = aead.newDecryptingStream(ciphertext, MAGIC);
+      decrypting = aead.newDecryptingStream(input, MAGIC);
     } catch (GeneralSecurityException e) {
       throw new IOException("cannot decrypt a backup file", e);
     }
@@ -104,6 +118,8 @@ public final class BackupCipher {
         length = decrypting.read(buffer);
       } catch (IOException notAuthentic) {
         return false;
+      } catch (UncheckedIOException e) {
+        throw e.getCause();
       }
       if (length < 0) {
         return true;

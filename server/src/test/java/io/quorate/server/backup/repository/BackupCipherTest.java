@@ -3,15 +3,19 @@ package io.quorate.server.backup.repository;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Random;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -45,6 +49,19 @@ class BackupCipherTest {
       var resized = new ByteArrayInputStream(Arrays.copyOf(encrypted, length));
       assertEquals(length == encrypted.length, cipher.decrypt(resized, out), "length " + length);
     }
+  }
+
+  @Test
+  void aReadErrorIsNotDamage() throws IOException {
+    BackupCipher cipher = cipher("a");
+    var out = new ByteArrayOutputStream();
+    cipher.encrypt(new ByteArrayInputStream(new byte[TWO]), out);
+    InputStream closed = InputStream.nullInputStream();
+    closed.close();
+    var failing =
+        new SequenceInputStream(new ByteArrayInputStream(out.toByteArray(), 0, ONE), closed);
+
+    assertThrows(IOException.class, () -> cipher.decrypt(failing, new ByteArrayOutputStream()));
   }
 
   private BackupCipher cipher(String digit) throws IOException {
