@@ -32,7 +32,7 @@ public enum FormatMarker {
 
   /** Returns why a location that has data but no marker is refused. */
   public String missing(Object location) {
-    return "%s %s has data but no %s file, so a development build of Quorate wrote it, and this version cannot read it. Nothing was changed. Use an empty location; to keep the data, export it with that build and import it into a new cluster"
+    return "%s %s has data but no %s file, so a development build of Quorate wrote it, and this version cannot read it. Nothing was changed. Use an empty location; to keep the data, export it with that build and import it into a new cluster. If this is a copy of a location that has the file, copy the file too"
         .formatted(description, location, NAME);
   }
 
