@@ -27,6 +27,7 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
 import io.grpc.netty.shaded.io.netty.util.AsciiString;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.NodeGrpc;
+import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.server.security.DialFailures;
 import io.quorate.server.security.NodeCertificates;
 import io.quorate.server.security.TlsContextCache;
@@ -185,7 +186,8 @@ public final class GrpcTls {
           // A forwarded call of another service is refused because of its user, not this node.
           boolean isPeerCall =
               NodeGrpc.SERVICE_NAME.equals(method.getServiceName())
-                  || LogShippingGrpc.SERVICE_NAME.equals(method.getServiceName());
+                  || LogShippingGrpc.SERVICE_NAME.equals(method.getServiceName())
+                  || SnapshotsGrpc.SERVICE_NAME.equals(method.getServiceName());
           failures.onFailure(
               address, refused && isPeerCall, status.getDescription(), status.getCause());
           super.onClose(status, trailers);
