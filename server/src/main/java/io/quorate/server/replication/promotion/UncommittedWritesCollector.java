@@ -1,5 +1,6 @@
 package io.quorate.server.replication.promotion;
 
+import com.google.protobuf.ByteString;
 import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.Entry;
 import io.quorate.command.ProposedCommand;
@@ -37,10 +38,16 @@ final class UncommittedWritesCollector {
 
   private void addTarget(WriteTarget target) {
     if (targets.size() < MAX_TARGETS) {
-      targets.add(target);
+      // The keys are views of the whole log entry, which must not stay in memory.
+      var copy = target.toBuilder().setKey(copy(target.getKey()));
+      targets.add((target.hasEnd() ? copy.setEnd(copy(target.getEnd())) : copy).build());
     } else {
       truncated |= !targets.contains(target);
     }
+  }
+
+  private static ByteString copy(ByteString bytes) {
+    return ByteString.copyFrom(bytes.asReadOnlyByteBuffer());
   }
 
   UncommittedWrites toProto() {
