@@ -22,13 +22,14 @@ import org.junit.jupiter.api.Test;
 class FalseAlarmIT {
   private static final Duration FAULT_DURATION = Duration.ofSeconds(7);
 
+  /** The interval at which each follower may start an early election against one process. */
+  private static final Duration ELECTION_INTERVAL = Duration.ofSeconds(3);
+
   /**
-   * The maximum increase in the Raft term while the followers wrongly believe that the leader has
-   * died. A follower can suspect the same leader process once every three seconds, and each
-   * suspicion can start an election. An election that a follower loses because its log is behind
-   * also increases the term.
+   * The maximum increase in the Raft term per interval. Each of the two followers may lose an
+   * election because its log is behind, after which the leader is elected again in another term.
    */
-  private static final int MAX_TERMS = 6;
+  private static final int TERMS_PER_INTERVAL = 4;
 
   @Test
   void oneFalseAlarmStartsNoElectionAndManyLoseNoWrites() throws Exception {
@@ -72,6 +73,7 @@ class FalseAlarmIT {
     var term = cluster.status(leader).raft().term();
     try (var load = BackgroundWriters.start(cluster.client(), 4)) {
       load.awaitAcknowledged(50);
+      var began = System.nanoTime();
       // Leave the followers connected to each other. They start an election before the election
       // timeout only after telling each other that the leader appears to be dead.
       for (var follower : cluster.followers()) {
@@ -90,12 +92,13 @@ class FalseAlarmIT {
       TestLog.line(
           "all followers' connections refused for %d s: %d new terms",
           FAULT_DURATION.toSeconds(), terms);
-      assertTrue(terms <= MAX_TERMS, () -> "too many new terms: " + terms);
+      var intervals = (System.nanoTime() - began) / ELECTION_INTERVAL.toNanos() + 1;
+      assertTrue(terms <= intervals * TERMS_PER_INTERVAL, () -> "too many new terms: " + terms);
       network.heal();
       load.awaitAcknowledged(50);
       load.stop();
       load.verify(cluster);
-      for (var election : cluster.client().admin().elections(MAX_TERMS + 1)) {
+      for (var election : cluster.client().admin().elections((int) terms + 1)) {
         assertFalse(
             election.reported() && election.kind().equals(Optional.of(Election.Kind.PROCESS_EXIT)),
             () -> "a leader that sent a report is recorded as dead: " + election.cause());

@@ -20,9 +20,9 @@
  *
  * <p>Safety depends only on Raft: nothing in this package modifies a vote, a term or a log. Rate
  * limiting bounds the effect of false alarms, such as a firewall that refuses connections to a live
- * leader, to one election every three seconds per incarnation of a node's process. The setting
- * {@code election.fast_failover} disables the feature. For the interaction with leases, see {@link
- * io.quorate.server.request.read.LeaderLease}.
+ * leader, to one election every three seconds per follower and incarnation of a node's process. The
+ * setting {@code election.fast_failover} disables the feature. For the interaction with leases, see
+ * {@link io.quorate.server.request.read.LeaderLease}.
  */
 @NullMarked
 package io.quorate.server.cluster.failover;
