@@ -22,7 +22,7 @@ record QuorateCli(Path tree, Map<String, String> environment, List<String> optio
   private static final int MAX_ATTEMPTS = 5;
 
   /**
-   * The JVM uses only C1, because the load generator starts anew for each round. C2 would compete
+   * The JVM uses only C1, because each round starts a new load generator process. C2 would compete
    * with the nodes for CPU time until the round is over.
    */
   private static final List<String> JVM_OPTIONS =

@@ -16,7 +16,7 @@ final class ModelHistory {
   /**
    * A configuration (members and write quorum) as it appears in a log.
    *
-   * @param followed whether the same primary appended another entry after it. That proves that the
+   * @param followed whether the same primary appended another entry after it. That implies that the
    *     configuration took effect, because a primary appends nothing until then.
    */
   record LoggedConfiguration(Configuration configuration, boolean followed) {}
