@@ -40,6 +40,8 @@ import io.quorate.proto.v1.TransferRequest;
 import io.quorate.status.ClusterStatusSummarizer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The cluster administration service of a {@link FakeCluster}. Tests use it to simulate failures
@@ -69,6 +71,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   private int okToStopRejections;
   private volatile boolean ignoresDrains;
   private volatile long drainTimeoutMs;
+  private volatile long promotionDeadlineSeconds;
   private boolean hideMembers;
   private final List<MirrorStatus> mirrors = new ArrayList<>();
   private final List<Election> elections = new ArrayList<>();
@@ -330,6 +333,7 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
   @Override
   public synchronized void promoteReplica(
       PromotionRequest request, StreamObserver<PromotionReply> reply) {
+    recordPromotionDeadline();
     var plan = leader.isEmpty() ? "Writes may be lost" : "No writes will be lost";
     if (leader.isEmpty() && !request.getDryRun() && !request.getAcceptLoss()) {
       reject(reply, ErrorCode.REFUSED, plan + ". To accept the loss, repeat with --accept-loss");
@@ -344,7 +348,18 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
 
   @Override
   public void setReplicationMode(PromotionRequest request, StreamObserver<PromotionReply> reply) {
+    recordPromotionDeadline();
     respond(reply, PromotionReply.newBuilder().setMessage("mode " + request.getMode()).build());
+  }
+
+  private void recordPromotionDeadline() {
+    promotionDeadlineSeconds =
+        Objects.requireNonNull(Context.current().getDeadline()).timeRemaining(TimeUnit.SECONDS);
+  }
+
+  /** Returns the time that the last request for a promotion had left when it arrived. */
+  public long promotionDeadlineSeconds() {
+    return promotionDeadlineSeconds;
   }
 
   @Override

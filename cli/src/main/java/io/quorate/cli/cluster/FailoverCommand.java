@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
       "Replaces the primary, even if it is unreachable, by promoting a replica.",
       "In consensus mode or with automatic failover, the cluster replaces a failed leader"
           + " automatically, so this command only transfers leadership, as switchover does."
-          + " --timeout defaults to 10s."
+          + " --timeout defaults to 10s for a transfer, and 60s for a promotion."
     },
     footer = {
       "",

@@ -63,7 +63,9 @@ abstract class LeaderChangeCommand extends PromotionSubcommand {
       var plan = replication.planPromotion(target);
       warnIfDrained(status, plan.to());
       if (dryRun) print(plan);
-      else execute(plan, () -> replication.promote(target, dataLoss()));
+      else
+        execute(
+            plan, () -> replication.withTimeout(promotionTimeout()).promote(target, dataLoss()));
     } else if (dryRun) {
       planTransfer(status, target);
     } else {

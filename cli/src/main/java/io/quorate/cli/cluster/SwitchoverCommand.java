@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
     description = {
       "Replaces a healthy leader or primary without losing writes, for example before maintenance.",
       "Transfers leadership if the cluster elects its leader, and promotes a replica otherwise."
-          + " --timeout defaults to 10s."
+          + " --timeout defaults to 10s for a transfer, and 60s for a promotion."
     },
     footer = {"", "Examples:", "  quorate switchover n2 --dry-run", "  quorate switchover n2"})
 public final class SwitchoverCommand extends LeaderChangeCommand {

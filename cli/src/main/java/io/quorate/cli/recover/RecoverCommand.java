@@ -56,7 +56,7 @@ public final class RecoverCommand extends CommandGroup {
         "Forces the reachable members to continue without the missing ones, which rejoin as"
             + " followers when they return.",
         "First start every voter that can still be started: if a majority is available, no writes"
-            + " are lost."
+            + " are lost. --timeout defaults to 60s."
       },
       footer = {"", "Example:", "  quorate recover plan && quorate recover apply --accept-loss"})
   static final class RecoverApplyCommand extends PromotionSubcommand {
@@ -69,7 +69,7 @@ public final class RecoverCommand extends CommandGroup {
     protected int run(QuorateClient client) {
       var admin = client.admin();
       var dataLoss = acceptLoss ? DataLoss.ACCEPT : DataLoss.REJECT;
-      execute(admin.planRecovery(), () -> admin.recover(dataLoss));
+      execute(admin.planRecovery(), () -> admin.withTimeout(promotionTimeout()).recover(dataLoss));
       return ExitCode.OK;
     }
   }

@@ -8,6 +8,7 @@ import io.quorate.client.PromotionResult;
 import io.quorate.client.UncommittedWrites;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.proto.v1.PromotionReply;
+import java.time.Duration;
 import java.util.function.Supplier;
 
 /**
@@ -15,6 +16,16 @@ import java.util.function.Supplier;
  * quorum loss, or a change of the replication mode.
  */
 public abstract class PromotionSubcommand extends ClientCommand {
+  private static final Duration PROMOTION_TIMEOUT = Duration.ofSeconds(60);
+
+  /**
+   * Returns the time limit of the request that carries out a promotion. Its default is longer than
+   * that of other requests, because the target may have to catch up, and every member restarts its
+   * part of the Raft group. A request that times out has an unknown outcome.
+   */
+  protected final Duration promotionTimeout() {
+    return root().timeoutOr(PROMOTION_TIMEOUT);
+  }
 
   /**
    * Prints the promotion plan to stderr, runs the promotion and prints the result. If the cluster

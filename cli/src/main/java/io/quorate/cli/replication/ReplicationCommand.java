@@ -103,6 +103,7 @@ public final class ReplicationCommand extends CommandGroup {
       description = {
         "Changes the replication mode of a running cluster, with or without automatic failover.",
         "Writes pause briefly. The new mode overrides replication.mode on every node."
+            + " --timeout defaults to 60s."
       },
       footer = {
         "",
@@ -138,7 +139,11 @@ public final class ReplicationCommand extends CommandGroup {
       }
       var quorum = syncQuorum == null ? 0 : syncQuorum;
       var dataLoss = acceptLoss ? DataLoss.ACCEPT : DataLoss.REJECT;
-      print(client.replication().setMode(parseMode(), quorum, dataLoss));
+      print(
+          client
+              .replication()
+              .withTimeout(promotionTimeout())
+              .setMode(parseMode(), quorum, dataLoss));
       return ExitCode.OK;
     }
 
@@ -198,7 +203,7 @@ public final class ReplicationCommand extends CommandGroup {
         "off: the current leader remains the primary until you run `quorate switchover` or"
             + " `quorate failover`.",
         "Changing this setting loses no writes. Automatic failover requires three reachable"
-            + " members."
+            + " members. --timeout defaults to 60s."
       },
       footer = {"", "Example:", "  quorate replication auto-failover on"})
   static final class ReplicationAutoFailoverCommand extends PromotionSubcommand {
@@ -213,7 +218,11 @@ public final class ReplicationCommand extends CommandGroup {
 
     @Override
     protected int run(QuorateClient client) {
-      print(client.replication().setAutoFailover(setting == Switch.ON));
+      print(
+          client
+              .replication()
+              .withTimeout(promotionTimeout())
+              .setAutoFailover(setting == Switch.ON));
       return ExitCode.OK;
     }
   }

@@ -11,7 +11,7 @@ import picocli.CommandLine.Option;
     description = {
       "Promotes a replica to primary.",
       "The old primary becomes a replica, either immediately or when it rejoins. No writes are lost"
-          + " if the old primary or enough replicas are reachable."
+          + " if the old primary or enough replicas are reachable. --timeout defaults to 60s."
     },
     footer = {
       "",
@@ -42,7 +42,7 @@ final class ReplicationPromoteCommand extends PromotionSubcommand {
       print(promotion);
     } else {
       var dataLoss = acceptLoss ? DataLoss.ACCEPT : DataLoss.REJECT;
-      execute(promotion, () -> replication.promote(node, dataLoss));
+      execute(promotion, () -> replication.withTimeout(promotionTimeout()).promote(node, dataLoss));
     }
     return ExitCode.OK;
   }

@@ -10,6 +10,8 @@ import io.quorate.cli.FakeCluster.CliResult;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class FailoverCommandsTest {
   private final FakeCluster cluster = new FakeCluster();
@@ -48,6 +50,25 @@ class FailoverCommandsTest {
     expect(ExitCode.OK, "\"done\":false", "replication promote --dry-run -o json");
     expect(ExitCode.OK, "\"data_loss_possible\":false", "replication promote --dry-run -o json");
     expect(ExitCode.OK, "n3 is now the primary", "switchover n3");
+  }
+
+  /** The server alone may wait 10 s for the target to catch up, and then restarts each member. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "switchover",
+        "failover",
+        "recover apply",
+        "replication promote",
+        "replication mode sync",
+        "replication auto-failover on"
+      })
+  void waitsLongerForAPromotionThanForOtherRequests(String line) {
+    cluster.admin().appointPrimary();
+    expect(ExitCode.OK, "", line);
+    assertTrue(cluster.admin().promotionDeadlineSeconds() > 30);
+    expect(ExitCode.OK, "", line + " --timeout 20s");
+    assertTrue(cluster.admin().promotionDeadlineSeconds() <= 20);
   }
 
   @Test
