@@ -7,9 +7,6 @@ members:
   - n2=n2:7400
   - n3=n3:7400
 memory.budget: 1GiB
-# The nodes compete for one machine's CPUs, so the default timeouts would cause needless elections.
-raft.election_timeout_min: 1s
-raft.election_timeout_max: 2s
 tls.ca_path: /etc/quorate/tls/ca.pem
 auth.required: true
 # Uncomment after the first start, so that nodes that lose their disks never bootstrap a new cluster:

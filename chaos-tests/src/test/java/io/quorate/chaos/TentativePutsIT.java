@@ -10,6 +10,7 @@ import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.Bytes;
 import io.quorate.client.Consistency;
 import io.quorate.client.Kv;
+import io.quorate.client.Outcome;
 import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
@@ -53,6 +54,37 @@ class TentativePutsIT {
                 assertOnlyPlainPutsSucceedWithoutFollowers(cluster, one.kv(), two.kv());
                 assertNoLossIsReportedAfterALosslessFailover(cluster, one.kv());
                 assertLostWritesAreReported(cluster, one, two);
+              }
+            });
+  }
+
+  @Test
+  void extendedElectionTimeoutsDoNotExtendTentativeAcknowledgments() throws Exception {
+    Cluster.named("tentative-adapted")
+        .preset("lan")
+        .set("replication.mode", "async")
+        .set("replication.auto_failover", "true")
+        // The timeouts of a new JVM start at this limit.
+        .set("raft.election_timeout_limit", "30s")
+        .run(
+            cluster -> {
+              var leader = cluster.leader();
+              var followers = cluster.followers();
+              try (var client = cluster.clientBuilder().timeout(Cluster.TIMEOUT).build()) {
+                client.kv().withWriteConcern(WriteConcern.ALL).put("key", "0");
+                followers.forEach(ClusterNode::pause);
+                Await.during(
+                    "the leader accepts writes beyond the configured timeout",
+                    Duration.ofMillis(400),
+                    () -> cluster.status(leader).raft().leaderReady(),
+                    cluster::describe);
+                var failure =
+                    assertThrows(
+                        QuorateException.class,
+                        () -> client.kv().withTimeout(Duration.ofMillis(500)).put("key", "1"));
+                assertEquals(Outcome.UNKNOWN, failure.outcome());
+                followers.forEach(ClusterNode::resume);
+                assertEquals(leader, cluster.leader());
               }
             });
   }

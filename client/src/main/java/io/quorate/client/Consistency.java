@@ -18,7 +18,8 @@ public sealed interface Consistency {
 
   /**
    * Behaves like {@link #LINEARIZABLE}, except that reads rely on a leader lease. Around a leader
-   * change or a process pause, a read may therefore be stale for up to one election timeout.
+   * change or a process pause, a read may therefore be stale for up to the configured minimum
+   * election timeout.
    */
   Consistency LEASE = new Plain("lease");
 

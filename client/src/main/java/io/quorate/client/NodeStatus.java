@@ -186,6 +186,8 @@ public record NodeStatus(
    * @param appliedIndex the index of the last log entry that the node has applied
    * @param logStartIndex the first index in the node's log
    * @param logBytes the size of the node's log, in bytes
+   * @param electionTimeout the node's current election timeout; empty on a mirror and if the node
+   *     is unreachable
    */
   public record Raft(
       long term,
@@ -194,7 +196,20 @@ public record NodeStatus(
       long commitIndex,
       long appliedIndex,
       long logStartIndex,
-      long logBytes) {}
+      long logBytes,
+      Optional<ElectionTimeout> electionTimeout) {}
+
+  /**
+   * Describes the range from which a node chooses its election timeouts. The range grows while the
+   * node or its leader is slow. Immutable.
+   *
+   * @param min the minimum timeout
+   * @param max the maximum timeout
+   * @param reason why the range has this length: {@code configured}, {@code startup}, {@code
+   *     scheduling_delay}, {@code garbage_collection}, {@code late_heartbeats} or {@code
+   *     failed_elections}
+   */
+  public record ElectionTimeout(Duration min, Duration max, String reason) {}
 
   /**
    * Describes a node's data. Immutable.

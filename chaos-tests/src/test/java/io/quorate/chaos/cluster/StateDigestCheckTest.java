@@ -72,7 +72,7 @@ class StateDigestCheckTest {
         NodeStatus.State.RUNNING,
         true,
         Optional.empty(),
-        new NodeStatus.Raft(1, Optional.of("n1"), false, index, index, 0, 0),
+        new NodeStatus.Raft(1, Optional.of("n1"), false, index, index, 0, 0, Optional.empty()),
         new NodeStatus.Storage(
             index,
             0,

@@ -1,5 +1,6 @@
 package io.quorate.cli.cluster;
 
+import com.google.common.base.Joiner;
 import io.quorate.client.ArchiveStatus;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.MirrorStatus;
@@ -11,9 +12,11 @@ import io.quorate.text.TermFormat;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
@@ -209,8 +212,33 @@ public final class StatusTable {
         .orElse("latest backup: none found yet in " + backup.repository());
   }
 
+  /** Returns the voters' election timeouts as a line, which names the nodes only if they differ. */
+  private static String electionTimeouts(ClusterStatus status) {
+    if (!LeaderChangeCommand.electsLeader(status)) return "";
+    var timeouts = new LinkedHashMap<String, String>();
+    for (var node : status.nodes()) {
+      node.raft()
+          .electionTimeout()
+          .filter(_ -> node.voter())
+          .ifPresent(timeout -> timeouts.put(node.name(), describe(timeout)));
+    }
+    var distinct = Set.copyOf(timeouts.values());
+    if (distinct.isEmpty()) return "";
+    return "election timeout: %s\n"
+        .formatted(
+            distinct.size() == 1
+                ? distinct.iterator().next()
+                : Joiner.on(", ").withKeyValueSeparator(" ").join(timeouts));
+  }
+
+  private static String describe(NodeStatus.ElectionTimeout timeout) {
+    return "%d-%d ms (%s)"
+        .formatted(
+            timeout.min().toMillis(), timeout.max().toMillis(), timeout.reason().replace('_', ' '));
+  }
+
   private static String reasons(ClusterStatus status) {
-    var text = new StringBuilder(NodeFormatter.standbys(status));
+    var text = new StringBuilder(NodeFormatter.standbys(status)).append(electionTimeouts(status));
     status
         .health()
         .unreplicated()

@@ -16,6 +16,7 @@ import io.quorate.client.ReplicationStatus;
 import io.quorate.client.ResyncStatus;
 import io.quorate.client.ScrubReport;
 import io.quorate.proto.v1.BackupStatus;
+import io.quorate.proto.v1.ElectionTimeoutStatus;
 import io.quorate.proto.v1.ReplicationModeStatus;
 import io.quorate.proto.v1.SecurityStatus;
 import io.quorate.proto.v1.UnreplicatedWrites;
@@ -157,6 +158,13 @@ public final class StatusDecoder {
                 .findFirst()));
   }
 
+  private static NodeStatus.ElectionTimeout electionTimeout(ElectionTimeoutStatus timeout) {
+    return new NodeStatus.ElectionTimeout(
+        Duration.ofMillis(timeout.getMinMs()),
+        Duration.ofMillis(timeout.getMaxMs()),
+        timeout.getReason());
+  }
+
   static NodeStatus node(io.quorate.proto.v1.NodeStatus node) {
     return new NodeStatus(
         node.getId(),
@@ -179,7 +187,10 @@ public final class StatusDecoder {
             node.getCommitIndex(),
             node.getAppliedIndex(),
             node.getLogStartIndex(),
-            node.getLogBytes()),
+            node.getLogBytes(),
+            node.hasElectionTimeout()
+                ? Optional.of(electionTimeout(node.getElectionTimeout()))
+                : Optional.empty()),
         new NodeStatus.Storage(
             node.getDurableIndex(),
             node.getOperations(),

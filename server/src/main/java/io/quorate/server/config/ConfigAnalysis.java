@@ -174,7 +174,8 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
   private String detection() {
     return """
     Detection  A leader failure is detected after %s to %s, followed by one election. A leader cut off from the majority
-               steps down after %s. %s\
+               steps down after %s. %s
+               %s\
     """
         .formatted(
             UnitParser.print(minDetectionTime()),
@@ -182,7 +183,11 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
             UnitParser.print(config.get(ElectionSettings.TIMEOUT_MAX)),
             config.get(ElectionSettings.FAST_FAILOVER)
                 ? "A crashed leader process is detected as soon as its sockets close."
-                : "election.fast_failover is off.");
+                : "election.fast_failover is off.",
+            config.electionTimeoutLimit().equals(config.get(ElectionSettings.TIMEOUT_MAX))
+                ? "The election timeouts are fixed."
+                : "After a start and on a busy machine, the timeouts grow, and detection takes up to %s."
+                    .formatted(UnitParser.print(config.electionTimeoutLimit().multipliedBy(2))));
   }
 
   private String replicas() {
@@ -282,6 +287,7 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
     }
     return json.put("detected_min_ms", minDetectionTime().toMillis())
         .put("detected_max_ms", maxDetectionTime().toMillis())
+        .put("detected_limit_ms", config.electionTimeoutLimit().multipliedBy(2).toMillis())
         .put("step_down_ms", config.get(ElectionSettings.TIMEOUT_MAX).toMillis())
         .put("stall_timeout_ms", config.get(StorageSettings.STALL_TIMEOUT).toMillis())
         .put("voters", voters())

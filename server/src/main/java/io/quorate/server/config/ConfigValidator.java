@@ -322,6 +322,13 @@ final class ConfigValidator {
               + print(ElectionSettings.TIMEOUT_MIN)
               + ", because identical timeouts cause repeated split votes");
     }
+    if (areResolved(ElectionSettings.TIMEOUT_LIMIT, ElectionSettings.TIMEOUT_MAX)
+        && settings.isExplicit(ElectionSettings.TIMEOUT_LIMIT)
+        && get(ElectionSettings.TIMEOUT_LIMIT).compareTo(get(ElectionSettings.TIMEOUT_MAX)) < 0) {
+      addProblem(
+          ElectionSettings.TIMEOUT_LIMIT,
+          "must be at least raft.election_timeout_max " + print(ElectionSettings.TIMEOUT_MAX));
+    }
     if (areResolved(ElectionSettings.HEARTBEAT_INTERVAL, ElectionSettings.TIMEOUT_MIN)
         && get(ElectionSettings.HEARTBEAT_INTERVAL)
                 .multipliedBy(2)

@@ -32,6 +32,18 @@ public final class ElectionSettings {
           "The maximum election timeout. Each timeout is chosen at random between the minimum and"
               + " this value.");
 
+  /** Read it through {@link NodeConfig#electionTimeoutLimit}, which may be shorter. */
+  static final Setting<Duration> TIMEOUT_LIMIT =
+      GROUP.byPreset(
+          "raft.election_timeout_limit",
+          duration(ofMillis(50), ofMinutes(10)),
+          ofSeconds(2),
+          ofSeconds(6),
+          ofSeconds(2),
+          "The highest value to which the maximum election timeout grows while the node or its"
+              + " leader is slow. The minimum grows in proportion. If you set the minimum or the"
+              + " maximum, the timeouts are fixed unless you also set this limit.");
+
   /** Read it through {@link NodeConfig#raftHeartbeatInterval}, which may be shorter. */
   static final Setting<Duration> HEARTBEAT_INTERVAL =
       GROUP.byPreset(

@@ -184,6 +184,17 @@ public final class NodeConfig {
         get(ElectionSettings.HEARTBEAT_INTERVAL), get(ReplicationSettings.SYNC_INTERVAL));
   }
 
+  /**
+   * Returns the highest value to which the maximum election timeout adapts. It equals that maximum
+   * if the timeouts are fixed.
+   */
+  public Duration electionTimeoutLimit() {
+    boolean fixed =
+        (isExplicit(ElectionSettings.TIMEOUT_MIN) || isExplicit(ElectionSettings.TIMEOUT_MAX))
+            && !isExplicit(ElectionSettings.TIMEOUT_LIMIT);
+    return get(fixed ? ElectionSettings.TIMEOUT_MAX : ElectionSettings.TIMEOUT_LIMIT);
+  }
+
   /** Returns whether the node is a mirror or a file-based replica, rather than a member. */
   public boolean isMirror() {
     return MirrorSettings.isMirror(settings);

@@ -12,6 +12,7 @@ import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.WriteApi;
 import io.quorate.server.raft.Consensus;
+import io.quorate.server.raft.ElectionTimeout;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.server.storage.state.StateAccess;
@@ -119,7 +120,7 @@ public final class Metrics implements AutoCloseable {
   }
 
   /**
-   * Registers the meters for the presence of a leader and for leader changes.
+   * Registers the meters for the presence of a leader, the election timeout and leader changes.
    *
    * @param hasLeader whether this node is a ready leader, or has recently heard from a leader
    */
@@ -128,6 +129,18 @@ public final class Metrics implements AutoCloseable {
         "quorate.raft.has.leader",
         "1 if this node is a ready leader, or is in contact with a leader",
         hasLeader);
+    meters.gauge(
+        "quorate.raft.election.timeout.seconds",
+        "Current maximum election timeout, which grows while this node or its leader is slow",
+        () -> replicator.electionTimeout().max().toMillis() / 1e3);
+    for (var reason : ElectionTimeout.Reason.values()) {
+      meters.flag(
+          "quorate.raft.election.timeout.reason",
+          "1 for the `reason` that determines the current election timeout",
+          () -> replicator.electionTimeout().reason() == reason,
+          "reason",
+          reason.toString());
+    }
     var changes = new LeaderChangeCounter();
     replicator.onLeadershipChange(() -> changes.observe(replicator.leadership()));
     meters.counter(

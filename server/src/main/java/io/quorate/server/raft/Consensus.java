@@ -106,8 +106,20 @@ public interface Consensus {
     return commitIndex();
   }
 
-  /** Returns the minimum election timeout. A leader lease must expire well before this timeout. */
+  /**
+   * Returns the configured minimum election timeout. A leader lease must expire well before this
+   * timeout.
+   */
   Duration minElectionTimeout();
+
+  /**
+   * Returns this node's current election timeouts, which are longer than configured while it
+   * observes delays. Other nodes may have shorter ones, so no guarantee may depend on them.
+   */
+  default ElectionTimeout electionTimeout() {
+    Duration min = minElectionTimeout();
+    return new ElectionTimeout(min, min, ElectionTimeout.Reason.CONFIGURED);
+  }
 
   /**
    * Returns how long a member may be silent before it is considered unresponsive: the greater of

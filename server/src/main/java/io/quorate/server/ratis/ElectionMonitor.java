@@ -1,40 +1,63 @@
 package io.quorate.server.ratis;
 
+import io.quorate.server.concurrent.PauseMonitor;
+import io.quorate.server.concurrent.PauseMonitor.ProcessPause;
+import io.quorate.server.concurrent.TimeInterval;
+import io.quorate.server.raft.ElectionTimeout;
+import io.quorate.server.raft.ElectionTimeout.Reason;
 import io.quorate.server.raft.LeaderHistory;
 import io.quorate.server.raft.Leadership;
-import io.quorate.server.ratis.workaround.AdjustableElectionTimeouts;
+import java.lang.management.ManagementFactory;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.FirstElection;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the leaders and elections that this node observes, and adjusts its election timeouts.
- * Polled by the ticker thread.
+ * Tracks the leaders and elections that this node observes, and adapts its election timeouts.
+ * Polled by one thread; any thread may read the results.
  */
 public final class ElectionMonitor {
+  private static final Logger LOG = LoggerFactory.getLogger(ElectionMonitor.class);
+
+  private static final long JVM_START_NANOS =
+      System.nanoTime()
+          - TimeUnit.MILLISECONDS.toNanos(ManagementFactory.getRuntimeMXBean().getUptime());
+
   private final RatisGroup group;
-  private final RaftServer server;
   private final RaftSettings settings;
   private final LeaderHistory history;
   private final CheckQuorum checkQuorum;
   private final VoteRecorder votes = new VoteRecorder();
-  private final ElectionBackoff backoff = new ElectionBackoff();
+  private final AdaptiveElectionTimeout timeout;
+  private final PauseMonitor pauses;
 
-  // The election timeout multiplier that was last passed to Ratis. Accessed only by the polling
-  // thread.
-  private int appliedMultiplier = 1;
-  private RaftServer.@Nullable Division scaledDivision;
+  /** Whether this node should let other nodes start an election first. */
+  private volatile boolean defersToOthers;
+
+  // What the previous poll saw. Accessed only by the polling thread.
+  private RaftServer.@Nullable Division lastDivision;
+  private long lastTerm;
+  private boolean wasExtended;
 
   /**
-   * Creates the monitor.
+   * Creates the monitor, which must be closed.
    *
    * @param onQuorumChange the callback to run when the local leader loses or regains contact with
    *     the majority
    */
-  ElectionMonitor(
-      RatisGroup group, RaftServer server, RaftSettings settings, Runnable onQuorumChange) {
+  ElectionMonitor(RatisGroup group, RaftSettings settings, Runnable onQuorumChange) {
     this.group = group;
-    this.server = server;
     this.settings = settings;
     this.history =
         new LeaderHistory(
@@ -42,45 +65,116 @@ public final class ElectionMonitor {
             group::sinceLeaderContact,
             () -> Math.max(0, group.log().lastIndex() - group.commitIndex()),
             System::nanoTime);
-    this.checkQuorum =
-        new CheckQuorum(
-            group,
-            () -> settings.electionTimeoutMean().multipliedBy(backoff.multiplier()),
-            onQuorumChange);
+    this.checkQuorum = new CheckQuorum(group, this::onLateMajority, onQuorumChange);
+    this.timeout =
+        new AdaptiveElectionTimeout(
+            settings.electionTimeout(),
+            settings.electionTimeoutLimit(),
+            settings.heartbeatInterval(),
+            JVM_START_NANOS);
+    this.pauses = PauseMonitor.start(settings.electionTimeoutMin().dividedBy(2), this::onPause);
+  }
+
+  private void onPause(ProcessPause pause) {
+    timeout.onDelay(
+        pause.delay(),
+        pause.isGarbageCollection() ? Reason.GARBAGE_COLLECTION : Reason.SCHEDULING_DELAY,
+        pause.interval().endNanos());
   }
 
   /**
-   * Adjusts the election timeouts, records leader changes, and checks whether a local leader is
-   * still in contact with a majority. Called every few milliseconds, always from the same thread.
+   * Adapts the election timeouts, records leader changes, and checks whether a local leader is
+   * still in contact with a majority. Must be called at least once per heartbeat interval.
    */
   void poll() {
-    RaftServer.Division current = group.currentDivision();
-    long nowNanos = System.nanoTime();
-    if (current != null) {
-      Leadership leadership = group.leadership();
-      scaleTimeouts(
-          current,
-          backoff.poll(
-              leadership.term(),
-              group.commitIndex(),
-              !leadership.leader().isEmpty(),
-              !leadership.isLeader() && (group.log().isReplaying() || !group.keepsData()),
-              nowNanos));
-    }
     history.poll();
-    checkQuorum.poll(nowNanos);
+    ElectionTimeout now = timeout();
+    long nowNanos = System.nanoTime();
+    checkQuorum.poll(now.mean(), nowNanos);
+    logIfExtended(now);
+    RaftServer.Division current = group.currentDivision();
+    if (current == null) {
+      return;
+    }
+    Leadership leadership = group.leadership();
+    defersToOthers = !leadership.isLeader() && (group.log().isReplaying() || !group.keepsData());
+    timeout.onTerm(leadership.term(), group.commitIndex(), nowNanos);
+    if (current.equals(lastDivision) && leadership.term() != lastTerm) {
+      // A member starts with the configured timeouts, so that a new cluster elects a leader
+      // quickly. Pre-votes keep it from disturbing a leader, but not an election in progress.
+      FirstElection.end(current);
+    }
+    lastDivision = current;
+    lastTerm = leadership.term();
   }
 
-  private void scaleTimeouts(RaftServer.Division current, int multiplier) {
-    AdjustableElectionTimeouts.setMultiplier(current, multiplier);
-    // Until a leader is known, Ratis uses a separate pair of election timeouts. A restart of the
-    // local Raft member resets them, so the backoff multiplier must be applied again after each
-    // restart.
-    if (multiplier != appliedMultiplier || !current.equals(scaledDivision)) {
-      appliedMultiplier = multiplier;
-      scaledDivision = current;
-      RatisProperties.setFirstElectionTimeouts(server.getProperties(), settings, multiplier);
+  private void onLateMajority(Duration silence) {
+    timeout.onSilence(silence, System.nanoTime());
+  }
+
+  /** Returns the interceptor that measures the time between the leader's requests. */
+  ServerInterceptor heartbeats() {
+    return new ServerInterceptor() {
+      @Override
+      public <Q, R> ServerCall.Listener<Q> interceptCall(
+          ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+          @Override
+          public void onMessage(Q message) {
+            if (message instanceof AppendEntriesRequestProto append) {
+              timeout.onHeartbeat(append.getLeaderTerm(), System.nanoTime());
+            }
+            super.onMessage(message);
+          }
+        };
+      }
+    };
+  }
+
+  private void logIfExtended(ElectionTimeout now) {
+    boolean extended = now.reason() != Reason.CONFIGURED;
+    if (extended != wasExtended) {
+      wasExtended = extended;
+      LOG.info(
+          "the election timeout is now {} to {} ms ({})",
+          now.min().toMillis(),
+          now.max().toMillis(),
+          now.reason());
     }
+  }
+
+  /** Returns the current election timeouts. */
+  ElectionTimeout timeout() {
+    long nowNanos = System.nanoTime();
+    pauses.catchUp(nowNanos);
+    return timeout.at(nowNanos);
+  }
+
+  /**
+   * Returns the timeouts for Ratis. They are twice as long on a witness and during a log replay, so
+   * that other nodes start an election first.
+   */
+  ElectionTimeout ratisTimeout() {
+    ElectionTimeout now = timeout();
+    return defersToOthers
+        ? new ElectionTimeout(now.min().multipliedBy(2), now.max().multipliedBy(2), now.reason())
+        : now;
+  }
+
+  /**
+   * Returns whether the leader of the given term may acknowledge a write before it commits. This
+   * depends on the configured timeouts, so that adapting them does not put more writes at risk.
+   */
+  boolean mayAcknowledgeTentatively(long term) {
+    return checkQuorum
+        .sinceMajorityContact(term, System.nanoTime())
+        .filter(since -> since.compareTo(settings.electionTimeout().mean()) < 0)
+        .isPresent();
+  }
+
+  /** Returns the monitor of this process's pauses. */
+  public PauseMonitor pauses() {
+    return pauses;
   }
 
   /** Returns the interceptor that records the votes this node grants. */
@@ -110,18 +204,14 @@ public final class ElectionMonitor {
   }
 
   /**
-   * Returns the {@code System.nanoTime()} at which this node, as leader of the given term, lost
-   * contact with the majority, or 0 if it has not.
+   * Returns the period during which this node, as leader of the given term, had no contact with the
+   * majority, or null if there was none at the end of that term.
    */
-  public long quorumLostSinceNanos(long term) {
-    return checkQuorum.quorumLostSinceNanos(term);
+  public @Nullable TimeInterval quorumLoss(long term) {
+    return checkQuorum.quorumLoss(term);
   }
 
-  /**
-   * Returns the factor by which election timeouts are currently extended because leadership has
-   * been unstable.
-   */
-  public int timeoutMultiplier() {
-    return backoff.multiplier();
+  void close() {
+    pauses.close();
   }
 }

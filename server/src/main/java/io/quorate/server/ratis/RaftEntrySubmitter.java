@@ -75,7 +75,8 @@ final class RaftEntrySubmitter {
               && current.getRaftLog().getFlushIndex() >= position.index()
               && current.getInfo().getCurrentTerm() == position.term()
               && !group.epochGate.blocksLocalAppends()
-              && group.readiness.mayLead(position.term())) {
+              && group.readiness.mayLead(position.term())
+              && group.elections().mayAcknowledgeTentatively(position.term())) {
             lastTentative = position;
             onDisk.accept(position);
           }

@@ -1,5 +1,6 @@
 package io.quorate.server.ratis;
 
+import io.quorate.server.raft.ElectionTimeout;
 import java.nio.file.Path;
 import java.time.Duration;
 
@@ -12,6 +13,7 @@ import java.time.Duration;
  * @param port the port for Raft traffic between nodes
  * @param electionTimeoutMin the minimum election timeout; a follower waits a random time between
  *     this and {@code electionTimeoutMax} before it starts an election
+ * @param electionTimeoutLimit the highest value to which {@code electionTimeoutMax} adapts
  * @param heartbeatInterval the interval between the leader's heartbeats; less than half of the
  *     minimum election timeout
  * @param stepDownWait how long a leader that has lost its majority waits before it starts an
@@ -25,6 +27,7 @@ public record RaftSettings(
     int port,
     Duration electionTimeoutMin,
     Duration electionTimeoutMax,
+    Duration electionTimeoutLimit,
     Duration heartbeatInterval,
     Duration requestTimeout,
     Duration stepDownWait,
@@ -35,7 +38,9 @@ public record RaftSettings(
     long segmentCacheBytes,
     long appenderBytes,
     boolean compress) {
-  Duration electionTimeoutMean() {
-    return electionTimeoutMin.plus(electionTimeoutMax).dividedBy(2);
+  /** Returns the configured election timeouts. */
+  ElectionTimeout electionTimeout() {
+    return new ElectionTimeout(
+        electionTimeoutMin, electionTimeoutMax, ElectionTimeout.Reason.CONFIGURED);
   }
 }

@@ -8,6 +8,7 @@ import io.quorate.server.raft.CommitPolicy;
 import io.quorate.server.raft.CommitPolicySelector;
 import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.ElectionControl;
+import io.quorate.server.raft.ElectionTimeout;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.MajorityCommitPolicy;
@@ -129,7 +130,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     this.submitter = new RaftEntrySubmitter(this);
     this.log = new RaftLogProgress(division, appends, local.state(), highWatermark);
     this.voteGuard = new DamagedLogVoteGuard(this::origin, log::end);
-    this.elections = new ElectionMonitor(this, server, settings, events::leadershipChanged);
+    this.elections = new ElectionMonitor(this, settings, events::leadershipChanged);
     this.channels = new PeerChannels(this, host.connections());
     this.electionControl =
         new RatisElectionControl(
@@ -161,6 +162,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
                 voteGuard,
                 new PromotedLearner(this::ratisDivision),
                 elections.votes(),
+                elections.heartbeats(),
                 epochGate)));
     this.pollTask = ticker.register(this::poll);
   }
@@ -391,6 +393,11 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   }
 
   @Override
+  public ElectionTimeout electionTimeout() {
+    return elections.timeout();
+  }
+
+  @Override
   public long matchIndex(String peer) {
     return tracker.matchIndex(peer);
   }
@@ -472,6 +479,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     epochGate.close();
     events.stop();
     pollTask.close();
+    elections.close();
     electionControl.close();
     local.state().stop();
     division.close();

@@ -1,5 +1,6 @@
 package io.quorate.server.ratis;
 
+import com.google.common.collect.Comparators;
 import java.io.File;
 import java.time.Duration;
 import java.util.List;
@@ -33,6 +34,10 @@ final class RatisProperties {
     RaftServerConfigKeys.setStorageDir(properties, List.of(nonexistentDirectory(settings)));
     network(properties, settings);
     timing(properties, settings);
+    // The server reads this key as the length of a pause after which a leader steps down.
+    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
+        properties,
+        time(Comparators.max(settings.stepDownWait(), settings.electionTimeoutLimit())));
     return properties;
   }
 
@@ -92,7 +97,8 @@ final class RatisProperties {
   private static void timing(RaftProperties properties, RaftSettings settings) {
     RaftServerConfigKeys.Rpc.setTimeoutMin(properties, time(settings.electionTimeoutMin()));
     RaftServerConfigKeys.Rpc.setTimeoutMax(properties, time(settings.electionTimeoutMax()));
-    setFirstElectionTimeouts(properties, settings, 1);
+    setFirstElectionTimeouts(
+        properties, settings.electionTimeoutMin(), settings.electionTimeoutMax());
     RaftServerConfigKeys.Rpc.setSlownessTimeout(properties, time(settings.slownessTimeout()));
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
         properties, time(settings.stepDownWait()));
@@ -107,18 +113,7 @@ final class RatisProperties {
         properties, TimeDuration.valueOf(100, TimeUnit.MILLISECONDS));
   }
 
-  /**
-   * Sets the election timeouts that apply until a Raft member first sees a leader. They are the
-   * configured timeouts multiplied by the given factor.
-   */
-  static void setFirstElectionTimeouts(
-      RaftProperties properties, RaftSettings settings, int multiplier) {
-    setFirstElectionTimeouts(
-        properties,
-        settings.electionTimeoutMin().multipliedBy(multiplier),
-        settings.electionTimeoutMax().multipliedBy(multiplier));
-  }
-
+  /** Sets the election timeouts that apply until a Raft member sees a leader or a new term. */
   private static void setFirstElectionTimeouts(
       RaftProperties properties, Duration min, Duration max) {
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, time(max));

@@ -42,7 +42,7 @@ final class StateMachineCallbacks implements StateMachineHost {
 
   @Override
   public void starting(RaftServer.Division started) throws IOException {
-    AdjustableElectionTimeouts.install(started);
+    AdjustableElectionTimeouts.install(started, group.elections()::ratisTimeout);
     group.division.onStarting(started);
     DurableStorage.install(started);
     TransientTransactions.install(started);

@@ -85,6 +85,7 @@ public final class WarmupGroup implements AutoCloseable {
         port,
         electionTimeout,
         electionTimeout.multipliedBy(2),
+        electionTimeout.multipliedBy(2),
         heartbeatInterval,
         Duration.ofSeconds(10),
         Duration.ofSeconds(1),

@@ -63,6 +63,21 @@ class NodeConfigTest {
   }
 
   @Test
+  void explicitElectionTimeoutsAreFixedUnlessTheLimitIsExplicitToo() {
+    assertEquals(
+        Duration.ofSeconds(2),
+        NodeConfig.load(null, NO_ENVIRONMENT, minimal()).electionTimeoutLimit());
+    var settings = new HashMap<>(with("raft.election_timeout_min", "200ms"));
+    assertEquals(
+        Duration.ofMillis(300),
+        NodeConfig.load(null, NO_ENVIRONMENT, settings).electionTimeoutLimit());
+    settings.put("raft.election_timeout_limit", "3s");
+    assertEquals(
+        Duration.ofSeconds(3),
+        NodeConfig.load(null, NO_ENVIRONMENT, settings).electionTimeoutLimit());
+  }
+
+  @Test
   void everyKeyHasItsOwnVariable() {
     assertEquals(
         SettingCatalog.ALL.size(),
@@ -222,6 +237,7 @@ class NodeConfigTest {
       delimiter = '|',
       value = {
         "raft.election_timeout_max   | 150ms  | must be above raft.election_timeout_min 150ms",
+        "raft.election_timeout_limit | 200ms  | must be at least raft.election_timeout_max 300ms",
         "raft.heartbeat_interval     | 75ms   | must be below half of raft.election_timeout_min"
             + " 150ms",
         "state.flush_bytes           | 1GiB   | must be at most raft.log_retention_bytes 512MiB",

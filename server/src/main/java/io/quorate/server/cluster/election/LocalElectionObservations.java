@@ -54,7 +54,7 @@ public record LocalElectionObservations(
     return diagnosis.between(
         history().stallWindowStartNanos(term, before),
         System.nanoTime(),
-        replicator.elections().quorumLostSinceNanos(term));
+        replicator.elections().quorumLoss(term));
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.quorate.server.cluster.stall;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.server.concurrent.TimeInterval;
 import org.jspecify.annotations.Nullable;
 
 /**

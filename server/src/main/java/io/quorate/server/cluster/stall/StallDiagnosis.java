@@ -1,8 +1,11 @@
 package io.quorate.server.cluster.stall;
 
-import io.quorate.server.cluster.stall.PauseMonitor.ProcessPause;
+import io.quorate.server.concurrent.PauseMonitor;
+import io.quorate.server.concurrent.PauseMonitor.ProcessPause;
+import io.quorate.server.concurrent.TimeInterval;
 import java.util.Comparator;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Determines from local measurements why this node lost leadership.
@@ -16,10 +19,10 @@ public record StallDiagnosis(PauseMonitor pauses, DiskStallHistory stalls) {
    * Returns the stall that affected this node between the two instants, or empty if none was
    * detected.
    *
-   * @param noQuorumSinceNanos the time at which this node lost contact with a majority of the
-   *     voters, or 0 if it has not lost contact
+   * @param noQuorum the time during which this node had no contact with a majority of the voters,
+   *     or null if it has not lost contact
    */
-  public Optional<Stall> between(long fromNanos, long untilNanos, long noQuorumSinceNanos) {
+  public Optional<Stall> between(long fromNanos, long untilNanos, @Nullable TimeInterval noQuorum) {
     TimeInterval stall = stalls.between(fromNanos, untilNanos);
     if (stall != null) {
       return Optional.of(
@@ -30,8 +33,7 @@ public record StallDiagnosis(PauseMonitor pauses, DiskStallHistory stalls) {
         pauses.pauses().stream()
             .filter(candidate -> candidate.interval().overlapNanos(fromNanos, untilNanos) > 0)
             .max(Comparator.comparingLong(candidate -> candidate.interval().nanos()));
-    long noQuorumNanos =
-        noQuorumSinceNanos == 0 ? 0 : nanosWithoutQuorum(noQuorumSinceNanos, untilNanos);
+    long noQuorumNanos = noQuorum == null ? 0 : nanosRunning(noQuorum);
     if (pause.isPresent() && pause.get().interval().nanos() >= noQuorumNanos) {
       return Optional.of(of(pause.get()));
     }
@@ -44,17 +46,18 @@ public record StallDiagnosis(PauseMonitor pauses, DiskStallHistory stalls) {
                     .formatted(ms(noQuorumNanos))));
   }
 
-  private long nanosWithoutQuorum(long sinceNanos, long untilNanos) {
+  private long nanosRunning(TimeInterval period) {
     long paused =
         pauses.pauses().stream()
-            .mapToLong(candidate -> candidate.interval().overlapNanos(sinceNanos, untilNanos))
+            .mapToLong(
+                pause -> pause.interval().overlapNanos(period.startNanos(), period.endNanos()))
             .sum();
-    return Math.max(0, untilNanos - sinceNanos - paused);
+    return Math.max(0, period.nanos() - paused);
   }
 
   private static Stall of(ProcessPause pause) {
     long pausedMs = ms(pause.interval().nanos());
-    return pause.gcMillis() * 2 > pausedMs
+    return pause.isGarbageCollection()
         ? new Stall(
             "gc",
             "was paused for %d ms, including %d ms of garbage collection"

@@ -29,13 +29,11 @@ import io.quorate.server.cluster.membership.MembershipReconciler;
 import io.quorate.server.cluster.membership.OwnMembershipMonitor;
 import io.quorate.server.cluster.membership.PeerHealth;
 import io.quorate.server.cluster.stall.DiskStallHistory;
-import io.quorate.server.cluster.stall.PauseMonitor;
 import io.quorate.server.cluster.stall.StallDiagnosis;
 import io.quorate.server.cluster.status.LocalNodeStatusSupplier;
 import io.quorate.server.cluster.status.StatusService;
 import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.concurrent.VirtualThreadExecutor;
-import io.quorate.server.config.ElectionSettings;
 import io.quorate.server.config.StorageSettings;
 import io.quorate.server.metrics.ActivityHistory;
 import io.quorate.server.peer.GrpcPeerAdminClient;
@@ -86,11 +84,8 @@ final class ClusterManager implements AutoCloseable {
     this.signals =
         new LocalElectionObservations(
             replicator,
-            new StallDiagnosis(
-                core.resources.add(
-                    new PauseMonitor(core.config.get(ElectionSettings.TIMEOUT_MIN).dividedBy(2))),
-                stalls),
-            core.config.get(ElectionSettings.TIMEOUT_MAX).multipliedBy(2));
+            new StallDiagnosis(replicator.elections().pauses(), stalls),
+            core.config.electionTimeoutLimit().multipliedBy(2));
     RemoteLeaderFailureInvestigator failureReports =
         new RemoteLeaderFailureInvestigator(
             replicator,

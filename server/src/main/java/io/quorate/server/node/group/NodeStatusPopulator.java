@@ -6,6 +6,7 @@ import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.config.ElectionSettings;
 import io.quorate.server.config.NodeSettings;
 import io.quorate.server.config.RequestSettings;
+import io.quorate.server.raft.ElectionTimeout;
 import io.quorate.server.ratis.RatisGroup;
 import io.quorate.server.replication.consistency.ConsistencyChecker;
 import io.quorate.server.replication.promotion.PromotionCoordinator;
@@ -47,6 +48,12 @@ record NodeStatusPopulator(GroupCoreComponents core, ConsistencyChecker checker)
         .setRegion(core.config.get(NodeSettings.REGION))
         .setPriority(core.config.get(ElectionSettings.PRIORITY));
     status.setReadWeight(core.config.get(RequestSettings.READ_WEIGHT));
+    ElectionTimeout timeout = replicator.electionTimeout();
+    status
+        .getElectionTimeoutBuilder()
+        .setMinMs(timeout.min().toMillis())
+        .setMaxMs(timeout.max().toMillis())
+        .setReason(timeout.reason().toString());
     Optional<String> appendObstacle = replicator.appendBlockedReason();
     status.setCannotAppend(appendObstacle.isPresent());
     Optional<String> halted = Optional.ofNullable(core.state.haltReason());
@@ -77,11 +84,6 @@ record NodeStatusPopulator(GroupCoreComponents core, ConsistencyChecker checker)
           .setReason("free space is below disk.min_free_bytes; reads and deletes still work");
     } else if (checker.dispute().isPresent()) {
       status.setReason(checker.dispute().orElse(""));
-    } else if (replicator.elections().timeoutMultiplier() > 1 && status.getReason().isEmpty()) {
-      status.setReason(
-          "leadership is unstable: election timeouts are temporarily "
-              + replicator.elections().timeoutMultiplier()
-              + " times as long");
     }
   }
 

@@ -27,6 +27,7 @@ public final class RaftSettingsFactory {
         config.get(NetworkSettings.RAFT_PORT),
         config.get(ElectionSettings.TIMEOUT_MIN),
         config.get(ElectionSettings.TIMEOUT_MAX),
+        config.electionTimeoutLimit(),
         config.raftHeartbeatInterval(),
         config.get(ElectionSettings.REQUEST_TIMEOUT),
         stepDownWait,

@@ -1,15 +1,16 @@
 package io.quorate.server.ratis.workaround;
 
-import java.util.concurrent.TimeUnit;
+import io.quorate.server.raft.ElectionTimeout;
+import java.util.function.Supplier;
 import org.apache.ratis.server.DivisionProperties;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.TimeDuration;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Election timeouts that can be scaled at run time. Scaling affects how long a follower waits
- * before it starts an election, and how long a leader waits for its majority. It does not affect
- * how long a follower considers a leader valid after hearing from it, which leader leases depend
- * on.
+ * Election timeouts that can change at run time. They determine how long a follower waits before it
+ * starts an election, and how long a leader waits for its majority. They do not affect how long a
+ * follower considers a leader valid after hearing from it, which leader leases depend on.
  *
  * <p>In Ratis 3.3.0 the timeouts are fixed while a Raft member runs, so on an overloaded machine
  * every leader is deposed by the next election (docs/design/membership.md). Tested by {@code
@@ -18,52 +19,42 @@ import org.apache.ratis.util.TimeDuration;
  */
 public final class AdjustableElectionTimeouts implements DivisionProperties {
   private final DivisionProperties configured;
-  private volatile int multiplier = 1;
+  private final Supplier<ElectionTimeout> current;
 
   /**
-   * The multiplier that the current thread last used for the minimum timeout. Ratis reads the
-   * minimum, then the maximum, and picks a random timeout between them, so the maximum must not
-   * fall below the minimum if the multiplier shrinks between the two reads.
+   * The timeouts from which the current thread last read the minimum. Ratis reads the minimum, then
+   * the maximum, and picks a random timeout between them, so both must belong to the same range.
    */
-  private final ThreadLocal<Integer> multiplierOfLastMin = ThreadLocal.withInitial(() -> 1);
+  private final ThreadLocal<@Nullable ElectionTimeout> lastRead = new ThreadLocal<>();
 
-  AdjustableElectionTimeouts(DivisionProperties configured) {
+  AdjustableElectionTimeouts(DivisionProperties configured, Supplier<ElectionTimeout> current) {
     this.configured = configured;
+    this.current = current;
   }
 
   /**
-   * Replaces the fixed election timeouts of a Ratis division (the local Raft member) with
-   * adjustable ones. Call before the member takes part in any election.
+   * Replaces the fixed election timeouts of a Ratis division (the local Raft member). Call before
+   * the member takes part in any election.
+   *
+   * @param current the source of the timeouts, which must not block
    */
-  public static void install(RaftServer.Division division) {
+  public static void install(RaftServer.Division division, Supplier<ElectionTimeout> current) {
     PrivateField.DIVISION_PROPERTIES.<DivisionProperties>replace(
-        division, AdjustableElectionTimeouts::new);
-  }
-
-  /**
-   * Sets the multiplier for the local Raft member's election timeouts, starting with the next
-   * timeout. The multiplier must be at least 1.
-   */
-  public static void setMultiplier(RaftServer.Division division, int factor) {
-    ((AdjustableElectionTimeouts) division.properties()).setMultiplier(factor);
-  }
-
-  void setMultiplier(int factor) {
-    multiplier = factor;
+        division, configured -> new AdjustableElectionTimeouts(configured, current));
   }
 
   @Override
   public int minRpcTimeoutMs() {
-    int factor = multiplier;
-    multiplierOfLastMin.set(factor);
-    return minRpcTimeout().toIntExact(TimeUnit.MILLISECONDS) * factor;
+    ElectionTimeout timeout = current.get();
+    lastRead.set(timeout);
+    return Math.toIntExact(timeout.min().toMillis());
   }
 
   @Override
   public int maxRpcTimeoutMs() {
-    int factor = Math.max(multiplierOfLastMin.get(), multiplier);
-    multiplierOfLastMin.remove();
-    return maxRpcTimeout().toIntExact(TimeUnit.MILLISECONDS) * factor;
+    ElectionTimeout timeout = lastRead.get();
+    lastRead.set(null);
+    return Math.toIntExact((timeout == null ? current.get() : timeout).max().toMillis());
   }
 
   @Override

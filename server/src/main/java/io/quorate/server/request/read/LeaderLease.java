@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the leader lease, which lets the leader serve {@code LEASE} reads without contacting other
  * nodes. After a quorum has confirmed its leadership, the leader assumes that no other leader
- * exists for 0.9 times the minimum election timeout. This period starts when the confirmation
- * requests were <em>sent</em>.
+ * exists for 0.9 times the configured minimum election timeout. This period starts when the
+ * confirmation requests were <em>sent</em>.
  *
  * <p>The lease is deliberately a weaker guarantee than confirming leadership for each read. A
  * confirmation request does not reset a voter's election timer, so the voter may take part in an

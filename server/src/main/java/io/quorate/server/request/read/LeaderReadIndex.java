@@ -108,8 +108,8 @@ public final class LeaderReadIndex implements AutoCloseable {
 
   /**
    * Returns the last read index that a quorum confirmed in the current Raft term, if that
-   * confirmation is less than an election timeout old. Otherwise confirms leadership with a quorum
-   * again and returns the new read index.
+   * confirmation is more recent than the configured election timeout. Otherwise confirms leadership
+   * with a quorum again and returns the new read index.
    */
   CompletableFuture<ConfirmedReadIndex> recent() {
     renewal.markUsed();
@@ -213,7 +213,7 @@ public final class LeaderReadIndex implements AutoCloseable {
       String self = consensus.self();
       List<String> others = candidates.stream().filter(member -> !member.equals(self)).toList();
       onResponse(self, point.term());
-      Duration timeout = consensus.minElectionTimeout();
+      Duration timeout = consensus.electionTimeout().min();
       PeerFrame termRequest =
           PeerFrame.newBuilder()
               .setTermRequest(TermRequest.newBuilder().setTerm(point.term()))

@@ -70,7 +70,7 @@ final class RemoteReadIndex {
     var request = ReadIndexRequest.newBuilder().setConsistency(level);
     // Allow several election timeouts, because the leader may have to finish one leadership
     // confirmation before it starts another for this request.
-    Deadline deadline = Deadline.after(consensus.minElectionTimeout().multipliedBy(3));
+    Deadline deadline = Deadline.after(consensus.electionTimeout().min().multipliedBy(3));
     long sent = nanoTime.getAsLong();
     NodeThreads.whenDone(
         transport.request(

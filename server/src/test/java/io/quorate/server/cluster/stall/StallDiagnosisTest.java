@@ -2,7 +2,12 @@ package io.quorate.server.cluster.stall;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.server.concurrent.PauseMonitor;
+import io.quorate.server.concurrent.PauseMonitor.ProcessPause;
+import io.quorate.server.concurrent.TimeInterval;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -11,12 +16,16 @@ class StallDiagnosisTest {
   private static final Duration THRESHOLD = Duration.ofMillis(100);
 
   private long gcMillis;
-  private final PauseMonitor pauses = new PauseMonitor(THRESHOLD, 0, () -> gcMillis);
+  private final List<ProcessPause> reported = new ArrayList<>();
+  private final PauseMonitor pauses = new PauseMonitor(THRESHOLD, reported::add, 0, () -> gcMillis);
   private final DiskStallHistory stalls = new DiskStallHistory();
   private final StallDiagnosis diagnosis = new StallDiagnosis(pauses, stalls);
 
   private Optional<Stall> between(long fromMs, long untilMs, long noQuorumSinceMs) {
-    return diagnosis.between(fromMs * MS, untilMs * MS, noQuorumSinceMs * MS);
+    return diagnosis.between(
+        fromMs * MS,
+        untilMs * MS,
+        noQuorumSinceMs == 0 ? null : new TimeInterval(noQuorumSinceMs * MS, untilMs * MS));
   }
 
   private void runUntil(long ms) {
@@ -38,6 +47,16 @@ class StallDiagnosisTest {
     assertEquals(Optional.of(pause), between(1900, 2100, 0));
     assertEquals(Optional.of(pause), between(1900, 2100, 30));
     assertEquals(Optional.empty(), between(2030, 2100, 0), "the pause ended before the interval");
+  }
+
+  @Test
+  void anyThreadCanReportAPauseAndItIsReportedOnce() {
+    pauses.catchUp(70 * MS);
+    assertEquals(List.of(), reported);
+    pauses.catchUp(450 * MS);
+    runUntil(451);
+    assertEquals(
+        List.of(Duration.ofMillis(400)), reported.stream().map(ProcessPause::delay).toList());
   }
 
   @Test

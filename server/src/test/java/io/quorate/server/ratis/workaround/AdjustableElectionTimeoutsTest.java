@@ -3,6 +3,8 @@ package io.quorate.server.ratis.workaround;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.server.raft.ElectionTimeout;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.DivisionProperties;
 import org.apache.ratis.util.TimeDuration;
@@ -32,11 +34,19 @@ class AdjustableElectionTimeoutsTest {
         }
       };
 
-  private final AdjustableElectionTimeouts timeouts = new AdjustableElectionTimeouts(CONFIGURED);
+  private long multiplier = 1;
+  private final AdjustableElectionTimeouts timeouts =
+      new AdjustableElectionTimeouts(
+          CONFIGURED,
+          () ->
+              new ElectionTimeout(
+                  Duration.ofMillis(150 * multiplier),
+                  Duration.ofMillis(300 * multiplier),
+                  ElectionTimeout.Reason.STARTUP));
 
   @Test
   void scalesElectionTimeoutsButNotLeaderValidity() {
-    timeouts.setMultiplier(4);
+    multiplier = 4;
     assertEquals(600, timeouts.minRpcTimeoutMs());
     assertEquals(1200, timeouts.maxRpcTimeoutMs());
     assertEquals(CONFIGURED.minRpcTimeout(), timeouts.minRpcTimeout());
@@ -48,9 +58,9 @@ class AdjustableElectionTimeoutsTest {
    */
   @Test
   void keepsTheMaximumAboveTheMinimumWhileShrinking() {
-    timeouts.setMultiplier(16);
+    multiplier = 16;
     int min = timeouts.minRpcTimeoutMs();
-    timeouts.setMultiplier(1);
+    multiplier = 1;
     assertTrue(timeouts.maxRpcTimeoutMs() >= min);
     assertEquals(300, timeouts.maxRpcTimeoutMs());
   }
