@@ -37,6 +37,7 @@ class AllNemesesIT {
         "pause-follower",
         "rolling-restart",
         "starved-leader",
+        "starved-cluster",
         "leader-alone",
         "minority-cut-off",
         "bridge",

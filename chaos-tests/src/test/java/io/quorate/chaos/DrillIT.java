@@ -355,6 +355,15 @@ class DrillIT {
     assertGap(lanReport, LAN_TIMEOUT_MS - LAN_HEARTBEAT_MS);
   }
 
+  @Test
+  @Order(7)
+  void leaderSurvivesCpuStarvationWithTheDefaultTimeouts() throws Exception {
+    restartCluster("lan");
+    var json = runPassingDrill("cpu-starvation");
+    assertEquals(0, json.get("elections").size(), json::toString);
+    up("ci");
+  }
+
   /**
    * With fast failover disabled, followers detect a dead leader only through the election timeout.
    */

@@ -6,6 +6,7 @@ import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.fault.CgroupLimit;
 import io.quorate.chaos.fault.FileCorruption;
 import io.quorate.chaos.nemesis.Nemesis.Healer;
+import io.quorate.server.concurrent.CloseableStack;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -44,6 +45,8 @@ final class ProcessNemeses {
             .gradual(),
         Nemesis.of(
             "starved-leader", FaultMechanism.CPU, FaultImpact.ALL, ProcessNemeses::starveLeader),
+        Nemesis.of(
+            "starved-cluster", FaultMechanism.CPU, FaultImpact.ALL, ProcessNemeses::starveAll),
         Nemesis.of("rolling-restart", PROCESS, FaultImpact.ONE, ProcessNemeses::restartAll),
         Nemesis.of(
             "torn-log-tail",
@@ -122,12 +125,24 @@ final class ProcessNemeses {
    */
   private static Healer starveLeader(NemesisContext context) throws Exception {
     var victim = context.reserveLeader();
-    try (var group = new CgroupLimit("cpu")) {
-      // Allow 5,000 microseconds of CPU time in each 100 ms scheduling period.
-      group.limit(victim.pid(), "cpu.cfs_quota_us", "5000");
+    starve(List.of(victim), 5);
+    return () -> context.release(victim);
+  }
+
+  /** Limits every node to 10% of a CPU, as on a machine that is busy with other work. */
+  private static Healer starveAll(NemesisContext context) throws Exception {
+    starve(context.cluster().nodes().stream().filter(ClusterNode::isRunning).toList(), 10);
+    return () -> {};
+  }
+
+  private static void starve(List<ClusterNode> victims, int percent) throws Exception {
+    try (var groups = new CloseableStack()) {
+      for (var victim : victims) {
+        // The quota is in microseconds of CPU time per scheduling period of 100 ms.
+        groups.add(new CgroupLimit("cpu")).limit(victim.pid(), "cpu.cfs_quota_us", percent + "000");
+      }
       Thread.sleep(STARVATION_DURATION);
     }
-    return () -> context.release(victim);
   }
 
   private static Healer restartAll(NemesisContext context) {

@@ -1,5 +1,6 @@
 package io.quorate.harness.drill;
 
+import io.quorate.harness.fault.CpuStarvationFault;
 import io.quorate.harness.fault.DiskStallFault;
 import io.quorate.harness.fault.Fault;
 import io.quorate.harness.fault.PartitionFault;
@@ -42,6 +43,10 @@ public enum Drill {
       "Temporarily freezes the leader's file system (requires root and a dedicated mount).",
       context ->
           List.of(new DiskStallFault(context.leader(), context.local(), context.outputFiles()))),
+  CPU_STARVATION(
+      true,
+      "Runs six busy processes per CPU next to all nodes for 20 seconds.",
+      context -> List.of(new CpuStarvationFault(context.leader()))),
   ROLLING_RESTART(
       true,
       "Restarts each node in turn (SIGTERM), the leader last, as in a rolling upgrade.",

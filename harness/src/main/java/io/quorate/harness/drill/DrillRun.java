@@ -50,10 +50,7 @@ public final class DrillRun {
 
   private static final Duration WARM_UP_TIMEOUT = Duration.ofSeconds(60);
 
-  /**
-   * How long the drill keeps a fault active after writes have resumed. The workload also keeps
-   * running for this long after the last fault is reverted.
-   */
+  /** How long the workload keeps running after the last fault is reverted. */
   private static final Duration LINGER = Duration.ofSeconds(1);
 
   /** How long the drill waits at startup for the cluster to become healthy. */
@@ -279,7 +276,7 @@ public final class DrillRun {
           .progress()
           .accept("no write was acknowledged for " + DurationFormat.of(fault.maxDuration()));
     }
-    Thread.sleep(LINGER);
+    Thread.sleep(fault.linger());
     cleanup.run(cleanupEntry);
     undoneAt.add(System.nanoTime());
     config.progress().accept("fault reverted; waiting for all voters to recover");

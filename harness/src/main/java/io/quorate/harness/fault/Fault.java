@@ -73,6 +73,11 @@ public interface Fault {
     return Duration.ofSeconds(30);
   }
 
+  /** Returns how long the drill keeps this fault active after writes have resumed. */
+  default Duration linger() {
+    return Duration.ofSeconds(1);
+  }
+
   /** Kills a node with SIGKILL. Reverting the fault restarts the node. */
   record Kill(String node, LocalCluster cluster) implements Fault {
 
