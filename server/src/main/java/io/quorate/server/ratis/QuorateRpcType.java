@@ -140,8 +140,8 @@ public final class QuorateRpcType implements RpcType {
 
     /**
      * Returns the time until the next heartbeat, based on the configured interval instead of Ratis'
-     * half of the minimum election timeout. As in Ratis, heartbeats are at least half an interval
-     * apart.
+     * half of the minimum election timeout. The interval counts from the sending of the last
+     * heartbeat or answered append, so that the thread of an idle appender wakes up only to send.
      */
     @Override
     public long getHeartbeatWaitTimeMs() {
@@ -149,9 +149,9 @@ public final class QuorateRpcType implements RpcType {
         return intervalMs;
       }
       FollowerInfo follower = getFollower();
-      long sinceResponse = follower.getLastRpcResponseTime().elapsedTimeMs();
+      long sinceAnswered = follower.getLastRespondedAppendEntriesSendTime().elapsedTimeMs();
       long sinceHeartbeat = follower.getLastHeartbeatSendTime().elapsedTimeMs();
-      return Math.max(intervalMs - sinceResponse, intervalMs / 2 - sinceHeartbeat);
+      return intervalMs - Math.min(sinceAnswered, sinceHeartbeat);
     }
 
     @Override
