@@ -57,10 +57,19 @@ public final class DocumentQuery {
 
   /** Returns whether a dropped collection still has records that must be deleted. */
   public static boolean hasDropped(StateReader state) {
+    return hasPrefix(state, Keyspace.DROPPED);
+  }
+
+  /** Returns whether any collection exists. */
+  public static boolean hasCollections(StateReader state) {
+    return hasPrefix(state, Keyspace.COLLECTIONS);
+  }
+
+  private static boolean hasPrefix(StateReader state, Bytes prefix) {
     boolean[] found = {false};
     state.scanPrefix(
         ColumnFamily.DOCUMENT,
-        Keyspace.DROPPED,
+        prefix,
         (key, value) -> {
           found[0] = true;
           return false;

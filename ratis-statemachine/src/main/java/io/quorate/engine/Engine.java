@@ -200,6 +200,7 @@ public final class Engine implements AutoCloseable {
         LeaseQuery.nextExpiryMs(store, 0),
         SessionQuery.nextExpiryMs(store, 0),
         IdempotencyTable.nextExpiryMs(store),
+        DocumentQuery.hasCollections(store),
         DocumentQuery.hasDropped(store),
         IndexMaintenance.isPending(store),
         position.applied().index());
@@ -295,6 +296,11 @@ public final class Engine implements AutoCloseable {
    */
   public boolean hasDropped() {
     return head.hasDropped();
+  }
+
+  /** Returns whether a collection has existed at any time since this engine was opened. */
+  public boolean hasHadCollections() {
+    return head.hasHadCollections();
   }
 
   /** Returns whether {@link Command.MaintainIndexes} has an index to build or delete. */
@@ -432,6 +438,8 @@ public final class Engine implements AutoCloseable {
             batch.hasWritten(ColumnFamily.SESSION, Keyspace.IDEMPOTENCY_TOTALS_KEY)
                 ? IdempotencyTable.nextExpiryMs(batch)
                 : before.nextIdempotencyExpiryMs(),
+            before.hasHadCollections()
+                || batch.hasWrittenPrefix(ColumnFamily.DOCUMENT, Keyspace.COLLECTIONS),
             batch.hasWrittenPrefix(ColumnFamily.DOCUMENT, Keyspace.DROPPED)
                 ? DocumentQuery.hasDropped(batch)
                 : before.hasDropped(),

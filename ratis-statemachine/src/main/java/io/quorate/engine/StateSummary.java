@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param nextLeaseExpiryMs the cluster time of the next lease expiration, or {@code Long.MAX_VALUE}
  *     if there is none
  * @param nextKeyExpiryMs a cluster time before which no key expires
+ * @param hasHadCollections whether a collection has existed since the engine was opened
  * @param hasDropped whether a dropped collection still has records to delete
  * @param hasIndexTasks whether a field index is being built or deleted
  * @param nodesIndex a log index after which no entry has changed the node registry
@@ -43,6 +44,7 @@ record StateSummary(
     long nextLeaseExpiryMs,
     long nextSessionExpiryMs,
     long nextIdempotencyExpiryMs,
+    boolean hasHadCollections,
     boolean hasDropped,
     boolean hasIndexTasks,
     long nodesIndex) {
@@ -66,6 +68,7 @@ record StateSummary(
         nextLeaseExpiryMs,
         nextSessionExpiryMs,
         nextIdempotencyExpiryMs,
+        hasHadCollections,
         hasDropped,
         hasIndexTasks,
         nodesIndex);

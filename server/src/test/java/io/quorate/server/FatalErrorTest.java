@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.server.api.KvApi;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.Node;
@@ -107,14 +107,14 @@ class FatalErrorTest {
   private static UnaryOperator<KvApi> failingTask(BooleanSupplier fail) {
     return api -> {
       var _ =
-          new PeriodicTask(
-              "failing-task",
-              Duration.ofMillis(10),
-              () -> {
-                if (fail.getAsBoolean()) {
-                  throw new AssertionError("injected");
-                }
-              });
+          new BackgroundTask(
+                  "failing-task",
+                  () -> {
+                    if (fail.getAsBoolean()) {
+                      throw new AssertionError("injected");
+                    }
+                  })
+              .every(Duration.ofMillis(10));
       return api;
     };
   }

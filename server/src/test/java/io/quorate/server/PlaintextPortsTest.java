@@ -11,8 +11,8 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.CloseableStack;
-import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.TlsMode;
@@ -78,7 +78,8 @@ class PlaintextPortsTest {
       resources.add(() -> logger.setLevel(null));
       var log = resources.add(new SecurityLog(logger.getName()));
       resources.add(
-          new PeriodicTask("port-scan", Duration.ofMillis(50), () -> probeAllExcept(skipped)));
+          new BackgroundTask("port-scan", () -> probeAllExcept(skipped))
+              .every(Duration.ofMillis(50)));
       start(configs, resources);
       for (int port : httpPorts) {
         assertRefusesHttp(port);

@@ -9,7 +9,7 @@ import io.quorate.engine.Engine;
 import io.quorate.proto.v1.OpenSession;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.OperationResult;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.config.StorageSettings;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
@@ -33,7 +33,7 @@ final class PreloadedEngine implements AutoCloseable {
   private final TemporaryDirectory directory = TemporaryDirectory.create();
   private final Engine engine = Engine.open(directory.path(), ServerDefaults.store());
   private final long sessionId;
-  private final PeriodicTask flusher;
+  private final BackgroundTask flusher;
   private long index;
   // Only the flusher thread accesses this timestamp, so it needs no synchronization.
   private long lastFlushNanos = System.nanoTime();
@@ -50,7 +50,7 @@ final class PreloadedEngine implements AutoCloseable {
       var _ = apply(entry(chunk));
     }
     engine.flush();
-    flusher = new PeriodicTask("quorate-flusher", POLL_INTERVAL, this::flushIfDue);
+    flusher = new BackgroundTask("quorate-flusher", this::flushIfDue).every(POLL_INTERVAL);
   }
 
   private void flushIfDue() {

@@ -17,7 +17,7 @@ import io.quorate.client.ReadPreference;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
 import io.quorate.harness.os.PortAllocator;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -66,7 +66,7 @@ final class QuorateVectorStore implements VectorStore {
   private final Cluster cluster;
   private final DocumentCollection documents;
   private final DocumentCollection inserted;
-  private final PeriodicTask sampler;
+  private final BackgroundTask sampler;
 
   /** Creates the cluster without starting it. */
   QuorateVectorStore(Path directory, SearchBenchOptions options, VectorDataSet data) {
@@ -82,7 +82,8 @@ final class QuorateVectorStore implements VectorStore {
     this.cluster = builder.build();
     this.documents = cluster.client().collection(COLLECTION).withTimeout(REQUEST_TIMEOUT);
     this.inserted = cluster.client().collection("inserted").withTimeout(REQUEST_TIMEOUT);
-    this.sampler = new PeriodicTask("memory-sampler", Duration.ofMillis(100), this::sampleMemory);
+    this.sampler =
+        new BackgroundTask("memory-sampler", this::sampleMemory).every(Duration.ofMillis(100));
   }
 
   private NodePlacement.Location inCgroup(int memoryMib) {

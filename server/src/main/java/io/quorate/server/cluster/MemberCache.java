@@ -92,12 +92,18 @@ public final class MemberCache {
     return snapshot.witnesses;
   }
 
+  /** Returns whether a member's registration has changed since the last refresh. Never blocks. */
+  public boolean isOutdated() {
+    long cached = snapshot.index;
+    return state.query(Engine::nodesIndex).orElse(cached) != cached;
+  }
+
   /**
    * Reloads the cached member roles from the state machine if any member's registration has
    * changed.
    */
   public synchronized void refresh() {
-    if (state.query(Engine::nodesIndex).orElse(snapshot.index) == snapshot.index) {
+    if (!isOutdated()) {
       return;
     }
     try (StateView view = state.view()) {

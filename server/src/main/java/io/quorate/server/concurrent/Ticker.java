@@ -1,77 +1,51 @@
 package io.quorate.server.concurrent;
 
-import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.server.api.Deadline;
 import java.time.Duration;
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.BooleanSupplier;
 
 /**
- * Runs short periodic tasks every few milliseconds on one shared thread. They share a thread
- * because, on an idle node, waking up a thread costs more CPU time than running such a task. Tasks
- * must not block, or they would delay each other.
+ * The thread that runs a node's short background tasks. On an idle node, waking a thread costs more
+ * CPU time than running such a task, so periodic tasks run at multiples of their interval from a
+ * common origin. Intervals that are multiples of 50 ms therefore share their wakeups. The tasks
+ * must not block, or they would delay each other. Thread-safe.
  */
 public final class Ticker implements AutoCloseable {
-  public static final Duration TICK = Duration.ofMillis(10);
+  private final ScheduledExecutorService executor = BackgroundTask.newExecutor("quorate-ticker");
+  private final long originNanos = System.nanoTime();
 
-  private static final Logger LOG = LoggerFactory.getLogger(Ticker.class);
-
-  private final List<Registration> registrations = new CopyOnWriteArrayList<>();
-  private final PeriodicTask thread = new PeriodicTask("quorate-ticker", TICK, this::tick);
+  /** Creates a task that runs on this thread. Nothing is scheduled yet. */
+  public BackgroundTask newTask(BackgroundTask.Work work) {
+    return new BackgroundTask(executor, this, work);
+  }
 
   /**
-   * The registration of a periodic task. Closing it stops the task, and waits for the current run
-   * to finish.
+   * Checks a condition periodically, and wakes a task that may block whenever it holds. This is for
+   * conditions that no event announces. The task has no thread until it is first needed.
+   *
+   * @return the task, which stops the checks when it is closed
    */
-  public final class Registration implements AutoCloseable {
-    private final PeriodicTask.Task task;
-
-    @GuardedBy("this")
-    private boolean closed;
-
-    private Registration(PeriodicTask.Task task) {
-      this.task = task;
-    }
-
-    private synchronized void runOnce() {
-      if (closed) {
-        return;
-      }
-      try {
-        task.run();
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      } catch (Exception e) {
-        FatalErrorHandler.current().check(e);
-        LOG.warn("a periodic task failed: {}", e.toString(), e);
-      }
-    }
-
-    @Override
-    public void close() {
-      registrations.remove(this);
-      synchronized (this) {
-        closed = true;
-      }
-    }
+  public BackgroundTask wakeWhen(
+      Duration interval, BooleanSupplier condition, BackgroundTask task) {
+    BackgroundTask.Work check =
+        () -> {
+          if (condition.getAsBoolean()) {
+            task.wake();
+          }
+        };
+    task.closeWith(newTask(check).every(interval));
+    return task;
   }
 
-  /** Runs the task once every {@link #TICK} from now on. Exceptions from the task are logged. */
-  @CanIgnoreReturnValue
-  public Registration register(PeriodicTask.Task task) {
-    Registration registration = new Registration(task);
-    registrations.add(registration);
-    return registration;
+  Deadline nextMultipleOf(Duration interval) {
+    long now = System.nanoTime();
+    return new Deadline(now + interval.toNanos() - (now - originNanos) % interval.toNanos());
   }
 
-  private void tick() {
-    registrations.forEach(Registration::runOnce);
-  }
-
+  /** Stops the thread. To wait for a running task, close that task. */
   @Override
   public void close() {
-    thread.close();
+    executor.shutdown();
   }
 }

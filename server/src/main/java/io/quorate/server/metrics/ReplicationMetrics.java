@@ -34,7 +34,7 @@ public final class ReplicationMetrics {
     MultiGauge seconds =
         meters.multiGauge(
             "quorate.peer.round.trip.seconds",
-            "Minimum round-trip time to the peer during the last minute");
+            "Minimum of the recent round-trip times to the peer");
     meters.beforeScrape(
         () ->
             seconds.register(

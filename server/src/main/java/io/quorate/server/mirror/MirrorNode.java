@@ -13,7 +13,6 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.api.WatchApi.WatchStream;
 import io.quorate.server.api.WriteApi;
-import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.metrics.ActivityHistory;
 import io.quorate.server.metrics.Metrics;
@@ -218,7 +217,7 @@ public final class MirrorNode extends AbstractNode {
       resources.add(this::closeShipper);
       serveClients();
       reporter.markStarted();
-      resources.add(new PeriodicTask("quorate-readiness", REFRESH_INTERVAL, this::refresh));
+      resources.add(ticker.newTask(this::refresh).every(REFRESH_INTERVAL));
       LOG.info(
           "{} is up as a mirror: gRPC {}, HTTP {}",
           config.nodeName(),

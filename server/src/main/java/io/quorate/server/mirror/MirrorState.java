@@ -11,9 +11,9 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.NodeThreads;
-import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.StorageSettings;
 import io.quorate.server.node.group.StateMachineRecovery;
@@ -144,14 +144,16 @@ final class MirrorState implements AutoCloseable {
             config.get(StorageSettings.FLUSH_BYTES),
             config.get(StorageSettings.FLUSH_INTERVAL),
             disk::spareBytes));
-    resources.add(new PeriodicTask("quorate-mirror-record", SAVE_INTERVAL, this::saveConfirmation));
+    resources.add(
+        new BackgroundTask("quorate-mirror-record", this::saveConfirmation).every(SAVE_INTERVAL));
   }
 
   /** Lets the scans that are open during a {@link #replace} finish on the old data. */
   void keepReplacedDataForScans() {
     local.keepReplacedData();
     resources.add(
-        new PeriodicTask("quorate-state-cleanup", Duration.ofSeconds(1), this::deleteReplaced));
+        new BackgroundTask("quorate-state-cleanup", this::deleteReplaced)
+            .every(Duration.ofSeconds(1)));
   }
 
   private synchronized void deleteReplaced() throws IOException {

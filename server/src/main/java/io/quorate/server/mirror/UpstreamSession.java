@@ -44,7 +44,8 @@ final class UpstreamSession {
   static final Duration STALE_AFTER = Duration.ofSeconds(2);
 
   private static final Logger LOG = LoggerFactory.getLogger(UpstreamSession.class);
-  private static final Duration TICK = Duration.ofMillis(25);
+
+  private static final Duration STALE_CHECK_INTERVAL = Duration.ofMillis(25);
   private static final Duration MIN_PROGRESS_INTERVAL = Duration.ofMillis(50);
   private static final Duration MAX_PROGRESS_INTERVAL = Duration.ofMillis(200);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
@@ -115,7 +116,8 @@ final class UpstreamSession {
     try (var tail = client.tail(address, startMessage(context))) {
       stream = tail;
       while (!closed.getAsBoolean()) {
-        TailResponse response = tail.poll(TICK, STALE_AFTER);
+        TailResponse response =
+            tail.poll(followed ? nextMaintenance().remaining() : POLL_INTERVAL, STALE_AFTER);
         if (response != null) {
           handle(response);
         }
@@ -236,6 +238,19 @@ final class UpstreamSession {
     request.result().complete(point);
   }
 
+  /** Returns when {@link #maintain} has work, unless a response arrives first. */
+  private Deadline nextMaintenance() {
+    Deadline next =
+        nextProgress().orEarlier(freshUntil.orLater(Deadline.after(STALE_CHECK_INTERVAL)));
+    return poll.isDone() ? next.orEarlier(nextPoll) : next;
+  }
+
+  private Deadline nextProgress() {
+    Duration interval =
+        state.applied().index() == reportedIndex ? MAX_PROGRESS_INTERVAL : MIN_PROGRESS_INTERVAL;
+    return new Deadline(reportedNanos + interval.toNanos());
+  }
+
   /** Sends the periodic messages, and ends the stream if the mirror should not continue here. */
   private void maintain(LogShippingClient.Tail tail) throws ShippingException {
     if (context.disk().space() == DiskSpace.FULL || state.local().diskFullReason().isPresent()) {
@@ -245,10 +260,8 @@ final class UpstreamSession {
       nextPoll = Deadline.after(POLL_INTERVAL);
       poll = request(pollLevel(), POLL_TIMEOUT);
     }
-    long index = state.applied().index();
-    Duration interval = index == reportedIndex ? MAX_PROGRESS_INTERVAL : MIN_PROGRESS_INTERVAL;
-    if (System.nanoTime() - reportedNanos >= interval.toNanos()) {
-      reportedIndex = index;
+    if (nextProgress().isPast()) {
+      reportedIndex = state.applied().index();
       reportedNanos = System.nanoTime();
       var progress =
           TailProgress.newBuilder()

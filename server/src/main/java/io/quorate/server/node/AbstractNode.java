@@ -7,6 +7,7 @@ import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.FatalErrorHandler;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.metrics.NodeMetrics;
@@ -42,6 +43,7 @@ public abstract class AbstractNode implements ServerNode, PolicyConfirmation.Api
   protected final TransportSecurity security;
   protected final Tracing tracing;
   protected final DataDirectory directory;
+  protected final Ticker ticker;
 
   private final CompletableFuture<String> fatalError = new CompletableFuture<>();
   private volatile boolean stopping;
@@ -60,6 +62,7 @@ public abstract class AbstractNode implements ServerNode, PolicyConfirmation.Api
     this.fatalErrors = new FatalErrorHandler(this::halt);
     try (var _ = fatalErrors.enter()) {
       this.security = loadCertificates(config);
+      this.ticker = resources.add(new Ticker());
       this.tracing = resources.add(Tracing.start(config, Version.TEXT));
       this.directory =
           resources.add(DataDirectory.open(config.dataDir(), config.cluster(), config.nodeName()));
@@ -91,7 +94,7 @@ public abstract class AbstractNode implements ServerNode, PolicyConfirmation.Api
     var authorizer =
         new Authorizer(policies::current, config, audit, InstantSource.system(), confirmation);
     EnforcementLog.start(policies, config.get(SecuritySettings.AUTH_REQUIRED));
-    resources.add(authorizer.startRevocationChecks(policies));
+    resources.add(authorizer.startRevocationChecks(policies, ticker));
     return authorizer;
   }
 

@@ -15,8 +15,8 @@ import io.quorate.server.cluster.bootstrap.Bootstrap;
 import io.quorate.server.cluster.bootstrap.BootstrapState;
 import io.quorate.server.cluster.bootstrap.DiscoveryService;
 import io.quorate.server.cluster.bootstrap.DuplicateIdentityCheck;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.CloseableStack;
-import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.ElectionSettings;
 import io.quorate.server.config.IntendedRole;
 import io.quorate.server.config.NodeConfig;
@@ -180,7 +180,7 @@ public final class Node extends AbstractNode {
   private void joinAndServe() throws IOException, InterruptedException {
     bootstrap.onListening(config.get(NodeSettings.BOOTSTRAP_DELAY));
     servers.startHttp();
-    admin.hooks.start();
+    admin.hooks.start(ticker);
     String halted = serving.retiredReason().orElse(null);
     if (halted != null) {
       LOG.error("this node is halted: {}", halted);
@@ -199,18 +199,20 @@ public final class Node extends AbstractNode {
     StateMachineRecovery.recoverLog(directory, bootstrap.run());
     openGroup(ratis);
     LOG.info("{} is up: gRPC {}, HTTP {}", profile.name(), profile.grpc(), profile.http());
+    resources.add(ticker.newTask(servers::refreshHealth).every(READINESS_INTERVAL));
     resources.add(
-        new PeriodicTask("quorate-readiness", READINESS_INTERVAL, servers::refreshHealth));
-    resources.add(
-        new PeriodicTask(
-            "quorate-directory-check",
+        ticker.wakeWhen(
             DIRECTORY_CHECK_INTERVAL,
-            () ->
-                bootstrap
-                    .clusterMismatch()
-                    .filter(cause -> serving.retiredReason().isEmpty())
-                    .filter(cause -> serving.member().filter(Group::hasLeaderAndPeers).isEmpty())
-                    .ifPresent(this::haltPersistently)));
+            bootstrap::mayHaveMismatch,
+            new BackgroundTask(
+                "quorate-directory-check",
+                () ->
+                    bootstrap
+                        .clusterMismatch()
+                        .filter(cause -> serving.retiredReason().isEmpty())
+                        .filter(
+                            cause -> serving.member().filter(Group::hasLeaderAndPeers).isEmpty())
+                        .ifPresent(this::haltPersistently))));
     resources.add(backups).start();
     resources.add(archiver).start();
     if (config.get(ElectionSettings.WARM_UP)) {
@@ -235,6 +237,7 @@ public final class Node extends AbstractNode {
             directory,
             policies,
             disk,
+            ticker,
             ratis,
             new GroupScopedChannels(channels, () -> directory.enteredGroup().map(this::identity)),
             helloClient,

@@ -134,7 +134,8 @@ final class NodeAdmin implements NodeHandlers {
         cause -> {
           var _ = halt.apply(cause);
         },
-        serving::isFinished);
+        serving::isFinished,
+        () -> serving.member().filter(Group::allMembersFollowLeader).isPresent());
   }
 
   @Override

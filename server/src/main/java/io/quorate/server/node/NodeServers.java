@@ -5,7 +5,7 @@ import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.GroupIdentities;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.TopologySource;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.RequestSettings;
@@ -80,10 +80,8 @@ public final class NodeServers {
     grpc.start();
     if (node.security.mode().acceptsTls()) {
       node.resources.add(
-          new PeriodicTask(
-              "quorate-tls-reload",
-              config.get(SecuritySettings.TLS_RELOAD_INTERVAL),
-              node.security::poll));
+          new BackgroundTask("quorate-tls-reload", node.security::poll)
+              .every(config.get(SecuritySettings.TLS_RELOAD_INTERVAL)));
     }
     // Client requests have completed by the time this runs. Peer connections never close on their
     // own, so a longer grace period would not help.

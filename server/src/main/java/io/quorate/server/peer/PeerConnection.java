@@ -24,6 +24,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,7 +46,6 @@ final class PeerConnection {
   private static final long BACKOFF_MAX = Duration.ofMillis(100).toNanos();
 
   private static final long HELLO_TIMEOUT = Duration.ofSeconds(3).toNanos();
-  private static final long RTT_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
 
   private static final long PROBE_AFTER_NANOS = Duration.ofMillis(500).toNanos();
   private static final long PROBE_TIMEOUT_NANOS = Duration.ofSeconds(2).toNanos();
@@ -73,6 +73,7 @@ final class PeerConnection {
   private final Supplier<PeerHello> hello;
   private final PeerConnectionListener listener;
   private final Executor sender;
+  private final Consumer<Deadline> sweepBy;
   private final Duration reconnectDelay;
   private final Logger log;
 
@@ -105,6 +106,7 @@ final class PeerConnection {
    * @param sender the executor that dials and sends requests. Without it, a thread that serves
    *     clients could be delayed by running the tasks that other callers have queued on this
    *     connection
+   * @param sweepBy requests a call of {@link #sweep} at the given time or earlier
    */
   PeerConnection(
       String peer,
@@ -114,6 +116,7 @@ final class PeerConnection {
       Supplier<PeerHello> hello,
       PeerConnectionListener listener,
       Executor sender,
+      Consumer<Deadline> sweepBy,
       Duration reconnectDelay,
       Logger log) {
     this.peer = peer;
@@ -123,6 +126,7 @@ final class PeerConnection {
     this.hello = hello;
     this.listener = listener;
     this.sender = sender;
+    this.sweepBy = sweepBy;
     this.reconnectDelay = reconnectDelay;
     this.log = log;
     this.context =
@@ -189,6 +193,7 @@ final class PeerConnection {
           // were registered earlier, a handshake that completes in the meantime would send the
           // request, and this task would then send it a second time.
           pending.put(id, request);
+          sweepBy.accept(deadline);
           send(request);
         });
     sender.execute(context::drain);
@@ -208,7 +213,7 @@ final class PeerConnection {
 
   /**
    * Reconnects if necessary, fails requests that are past their deadline, and closes an
-   * unresponsive stream. Called every few milliseconds.
+   * unresponsive stream. Called periodically, and when this connection has requested it.
    */
   void sweep() {
     context.execute(
@@ -219,11 +224,15 @@ final class PeerConnection {
                   request,
                   PeerConnectionException.timedOut(
                       request.sent, "no response from node " + peer + " within the deadline"));
+            } else {
+              sweepBy.accept(request.deadline);
             }
           }
           Stream current = System.nanoTime() - nextIdleDialAt >= 0 ? ensureStream() : stream;
           if (current != null) {
             checkAlive(current);
+          } else {
+            sweepBy.accept(new Deadline(nextIdleDialAt));
           }
         });
   }
@@ -332,7 +341,7 @@ final class PeerConnection {
       }
       return;
     }
-    if (now - current.measuredAt > RTT_INTERVAL_NANOS) {
+    if (now - current.measuredAt > roundTrips.sampleInterval().toNanos()) {
       current.measuredAt = now;
       // Send a probe to measure the round-trip time. The message ID is the current time, and the
       // peer echoes the ID in its response.
@@ -341,12 +350,17 @@ final class PeerConnection {
     long idleNanos = now - lastReceivedAt;
     if (pending.isEmpty() || idleNanos < PROBE_AFTER_NANOS) {
       current.probed = false;
+      if (!pending.isEmpty()) {
+        sweepBy.accept(new Deadline(lastReceivedAt + PROBE_AFTER_NANOS));
+      }
     } else if (!current.probed) {
       current.probed = true;
       current.probedAt = now;
       write(current, helloFrame());
     } else if (now - current.probedAt > PROBE_TIMEOUT_NANOS) {
       discard(current, "no response for " + TimeUnit.NANOSECONDS.toMillis(idleNanos) + " ms");
+    } else {
+      sweepBy.accept(new Deadline(current.probedAt + PROBE_TIMEOUT_NANOS));
     }
   }
 
@@ -379,6 +393,7 @@ final class PeerConnection {
     nextDialAt =
         System.nanoTime() + backoff / 2 + ThreadLocalRandom.current().nextLong(backoff / 2);
     nextIdleDialAt = broken.handshakeDone ? nextDialAt : nextDialAt + reconnectDelay.toNanos();
+    sweepBy.accept(new Deadline(nextIdleDialAt));
     backoff = Math.min(BACKOFF_MAX, backoff * 2);
     broken.channel.shutdownNow();
     if (broken.handshakeDone && !closed) {

@@ -4,6 +4,7 @@ import io.grpc.ManagedChannel;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PeerHello;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.Consensus;
@@ -30,11 +31,10 @@ import org.slf4j.Logger;
  */
 public final class PeerConnectionManager
     implements PeerTransport, PeerConnectionListener, AutoCloseable {
-  /**
-   * The interval between checks for membership changes, as a number of runs of the periodic
-   * connection maintenance task.
-   */
-  private static final int MEMBERSHIP_CHECK_SWEEPS = 20;
+  /** The interval between checks of the membership and of idle connections. */
+  private static final Duration SWEEP_INTERVAL = Duration.ofMillis(200);
+
+  private static final Duration MIN_SWEEP_INTERVAL = Duration.ofMillis(10);
 
   private static final Duration RECONNECT_DELAY = Duration.ofMillis(300);
 
@@ -59,10 +59,8 @@ public final class PeerConnectionManager
           NodeThreads.platform().name("quorate-peer-connections").factory(),
           (task, executor) -> task.run());
 
-  private final Ticker.Registration sweepTask;
-  // This counter lets sweep() check for membership changes only on some of its runs. A single
-  // thread uses it.
-  private int sweeps;
+  private final BackgroundTask sweepTask;
+
   private final List<PeerConnectionListener> listeners = new CopyOnWriteArrayList<>();
   private final Set<String> connectedPeers = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
@@ -85,7 +83,8 @@ public final class PeerConnectionManager
     this.consensus = consensus;
     this.dialer = dialer;
     this.frames = PeerFrameHeaderCodec.of(consensus.groupId());
-    this.sweepTask = ticker.register(this::sweep);
+    this.sweepTask = ticker.newTask(this::sweep);
+    sweepTask.every(SWEEP_INTERVAL).wakeIn(MIN_SWEEP_INTERVAL);
   }
 
   /** Registers a listener for future connection events. */
@@ -151,6 +150,7 @@ public final class PeerConnectionManager
                         () -> hello(peer),
                         this,
                         sender,
+                        this::sweepBy,
                         reconnectDelay,
                         log));
     if (connection != null && connection != current) {
@@ -172,10 +172,12 @@ public final class PeerConnectionManager
         .build();
   }
 
+  private void sweepBy(Deadline deadline) {
+    sweepTask.wakeBy(deadline.orLater(Deadline.after(MIN_SWEEP_INTERVAL)));
+  }
+
   private void sweep() {
-    if (sweeps++ % MEMBERSHIP_CHECK_SWEEPS == 0) {
-      syncWithMembership();
-    }
+    syncWithMembership();
     connections.values().forEach(PeerConnection::sweep);
   }
 

@@ -17,9 +17,12 @@ final class RoundTripEstimator {
    */
   private static final int MIN_SAMPLES = 10;
 
+  private static final long JITTER_NANOS = Duration.ofMillis(5).toNanos();
+
   private final long[] nanos = new long[WINDOW_SIZE];
   private int count;
   private volatile long shortest;
+  private volatile boolean isSteady;
 
   void addSample(long sampleNanos) {
     nanos[count++ % WINDOW_SIZE] = sampleNanos;
@@ -28,6 +31,15 @@ final class RoundTripEstimator {
       min = Math.min(min, nanos[i]);
     }
     shortest = count < MIN_SAMPLES ? 0 : min;
+    isSteady = count >= MIN_SAMPLES && sampleNanos - min < JITTER_NANOS;
+  }
+
+  /**
+   * Returns the time between two samples. It is long while they confirm the estimate, and otherwise
+   * short enough to replace the whole window within a minute. Thread-safe.
+   */
+  Duration sampleInterval() {
+    return Duration.ofSeconds(isSteady ? 5 : 1);
   }
 
   /** Returns the estimate, or empty if there are too few samples. Thread-safe. */

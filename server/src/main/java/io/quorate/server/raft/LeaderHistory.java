@@ -1,7 +1,6 @@
 package io.quorate.server.raft;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.quorate.server.concurrent.Ticker;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -17,8 +16,8 @@ import java.util.function.Supplier;
  *
  * <p>Leaders are reported by Ratis and by other voters rather than sampled, because a sample may
  * pair one term's leader with the next term. The other timestamps are sampled, so they are accurate
- * to about {@link Ticker#TICK}. Timestamps are {@link System#nanoTime} values, and 0 means that the
- * event did not happen.
+ * to about 10 ms. Timestamps are {@link System#nanoTime} values, and 0 means that the event did not
+ * happen.
  */
 public final class LeaderHistory {
 
@@ -145,7 +144,7 @@ public final class LeaderHistory {
 
   /**
    * Samples this node's Raft role in order to record when each phase of an election began. Called
-   * every {@link Ticker#TICK}.
+   * periodically.
    */
   public synchronized void poll() {
     Leadership now = replicator.leadership();

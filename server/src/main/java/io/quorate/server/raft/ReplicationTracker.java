@@ -28,6 +28,7 @@ public final class ReplicationTracker {
   private final List<Waiter> waiters = new ArrayList<>();
   private long term = -1;
   private volatile Runnable advanceListener = () -> {};
+  private volatile Runnable applyWaiterListener = () -> {};
 
   public ReplicationTracker(Executor executor) {
     this.executor = executor;
@@ -39,6 +40,14 @@ public final class ReplicationTracker {
    */
   public void onAdvance(Runnable listener) {
     advanceListener = listener;
+  }
+
+  /**
+   * Sets the listener that runs when a caller starts to wait for members to apply an entry. The
+   * listener must not block.
+   */
+  public void onApplyWaiter(Runnable listener) {
+    applyWaiterListener = listener;
   }
 
   /**
@@ -164,15 +173,19 @@ public final class ReplicationTracker {
    */
   public CompletableFuture<Set<String>> await(
       long index, boolean applied, Predicate<Set<String>> enough) {
+    Waiter waiter;
     synchronized (this) {
       Set<String> memberIds = membersWith(index, applied);
       if (enough.test(memberIds)) {
         return CompletableFuture.completedFuture(memberIds);
       }
-      Waiter waiter = new Waiter(index, applied, enough, new CompletableFuture<>());
+      waiter = new Waiter(index, applied, enough, new CompletableFuture<>());
       waiters.add(waiter);
-      return waiter.future;
     }
+    if (applied) {
+      applyWaiterListener.run();
+    }
+    return waiter.future;
   }
 
   /** Returns whether any caller is waiting for members to apply an entry. */

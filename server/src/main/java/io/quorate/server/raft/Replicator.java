@@ -60,4 +60,9 @@ public interface Replicator extends Consensus {
     Optional<Duration> since = sinceLastReply(peer);
     return since.isPresent() && since.get().compareTo(unresponsiveAfter(CONTACT_TIMEOUT)) < 0;
   }
+
+  /** Returns whether this node is a ready leader, and every other member is responsive. */
+  default boolean leadsAllMembers() {
+    return leadership().ready() && otherMemberIds().stream().allMatch(this::isResponsive);
+  }
 }

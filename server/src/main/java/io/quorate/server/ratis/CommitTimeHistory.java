@@ -1,7 +1,6 @@
 package io.quorate.server.ratis;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.quorate.server.concurrent.Ticker;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,7 +8,7 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
- * Records when this node observed log indexes being committed. The times are accurate to 100 ms or
+ * Records when this node observed log indexes being committed. The times are accurate to 150 ms or
  * to 5% of their age. Thread-safe.
  */
 final class CommitTimeHistory {
@@ -32,7 +31,7 @@ final class CommitTimeHistory {
 
   /**
    * Samples the Raft commit index, so that the commit time of a log entry can be estimated later.
-   * Called every {@link Ticker#TICK}.
+   * Called periodically.
    */
   synchronized void poll() {
     long index = commitIndex.getAsLong();

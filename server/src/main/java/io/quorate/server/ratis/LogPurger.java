@@ -1,6 +1,6 @@
 package io.quorate.server.ratis;
 
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.storage.state.LocalState;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -20,7 +20,7 @@ public final class LogPurger implements AutoCloseable {
   private final RatisGroup replicator;
   private final LocalState state;
   private final LongUnaryOperator purgeableUpTo;
-  private final PeriodicTask thread;
+  private final BackgroundTask thread;
   private long purged = -1;
 
   /**
@@ -34,7 +34,7 @@ public final class LogPurger implements AutoCloseable {
     this.replicator = replicator;
     this.state = state;
     this.purgeableUpTo = purgeableUpTo;
-    this.thread = new PeriodicTask("quorate-log-purger", interval, this::poll);
+    this.thread = new BackgroundTask("quorate-log-purger", this::poll).every(interval);
   }
 
   private void poll() {

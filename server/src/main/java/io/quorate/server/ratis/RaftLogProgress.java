@@ -7,7 +7,6 @@ import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.ShippedEntry;
 import io.quorate.ratis.QuorateStateMachine;
 import io.quorate.server.api.Deadline;
-import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.RetainedLog;
 import io.quorate.server.ratis.workaround.DurableAppendInterceptor;
 import io.quorate.server.storage.state.LocalState;
@@ -68,7 +67,7 @@ public final class RaftLogProgress implements RetainedLog {
 
   /**
    * Samples the Raft commit index, so that the commit time of a log entry can be estimated later.
-   * Called every {@link Ticker#TICK}.
+   * Called periodically.
    */
   void poll() {
     commits.poll();

@@ -1,6 +1,6 @@
 package io.quorate.server.ratis;
 
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.Role;
@@ -47,7 +47,10 @@ public final class RaftMemberSupervisor implements AutoCloseable {
       "This node has stopped serving requests. To replace its data with the leader's, run: quorate"
           + " replication resync NODE";
 
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+  /** The time between checks for the failures that Ratis does not report. */
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+  private static final Duration RECOVERY_INTERVAL = Duration.ofMillis(100);
   private static final long STALE_ROLE_NANOS = Duration.ofSeconds(1).toNanos();
   private static final long RECOVERY_TIMEOUT_NANOS = Duration.ofSeconds(60).toNanos();
 
@@ -58,7 +61,7 @@ public final class RaftMemberSupervisor implements AutoCloseable {
   private final Runnable declareFull;
   private final BooleanSupplier diskAcceptsWrites;
   private final LongSupplier nanoTime;
-  private @Nullable PeriodicTask thread;
+  private @Nullable BackgroundTask thread;
 
   // The time since which the local Raft member's role has disagreed with the Raft configuration.
   // Accessed only by the supervisor thread.
@@ -97,9 +100,16 @@ public final class RaftMemberSupervisor implements AutoCloseable {
         declareFull,
         () -> replicator.fenceReason().isEmpty(),
         System::nanoTime);
-    PeriodicTask task = new PeriodicTask("quorate-division-supervisor", POLL_INTERVAL, this::poll);
+    var task = new BackgroundTask("quorate-division-supervisor", this::supervise);
     thread = task;
+    task.every(POLL_INTERVAL);
     replicator.onLeadershipChange(task::wake);
+    state.onChange(
+        () -> {
+          if (state.haltReason() != null || state.diskFullReason().isPresent()) {
+            task.wake();
+          }
+        });
   }
 
   /** Creates a supervisor without a background thread. The caller must invoke {@link #poll}. */
@@ -138,6 +148,20 @@ public final class RaftMemberSupervisor implements AutoCloseable {
             && hasSpace.getAsBoolean()
         ? Optional.of("the local Raft member cannot be restarted: " + stopReason)
         : Optional.empty();
+  }
+
+  private void supervise() throws IOException {
+    try {
+      poll();
+    } finally {
+      // A member without a leader may be a candidate whose vote could not be persisted.
+      if (thread != null
+          && (stopReason != null
+              || staleSince.isPresent()
+              || replicator.leadership().leader().isEmpty())) {
+        thread.wakeIn(RECOVERY_INTERVAL);
+      }
+    }
   }
 
   /** Checks the local Raft member once and takes any recovery action that is needed. */

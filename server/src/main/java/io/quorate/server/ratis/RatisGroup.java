@@ -1,8 +1,11 @@
 package io.quorate.server.ratis;
 
+import com.google.common.collect.Comparators;
 import io.quorate.command.Entry;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.CommitPolicy;
 import io.quorate.server.raft.CommitPolicySelector;
@@ -47,6 +50,14 @@ import org.slf4j.LoggerFactory;
  * this node's steps in a promotion. Thread-safe.
  */
 public final class RatisGroup implements Replicator, AutoCloseable {
+  /** The longest time between two polls. A shorter heartbeat interval takes precedence. */
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+
+  /** The time between two polls while there is no working leader, or an election is expected. */
+  private static final Duration ELECTION_POLL_INTERVAL = Duration.ofMillis(10);
+
+  private static final Duration EXPECTED_ELECTION_TIME = Duration.ofSeconds(1);
+
   // The parts of the group reach each other through these fields.
   final StateMachineResources local;
   final LocalRaftMember division;
@@ -76,7 +87,8 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   private final RaftEntrySubmitter submitter;
   private final EpochTransition epochs;
   private final StateMachineCallbacks callbacks;
-  private final Ticker.Registration pollTask;
+  private final BackgroundTask pollTask;
+  private volatile Deadline electionExpectedUntil = Deadline.after(Duration.ZERO);
   private volatile GroupSpec spec;
   private volatile @Nullable CommitPolicySelector policy;
 
@@ -164,7 +176,9 @@ public final class RatisGroup implements Replicator, AutoCloseable {
                 elections.votes(),
                 elections.heartbeats(),
                 epochGate)));
-    this.pollTask = ticker.register(this::poll);
+    this.pollTask = ticker.newTask(this::poll);
+    pollTask.every(Comparators.min(POLL_INTERVAL, settings.heartbeatInterval()));
+    events.onLeadershipChange(pollTask::wake);
   }
 
   /**
@@ -249,6 +263,20 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     epochs.appendEpochStartEntry();
     channels.poll(System.nanoTime());
     elections.poll();
+    Leadership leadership = leadership();
+    if ((leadership.isLeader() ? !leadership.ready() : channels.isLeaderless())
+        || !electionExpectedUntil.isPast()) {
+      pollTask.wakeIn(ELECTION_POLL_INTERVAL);
+    }
+  }
+
+  /**
+   * Polls more often for a second, so that the phases of an imminent election are timed precisely.
+   * Never blocks.
+   */
+  public void expectElection() {
+    electionExpectedUntil = Deadline.after(EXPECTED_ELECTION_TIME);
+    pollTask.wake();
   }
 
   public ElectionControl electionControl() {

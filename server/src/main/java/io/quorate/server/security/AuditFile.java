@@ -7,8 +7,8 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.quorate.server.api.StartupException;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.NodeThreads;
-import io.quorate.server.concurrent.PeriodicTask;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -40,12 +40,12 @@ public final class AuditFile implements AutoCloseable {
   private final Queue<byte[]> queue = new ConcurrentLinkedQueue<>();
   private final AtomicLong queuedBytes = new AtomicLong();
   private final AuditLog log;
-  private final PeriodicTask writer;
+  private final BackgroundTask writer;
   private long reportedAt = System.nanoTime();
   private boolean failing;
 
   /**
-   * Starts the writer. The file is created with the first record.
+   * Creates the writer. The file is created and the writer's thread starts with the first record.
    *
    * @throws StartupException if the file's directory does not exist or is not writable
    */
@@ -61,7 +61,7 @@ public final class AuditFile implements AutoCloseable {
     this.path = path;
     this.maxBytes = maxBytes;
     this.log = new AuditLog(node, this::add);
-    this.writer = new PeriodicTask("quorate-audit", RETRY_INTERVAL, this::flush);
+    this.writer = new BackgroundTask("quorate-audit", this::flush);
   }
 
   public AuditLog log() {
@@ -80,6 +80,7 @@ public final class AuditFile implements AutoCloseable {
   }
 
   private synchronized void flush() {
+    boolean hadRecords = !queue.isEmpty();
     // Suppressed denials are reported at most once per interval, so that a flood yields few
     // records.
     if (System.nanoTime() - reportedAt >= RETRY_INTERVAL.toNanos()) {
@@ -98,6 +99,10 @@ public final class AuditFile implements AutoCloseable {
         LOG.warn("cannot write the audit log {}; retrying: {}", path, e.toString());
       }
       failing = true;
+    }
+    // Denials are suppressed only within a second of a recorded one.
+    if (hadRecords || log.hasSuppressed()) {
+      writer.wakeIn(RETRY_INTERVAL);
     }
   }
 

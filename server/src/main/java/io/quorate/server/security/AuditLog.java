@@ -81,6 +81,11 @@ public final class AuditLog {
     }
   }
 
+  /** Returns whether {@link #reportSuppressed} has anything to record. */
+  boolean hasSuppressed() {
+    return suppressed.get() > 0;
+  }
+
   /** Records how many denials the rate limit has suppressed since the last call, if any. */
   void reportSuppressed() {
     long count = suppressed.getAndSet(0);

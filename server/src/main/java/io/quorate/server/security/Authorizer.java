@@ -8,7 +8,8 @@ import io.quorate.server.api.Caller;
 import io.quorate.server.api.Credentials;
 import io.quorate.server.api.Principal;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
+import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.SecuritySettings;
 import java.time.Duration;
@@ -103,11 +104,11 @@ public final class Authorizer {
     this.limiter = limiter;
   }
 
-  /** Starts the thread that closes the streams of callers who have lost their access. */
-  public PeriodicTask startRevocationChecks(AuthPolicySource source) {
-    var task = new PeriodicTask("quorate-revocation", EXPIRY_INTERVAL, this::checkOpenStreams);
+  /** Starts the task that closes the streams of callers who have lost their access. */
+  public BackgroundTask startRevocationChecks(AuthPolicySource source, Ticker ticker) {
+    var task = new BackgroundTask("quorate-revocation", this::checkOpenStreams);
     source.onChange(task::wake);
-    return task;
+    return ticker.wakeWhen(EXPIRY_INTERVAL, () -> !streamChecks.isEmpty() && isEnforced(), task);
   }
 
   /** Returns whether this node enforces access control, as it does while the policy is unknown. */

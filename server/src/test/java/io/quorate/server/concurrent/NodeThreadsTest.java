@@ -47,10 +47,10 @@ class NodeThreadsTest {
   }
 
   @Test
-  void anErrorThatAPeriodicTaskReceivesFromAFutureIsFatal() {
-    PeriodicTask.Task task = () -> CompletableFuture.runAsync(NodeThreadsTest::fail).get();
+  void anErrorThatABackgroundTaskReceivesFromAFutureIsFatal() {
+    BackgroundTask.Work task = () -> CompletableFuture.runAsync(NodeThreadsTest::fail).get();
     try (var _ = handler.enter();
-        var _ = new PeriodicTask("test", Duration.ofMillis(10), task)) {
+        var _ = new BackgroundTask("test", task).every(Duration.ofMillis(10))) {
       awaitHalt();
     }
   }

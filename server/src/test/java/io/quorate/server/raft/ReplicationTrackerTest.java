@@ -2,6 +2,8 @@ package io.quorate.server.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -23,5 +25,14 @@ class ReplicationTrackerTest {
     assertEquals(Optional.empty(), tracker.sinceLastReply("b"));
     tracker.onReply(current, 3);
     assertEquals(3, tracker.matchIndex("b"));
+  }
+
+  @Test
+  void announcesOnlyTheWaitsForAnEntryToBeApplied() {
+    List<Boolean> announced = new ArrayList<>();
+    tracker.onApplyWaiter(() -> announced.add(tracker.hasApplyWaiters()));
+    var _ = tracker.await(1, false, _ -> false);
+    var _ = tracker.await(1, true, _ -> false);
+    assertEquals(List.of(true), announced);
   }
 }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.ProposedCommand;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -82,14 +82,14 @@ class AddedMemberTest {
     var entries = new PendingEntries(new RaftExceptionTranslator(() -> ""));
     var entry = new Entry(0, 0, List.of(ProposedCommand.of(new Command.Noop())));
     try (var _ =
-        new PeriodicTask(
-            "writes",
-            Duration.ofMillis(writeIntervalMs),
-            () -> {
-              var committed = entries.add();
-              entries.submit(division(leader), entry, committed);
-              committed.get(10, TimeUnit.SECONDS);
-            })) {
+        new BackgroundTask(
+                "writes",
+                () -> {
+                  var committed = entries.add();
+                  entries.submit(division(leader), entry, committed);
+                  committed.get(10, TimeUnit.SECONDS);
+                })
+            .every(Duration.ofMillis(writeIntervalMs))) {
       changeMembership(leader, requests.setConfiguration(List.of(a), List.of(unresponsive)));
 
       var added = group.start(c, List.of(a), List.of(c));

@@ -1,5 +1,6 @@
 package io.quorate.server.security;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -215,6 +216,17 @@ class AuthorizerTest {
         latest);
     assertTrue(Files.readString(directory.resolve("audit.log.4")).contains("action2"));
     assertFalse(Files.exists(directory.resolve("audit.log.5")));
+  }
+
+  @Test
+  void recordsSuppressedDenialsWithoutAnotherRecord(@TempDir Path directory) {
+    Path path = directory.resolve("audit.log");
+    try (var file = new AuditFile(path, 1 << 30, "n1")) {
+      while (!file.log().hasSuppressed()) {
+        file.log().denied(ALICE, "action", RequestException.refused("denied").error());
+      }
+      await().until(() -> Files.exists(path) && Files.readString(path).contains("suppressed"));
+    }
   }
 
   private AuthorizedKv protect(Function<ReadRequest, CompletableFuture<ReadReply>> replies) {

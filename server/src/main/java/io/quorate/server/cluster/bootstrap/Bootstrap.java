@@ -249,6 +249,11 @@ public final class Bootstrap {
         : Optional.empty();
   }
 
+  /** Returns whether {@link #clusterMismatch} has anything to check. Never blocks. */
+  public boolean mayHaveMismatch() {
+    return !confirmed || state.foreignPeer().isPresent();
+  }
+
   /**
    * Returns an error message if the node at the given address belongs to a different cluster that
    * has the same name and lists a member at this node's address. Returns empty otherwise.

@@ -4,7 +4,7 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.membership.LogMessageDeduplicator;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.raft.Replicator;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -33,7 +33,8 @@ public final class DrainState implements AutoCloseable {
   private final Replicator replicator;
   private final LeadershipTransfer leadershipTransfer;
   private final LogMessageDeduplicator logDeduplicator = new LogMessageDeduplicator();
-  private final PeriodicTask task;
+  private final Duration interval;
+  private final BackgroundTask task;
   private volatile boolean draining;
 
   /**
@@ -49,8 +50,14 @@ public final class DrainState implements AutoCloseable {
   DrainState(Replicator replicator, LeadershipTransfer leadershipTransfer, Duration interval) {
     this.replicator = replicator;
     this.leadershipTransfer = leadershipTransfer;
-    this.task = new PeriodicTask("quorate-drain", interval, this::yieldIfLeading);
-    replicator.onLeadershipChange(task::wake);
+    this.interval = interval;
+    this.task = new BackgroundTask("quorate-drain", this::yieldIfLeading);
+    replicator.onLeadershipChange(
+        () -> {
+          if (draining) {
+            task.wake();
+          }
+        });
   }
 
   public boolean isDraining() {
@@ -86,6 +93,9 @@ public final class DrainState implements AutoCloseable {
       }
     } finally {
       activeRequests.decrementAndGet();
+      if (draining) {
+        task.every(interval);
+      }
     }
   }
 

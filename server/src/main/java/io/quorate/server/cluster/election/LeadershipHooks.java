@@ -2,7 +2,8 @@ package io.quorate.server.cluster.election;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.server.cluster.NodeProfile;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
+import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.CommitPolicy;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Leadership;
@@ -22,12 +23,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs the operator's shell commands {@code replication.on_promotion} and {@code
  * replication.on_demotion} when this node gains or loses leadership. The hooks run one at a time,
- * on a thread that polls the node's role. An instance outlives any reopening of the Raft group, so
- * a slow hook never delays a promotion. Thread-safe.
+ * on their own thread, which the ticker wakes when the node's role changes. An instance outlives
+ * any reopening of the Raft group, so a slow hook never delays a promotion. Thread-safe.
  */
 public final class LeadershipHooks implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LeadershipHooks.class);
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   /**
    * A sample of whether this node is the leader. Changes between samples determine when the
@@ -87,7 +88,10 @@ public final class LeadershipHooks implements AutoCloseable {
   private final Path marker;
   private final Supplier<Observation> role;
   private final AtomicBoolean repeatRequested = new AtomicBoolean();
-  private volatile @Nullable PeriodicTask thread;
+  private volatile @Nullable BackgroundTask thread;
+
+  /** The observation for which no hook is running or left to start, or null if there is none. */
+  private volatile @Nullable Observation handled;
 
   /**
    * The leadership state for which the on_promotion hook was last started. Null if that hook has
@@ -133,10 +137,19 @@ public final class LeadershipHooks implements AutoCloseable {
    * Starts watching for leadership changes, unless neither an on_promotion nor an on_demotion
    * command is configured.
    */
-  public void start() {
+  public void start(Ticker ticker) {
     if (!onPromotion.isEmpty() || !onDemotion.isEmpty()) {
-      thread = new PeriodicTask("quorate-hooks", POLL_INTERVAL, () -> update(role.get()));
+      thread =
+          ticker.wakeWhen(
+              POLL_INTERVAL,
+              this::isDue,
+              new BackgroundTask("quorate-hooks", () -> update(role.get())));
     }
+  }
+
+  private boolean isDue() {
+    Observation now = role.get();
+    return !now.equals(handled) || (now instanceof Leading && repeatRequested.get());
   }
 
   /**
@@ -152,6 +165,7 @@ public final class LeadershipHooks implements AutoCloseable {
    * while on_demotion runs.
    */
   synchronized void update(Observation now) throws InterruptedException {
+    handled = null;
     if (promotion != null && promotion.poll()) {
       promotion = null;
     }
@@ -171,6 +185,7 @@ public final class LeadershipHooks implements AutoCloseable {
         && (repeatRequested.getAndSet(false) || promoted == null)) {
       promote(leading);
     }
+    handled = promotion == null ? now : null;
   }
 
   @GuardedBy("this")
@@ -230,7 +245,7 @@ public final class LeadershipHooks implements AutoCloseable {
    */
   @Override
   public void close() {
-    PeriodicTask polling = thread;
+    BackgroundTask polling = thread;
     if (polling != null) {
       polling.close();
     }

@@ -1,7 +1,7 @@
 package io.quorate.server.cluster.election;
 
 import io.quorate.proto.internal.v1.LeadershipIntent;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.Replicator;
@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class WitnessLeadershipTransfer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WitnessLeadershipTransfer.class);
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+  private static final Duration RETRY_INTERVAL = Duration.ofMillis(50);
 
   /**
    * The timeout for one transfer attempt. It is short so that another member can be tried if the
@@ -33,13 +33,13 @@ public final class WitnessLeadershipTransfer implements AutoCloseable {
   private final Replicator replicator;
   private final Predicate<String> isWitness;
   private final StepDownAnnouncer publisher;
-  private final PeriodicTask thread;
+  private final BackgroundTask thread;
   // The last term for which the leadership transfer was logged, so that retries are not logged
   // again. Only the polling thread accesses this field.
   private long loggedTerm = -1;
 
   /**
-   * Starts a thread that transfers leadership away whenever this witness (a voter without data) is
+   * Starts a task that transfers leadership away whenever this witness (a voter without data) is
    * elected.
    *
    * @param isWitness tests whether another member is also a witness
@@ -49,11 +49,19 @@ public final class WitnessLeadershipTransfer implements AutoCloseable {
     this.replicator = replicator;
     this.isWitness = isWitness;
     this.publisher = publisher;
-    this.thread = new PeriodicTask("quorate-witness", POLL_INTERVAL, this::poll);
+    this.thread = new BackgroundTask("quorate-witness", this::poll);
     replicator.onLeadershipChange(thread::wake);
+    thread.wake();
   }
 
   private void poll() {
+    transfer();
+    if (replicator.leadership().isLeader()) {
+      thread.wakeIn(RETRY_INTERVAL);
+    }
+  }
+
+  private void transfer() {
     Leadership leadership = replicator.leadership();
     if (!leadership.isLeader()) {
       return;

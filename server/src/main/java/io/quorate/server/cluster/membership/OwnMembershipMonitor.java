@@ -83,7 +83,8 @@ public final class OwnMembershipMonitor implements AutoCloseable {
    * per unresponsive node.
    */
   void check() {
-    if (!isAwaitingFirstEntry() && hasLeaderContact()) {
+    boolean leadsOthers = replicator.leadsAllMembers() && !replicator.otherMemberIds().isEmpty();
+    if (leadsOthers || (!isAwaitingFirstEntry() && hasLeaderContact())) {
       logDeduplicator.clear();
       return;
     }

@@ -3,7 +3,8 @@ package io.quorate.server.cluster.settings;
 import io.quorate.command.Command;
 import io.quorate.engine.StateView;
 import io.quorate.server.api.Deadline;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
+import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.RequestSettings;
 import io.quorate.server.config.WatchSettings;
@@ -42,27 +43,35 @@ public final class SettingsPublisher implements AutoCloseable {
   private final StateAccess state;
   private final Proposer proposer;
   private final Supplier<Command.Configure> source;
-  private final PeriodicTask thread;
-  private long publishedTerm = -1;
-  private Command.@Nullable Configure published;
+  private final BackgroundTask thread;
+  private volatile long publishedTerm = -1;
+  private volatile Command.@Nullable Configure published;
 
   /**
-   * Starts a thread that, while this node is the leader, keeps the cluster-wide settings equal to
-   * its configured values.
+   * Starts a task that, while this node is the leader, keeps the cluster-wide settings equal to its
+   * configured values.
    *
-   * @param desired supplies the desired settings; polled every second
+   * @param desired supplies the desired settings; polled every second, and must not block
    */
   public SettingsPublisher(
       Consensus replicator,
       StateAccess state,
       Proposer proposer,
-      Supplier<Command.Configure> desired) {
+      Supplier<Command.Configure> desired,
+      Ticker ticker) {
     this.replicator = replicator;
     this.state = state;
     this.proposer = proposer;
     this.source = desired;
-    this.thread = new PeriodicTask("quorate-settings", POLL_INTERVAL, this::poll);
-    replicator.onLeadershipChange(thread::wake);
+    this.thread =
+        ticker.wakeWhen(
+            POLL_INTERVAL, this::isDue, new BackgroundTask("quorate-settings", this::publish));
+    replicator.onLeadershipChange(
+        () -> {
+          if (isDue()) {
+            thread.wake();
+          }
+        });
   }
 
   public static Command.Configure of(NodeConfig config) {
@@ -75,11 +84,19 @@ public final class SettingsPublisher implements AutoCloseable {
         MAX_SESSION_BYTES);
   }
 
-  private void poll() throws Exception {
+  private boolean isDue() {
     var leadership = replicator.leadership();
     Command.Configure desired = source.get();
-    boolean isPublished = leadership.term() == publishedTerm && desired.equals(published);
-    if (!leadership.ready() || (isPublished && !desired.disksFull())) {
+    return leadership.ready()
+        && (leadership.term() != publishedTerm
+            || !desired.equals(published)
+            || desired.disksFull());
+  }
+
+  private void publish() throws Exception {
+    long term = replicator.leadership().term();
+    Command.Configure desired = source.get();
+    if (!isDue()) {
       return;
     }
     Command command = null;
@@ -98,7 +115,7 @@ public final class SettingsPublisher implements AutoCloseable {
           .propose(command, Deadline.after(PROPOSAL_TIMEOUT))
           .get(PROPOSAL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
-    publishedTerm = leadership.term();
+    publishedTerm = term;
     published = desired;
   }
 

@@ -8,6 +8,8 @@ import io.quorate.status.NodeState;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -36,13 +38,11 @@ public final class DiskFullPolicy {
 
   private final Replicator replicator;
   private final Supplier<DiskSpace> space;
+  private final BooleanSupplier othersHaveSpace;
   private volatile Optional<String> rejectionReason = Optional.empty();
 
-  /**
-   * The number of calls to {@link #poll} since this node became the leader. Accessed only by the
-   * polling thread.
-   */
-  private int polls;
+  /** The number of calls to {@link #poll} since a disk may have become full. */
+  private final AtomicInteger polls = new AtomicInteger();
 
   /**
    * The number of consecutive polls at which this leader's disk was full and all writes were
@@ -56,10 +56,13 @@ public final class DiskFullPolicy {
    *
    * @param space supplies the free space on the local disk; members store the same data, so low
    *     space here suggests that other disks may be full
+   * @param othersHaveSpace whether every other member has recently reported free space
    */
-  public DiskFullPolicy(Replicator replicator, Supplier<DiskSpace> space) {
+  public DiskFullPolicy(
+      Replicator replicator, Supplier<DiskSpace> space, BooleanSupplier othersHaveSpace) {
     this.replicator = replicator;
     this.space = space;
+    this.othersHaveSpace = othersHaveSpace;
   }
 
   /**
@@ -70,6 +73,18 @@ public final class DiskFullPolicy {
     return rejectionReason;
   }
 
+  /** Returns whether {@link #poll} has anything to do. Thread-safe, and never blocks. */
+  public boolean needsPoll() {
+    return polls.get() > 0 || mayHaveFullDisks();
+  }
+
+  private boolean mayHaveFullDisks() {
+    return replicator.leadership().isLeader()
+        && (rejectionReason.isPresent()
+            || space.get() != DiskSpace.OK
+            || !othersHaveSpace.getAsBoolean());
+  }
+
   /**
    * Decides again whether full disks require rejecting writes, if a check is due. Called
    * periodically, always by the same thread.
@@ -78,14 +93,15 @@ public final class DiskFullPolicy {
    * @return whether this node should now try to transfer leadership
    */
   public boolean poll(Supplier<ClusterStatus> status) {
-    if (!replicator.leadership().isLeader()) {
+    if (!mayHaveFullDisks()) {
       rejectionReason = Optional.empty();
-      polls = 0;
+      polls.set(0);
       pollsWhileFull = 0;
       return false;
     }
     DiskSpace local = space.get();
-    if (polls++ % POLLS_PER_QUERY.getOrDefault(local, 1) == 0 || rejectionReason.isPresent()) {
+    if (polls.getAndIncrement() % POLLS_PER_QUERY.getOrDefault(local, 1) == 0
+        || rejectionReason.isPresent()) {
       rejectionReason = evaluate(status.get().getNodesList());
     }
     pollsWhileFull = local == DiskSpace.FULL && rejectionReason.isEmpty() ? pollsWhileFull + 1 : 0;

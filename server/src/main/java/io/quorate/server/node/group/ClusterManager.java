@@ -32,7 +32,6 @@ import io.quorate.server.cluster.stall.DiskStallHistory;
 import io.quorate.server.cluster.stall.StallDiagnosis;
 import io.quorate.server.cluster.status.LocalNodeStatusSupplier;
 import io.quorate.server.cluster.status.StatusService;
-import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.concurrent.VirtualThreadExecutor;
 import io.quorate.server.config.StorageSettings;
 import io.quorate.server.metrics.ActivityHistory;
@@ -216,9 +215,8 @@ final class ClusterManager implements AutoCloseable {
             () -> replicator.fenceReason().isEmpty(),
             this::report,
             System::nanoTime);
-    core.resources.add(new PeriodicTask("quorate-leadership-loss", REPORT_INTERVAL, report::poll));
-    core.resources.add(
-        new PeriodicTask("quorate-activity", ActivityHistory.POLL_INTERVAL, activity::poll));
+    core.every(REPORT_INTERVAL, report::poll);
+    core.every(ActivityHistory.POLL_INTERVAL, activity::poll);
   }
 
   private void onHello(Identity from) {

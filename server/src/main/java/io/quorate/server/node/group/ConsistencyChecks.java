@@ -20,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
  */
 final class ConsistencyChecks {
   private static final Duration COMPARE_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration ABANDONED_SCRUB_INTERVAL = Duration.ofSeconds(2);
 
   final ConsistencyChecker checker;
   final ScrubCoordinator scrub;
@@ -50,7 +51,8 @@ final class ConsistencyChecks {
                 checker,
                 core.config.get(ReplicationSettings.SCRUB_INTERVAL),
                 scrubSnapshot,
-                core.memberCache::isWitness));
+                core.memberCache::isWitness,
+                core.ticker));
 
     core.dispatcher.onRequest(
         KindCase.COMPARE,
@@ -65,7 +67,7 @@ final class ConsistencyChecks {
 
   void start() {
     checker.start();
-    core.onTick(scrubSnapshot);
+    core.every(ABANDONED_SCRUB_INTERVAL, scrubSnapshot);
   }
 
   /**

@@ -20,8 +20,8 @@ import io.quorate.server.cluster.election.WitnessLeadershipTransfer;
 import io.quorate.server.cluster.membership.JoinService;
 import io.quorate.server.cluster.settings.OverriddenSettingWarnings;
 import io.quorate.server.cluster.settings.SettingsPublisher;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.CloseableStack;
-import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.ElectionSettings;
 import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.peer.GrpcPeerAdminClient;
@@ -51,7 +51,7 @@ import java.util.concurrent.TimeUnit;
  * #clusterApi}, and other nodes through {@link #peerDispatcher} and {@link #joinService}.
  */
 public final class Group implements AutoCloseable {
-  private static final Duration REGISTRY_INTERVAL = Duration.ofMillis(200);
+  private static final Duration CATCH_UP_RETRY_INTERVAL = Duration.ofMillis(50);
   private static final Duration LEADER_AUTH_INTERVAL = Duration.ofMillis(200);
   private static final Duration FULL_DISKS_INTERVAL = Duration.ofMillis(200);
 
@@ -80,7 +80,7 @@ public final class Group implements AutoCloseable {
     this.leadership = new LeaderStepDownHandler(core);
     this.checks = new ConsistencyChecks(core, leadership);
     this.monitor = new ReplicationMonitor(core, checks.checker);
-    this.requests = new RequestPipeline(core);
+    this.requests = new RequestPipeline(core, monitor.lagMonitor);
     this.storage = new GroupStorage(core, requests.indexes);
     this.cluster = resources.add(new ClusterManager(core, leadership, requests, checks));
     this.archive = new GroupArchiveSource(core, requests.reader);
@@ -119,19 +119,24 @@ public final class Group implements AutoCloseable {
     cluster.start();
     storage.startFlusher();
     AuthPolicyStore policies = core.node.policies();
-    core.onTick(() -> requests.reader.catchUp(policies::onCaughtUp));
-    if (policies.isCatchingUp()) {
-      core.resources.add(
-          new PeriodicTask("quorate-leader-auth", LEADER_AUTH_INTERVAL, this::pollLeaderAuth));
-    }
+    BackgroundTask catchUp =
+        core.resources.add(
+            core.ticker.newTask(() -> requests.reader.catchUp(policies::onCaughtUp)));
+    core.replicator.onLeadershipChange(catchUp.every(CATCH_UP_RETRY_INTERVAL)::wake);
+    core.when(
+        LEADER_AUTH_INTERVAL, policies::isCatchingUp, "quorate-leader-auth", this::pollLeaderAuth);
     archive.start();
     storage.startPurger();
     monitor.start();
     shipping.start();
-    PeriodicTask registryRefresh =
-        core.resources.add(
-            new PeriodicTask("quorate-member-cache", REGISTRY_INTERVAL, core.memberCache::refresh));
-    core.replicator.onLeadershipChange(registryRefresh::wake);
+    var registryRefresh =
+        core.resources.add(new BackgroundTask("quorate-member-cache", core.memberCache::refresh));
+    core.state.onChange(
+        () -> {
+          if (core.memberCache.isOutdated()) {
+            registryRefresh.wake();
+          }
+        });
     startLeaderTasks();
   }
 
@@ -155,12 +160,15 @@ public final class Group implements AutoCloseable {
             proposer::clusterTimeMs,
             () -> requests.diskFullPolicy.rejectionReason().isPresent()));
     resources.add(new KeyExpiryProposer(replicator, core.state, proposer));
-    resources.add(new NoOpProposer(replicator, proposer));
+    resources.add(new NoOpProposer(replicator, proposer, core.ticker));
     if (core.config.get(SecuritySettings.AUTH_REQUIRED)) {
-      var task =
-          new PeriodicTask(
-              "quorate-auth-required", LEADER_AUTH_INTERVAL, this::enableAccessControl);
-      replicator.onLeadershipChange(resources.add(task)::wake);
+      BackgroundTask task =
+          core.when(
+              LEADER_AUTH_INTERVAL,
+              () -> core.isLeader() && core.isAccessControlPending(),
+              "quorate-auth-required",
+              this::enableAccessControl);
+      replicator.onLeadershipChange(task::wake);
     }
     checks.start();
     Command.Configure settings = SettingsPublisher.of(core.config);
@@ -169,14 +177,14 @@ public final class Group implements AutoCloseable {
             replicator,
             core.state,
             proposer,
-            () -> settings.withDisksFull(requests.diskFullPolicy.rejectionReason().isPresent())));
-    resources.add(
-        new PeriodicTask(
-            "quorate-setting-warnings",
-            OverriddenSettingWarnings.LOG_INTERVAL,
-            settingWarnings::logChanges));
-    resources.add(
-        new PeriodicTask("quorate-disk-full-policy", FULL_DISKS_INTERVAL, this::checkDisks));
+            () -> settings.withDisksFull(requests.diskFullPolicy.rejectionReason().isPresent()),
+            core.ticker));
+    core.every(OverriddenSettingWarnings.LOG_INTERVAL, settingWarnings::logChanges);
+    core.when(
+        FULL_DISKS_INTERVAL,
+        requests.diskFullPolicy::needsPoll,
+        "quorate-disk-full-policy",
+        this::checkDisks);
   }
 
   private void checkDisks() {
@@ -346,6 +354,16 @@ public final class Group implements AutoCloseable {
   public boolean hasLeaderAndPeers() {
     return !core.replicator.leadership().leader().isEmpty()
         && core.replicator.membership().peers().size() > 1;
+  }
+
+  /**
+   * Returns whether every member is known to be in contact with this node's leader. Members reject
+   * the appends of another epoch, so none of them is then in a later one.
+   */
+  public boolean allMembersFollowLeader() {
+    return core.isLeader()
+        ? core.replicator.leadsAllMembers()
+        : core.hasLeader() && monitor.replicas.areAllConnected();
   }
 
   /**

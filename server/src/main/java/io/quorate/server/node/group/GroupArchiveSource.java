@@ -5,7 +5,7 @@ import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.backup.archive.ArchiveSource;
 import io.quorate.server.backup.archive.Archiver;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.config.BackupSettings;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.RetainedLog;
@@ -28,6 +28,7 @@ final class GroupArchiveSource implements ArchiveSource {
   private static final String HOLD = "archive";
   private static final Duration CONFIRM_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration LEADER_STATUS_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration HOLD_INTERVAL = Duration.ofMillis(200);
 
   /** How long a follower keeps its own hold, so that the leader's hold can arrive first. */
   private static final Duration HANDOVER_TIME = Duration.ofSeconds(10);
@@ -36,7 +37,7 @@ final class GroupArchiveSource implements ArchiveSource {
   private final ReadService reader;
   private final Archiver archiver;
 
-  // After start(), only the group's timer thread accesses this field.
+  // After start(), only the ticker thread accesses this field.
   private Deadline handoverEnd = Deadline.after(HANDOVER_TIME);
 
   GroupArchiveSource(GroupCoreComponents core, ReadService reader) {
@@ -56,9 +57,10 @@ final class GroupArchiveSource implements ArchiveSource {
     if (core.config.get(BackupSettings.ARCHIVE)) {
       handoverEnd = Deadline.after(HANDOVER_TIME);
       updateHold();
-      core.onTick(this::updateHold);
+      core.every(HOLD_INTERVAL, this::updateHold);
       core.resources.add(
-          new PeriodicTask("quorate-archive-status", LEADER_STATUS_INTERVAL, this::pollLeader));
+          new BackgroundTask("quorate-archive-status", this::pollLeader)
+              .every(LEADER_STATUS_INTERVAL));
     }
   }
 

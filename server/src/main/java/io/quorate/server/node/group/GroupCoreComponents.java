@@ -1,5 +1,6 @@
 package io.quorate.server.node.group;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.quorate.command.Entry;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
@@ -7,9 +8,9 @@ import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.cluster.LogEntryVersions;
 import io.quorate.server.cluster.MemberCache;
 import io.quorate.server.cluster.failover.FastFailover;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.NodeThreads;
-import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.config.ElectionSettings;
 import io.quorate.server.config.IntendedRole;
@@ -21,6 +22,7 @@ import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.config.TuningConstants;
 import io.quorate.server.metrics.Metrics;
 import io.quorate.server.peer.GrpcPeerStatusClient;
+import io.quorate.server.peer.PeerConnectionListener;
 import io.quorate.server.peer.PeerConnectionManager;
 import io.quorate.server.peer.PeerRequestDispatcher;
 import io.quorate.server.peer.SnapshotClient;
@@ -54,6 +56,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.LoggerFactory;
 
@@ -142,7 +145,7 @@ final class GroupCoreComponents implements Proposer.Source {
         resources.add(StateMachineRecovery.prepare(config, node.directory(), group, fetcher));
     recovery.unusableReason().ifPresent(state::halt);
     state.recordHaltsWith(recovery::recordHalt);
-    this.ticker = resources.add(new Ticker());
+    this.ticker = node.ticker();
     this.replicator =
         new RatisGroup(
             node.ratis(),
@@ -167,6 +170,18 @@ final class GroupCoreComponents implements Proposer.Source {
                 ticker,
                 config.get(ReplicationSettings.RECONNECT_DELAY),
                 LoggerFactory.getLogger(PeerConnectionManager.class)));
+    peerConnections.addListener(
+        new PeerConnectionListener() {
+          @Override
+          public void onPeerUp(String peer, boolean restarted) {}
+
+          @Override
+          public void onPeerDown(String peer) {
+            if (peer.equals(replicator.leadership().leader())) {
+              replicator.expectElection();
+            }
+          }
+        });
     this.dispatcher = new PeerRequestDispatcher(replicator, () -> state.haltReason() == null);
     replicator.useCommitPolicy(
         new CommitPolicySelector(
@@ -292,7 +307,7 @@ final class GroupCoreComponents implements Proposer.Source {
    * Returns whether this node is a ready leader or has recently heard from one. Knowing the
    * leader's name is not enough, because a replica remembers its primary after that has failed.
    */
-  private boolean hasLeader() {
+  boolean hasLeader() {
     Leadership leadership = replicator.leadership();
     Duration timeout = replicator.unresponsiveAfter(Replicator.CONTACT_TIMEOUT).multipliedBy(2);
     return leadership.ready()
@@ -312,11 +327,19 @@ final class GroupCoreComponents implements Proposer.Source {
     state.halt(reason + ". " + RaftMemberSupervisor.RESYNC_ADVICE);
   }
 
+  /** Runs work periodically on the ticker thread until the group is closed. It must not block. */
+  void every(Duration interval, BackgroundTask.Work work) {
+    resources.add(ticker.newTask(work).every(interval));
+  }
+
   /**
-   * Runs a task periodically on this Raft group's timer thread until the Raft group is closed. The
-   * task must not block.
+   * Runs work that may block on its own thread, whenever a periodic check finds that the condition
+   * holds. The condition must not block.
    */
-  void onTick(PeriodicTask.Task task) {
-    resources.add(ticker.register(task));
+  @CanIgnoreReturnValue
+  BackgroundTask when(
+      Duration interval, BooleanSupplier condition, String threadName, BackgroundTask.Work work) {
+    return resources.add(
+        ticker.wakeWhen(interval, condition, new BackgroundTask(threadName, work)));
   }
 }

@@ -10,7 +10,6 @@ import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.TopologySource;
-import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.config.NodeSettings;
 import io.quorate.server.config.RequestSettings;
 import io.quorate.server.raft.RetainedLog;
@@ -62,8 +61,11 @@ final class GroupShipping implements Upstream {
   }
 
   void start() {
-    core.resources.add(
-        new PeriodicTask("quorate-mirror-discovery", DISCOVERY_INTERVAL, this::discover));
+    core.when(
+        DISCOVERY_INTERVAL,
+        () -> core.holds.minIndex().isPresent() || !mirrors.topology().isEmpty(),
+        "quorate-mirror-discovery",
+        this::discover);
   }
 
   /**

@@ -47,8 +47,7 @@ final class GroupStorage {
             core.replicator,
             core.replicator.log()::commonMatchIndex,
             core.holds::minIndex,
-            core.peerConnections,
-            System::nanoTime);
+            core.peerConnections);
     this.retention =
         LogRetention.of(
             core.config.get(StorageSettings.LOG_RETENTION_BYTES),
@@ -128,7 +127,7 @@ final class GroupStorage {
             core.config.get(StorageSettings.FLUSH_BYTES),
             core.config.get(StorageSettings.FLUSH_INTERVAL),
             core.node.disk()::spareBytes));
-    core.onTick(minMatchIndex);
+    core.every(MinMatchIndexTracker.INTERVAL, minMatchIndex);
   }
 
   void startPurger() {

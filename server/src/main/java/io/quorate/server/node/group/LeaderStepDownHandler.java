@@ -57,6 +57,7 @@ final class LeaderStepDownHandler implements StepDownAnnouncer {
         KindCase.LEADERSHIP_INTENT,
         (_, frame) -> {
           intents.add(frame.getLeadershipIntent());
+          core.replicator.expectElection();
           core.failover.onLeadershipIntent(frame.getLeadershipIntent());
         });
   }

@@ -4,6 +4,7 @@ import io.quorate.server.backup.BackupScheduler;
 import io.quorate.server.backup.archive.Archiver;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.cluster.bootstrap.DiscoveryService;
+import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.peer.GrpcHelloClient;
 import io.quorate.server.ratis.RaftServerHost;
@@ -35,6 +36,7 @@ public record NodeContext(
     DataDirectory directory,
     AuthPolicyStore policies,
     DiskSpaceMonitor disk,
+    Ticker ticker,
     RaftServerHost ratis,
     GroupScopedChannels members,
     GrpcHelloClient helloClient,

@@ -7,6 +7,7 @@ import io.quorate.proto.internal.v1.Replicas;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.ReplicaStatus;
 import io.quorate.server.cluster.status.ReplicaStatusMapper;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.config.ReplicationSettings;
 import io.quorate.server.replication.consistency.ConsistencyChecker;
 import io.quorate.server.replication.monitor.ProgressReporter;
@@ -22,11 +23,13 @@ import java.util.OptionalLong;
  */
 final class ReplicationMonitor implements ProgressReporter.Source {
   final ReplicaStatusPublisher replicas;
+  final ReplicaLagMonitor lagMonitor;
 
   private final GroupCoreComponents core;
   private final ConsistencyChecker consistencyChecker;
-  private final ReplicaLagMonitor lagMonitor;
+
   private final ProgressReporter progress;
+  private final BackgroundTask promptReport;
 
   ReplicationMonitor(GroupCoreComponents core, ConsistencyChecker consistencyChecker) {
     this.core = core;
@@ -61,6 +64,7 @@ final class ReplicationMonitor implements ProgressReporter.Source {
             core.config.get(ReplicationSettings.HEARTBEAT_INTERVAL),
             System::nanoTime);
 
+    this.promptReport = core.resources.add(core.ticker.newTask(progress::reportChange));
     core.dispatcher.onNotification(
         KindCase.PROGRESS, (_, frame) -> onProgress(frame.getProgress()));
     core.dispatcher.onNotification(
@@ -70,6 +74,7 @@ final class ReplicationMonitor implements ProgressReporter.Source {
         (_, _) -> {
           core.state.suspendApplyPauses();
           progress.onProgressRequested();
+          promptReport.wake();
         });
     core.statusFields.add(this::addStatus);
     core.metrics
@@ -84,14 +89,19 @@ final class ReplicationMonitor implements ProgressReporter.Source {
   }
 
   void start() {
-    core.onTick(progress);
-    core.onTick(replicas);
-    core.onTick(
+    core.every(ProgressReporter.INTERVAL, progress);
+    core.state.onChange(
+        () -> {
+          if (progress.isRequested()) {
+            promptReport.wakeIn(ProgressReporter.REQUESTED_DELAY);
+          }
+        });
+    core.every(ReplicaStatusPublisher.INTERVAL, replicas);
+    var requester =
         new ProgressRequester(
-            core.replicator,
-            core.tracker::hasApplyWaiters,
-            core.peerConnections,
-            System::nanoTime));
+            core.replicator, core.tracker::hasApplyWaiters, core.peerConnections, System::nanoTime);
+    core.tracker.onApplyWaiter(requester::run);
+    core.every(ProgressReporter.INTERVAL, requester);
   }
 
   @Override
@@ -104,6 +114,7 @@ final class ReplicationMonitor implements ProgressReporter.Source {
     report
         .setDurableIndex(Math.max(0, core.state.durable().index()))
         .setOperations(core.operations())
+        .setDiskFull(core.isDiskFull())
         .setSyncing(core.fetcher.isFetching());
     consistencyChecker.mark().ifPresent(report::setMark);
     core.holds.minLocalIndex().ifPresent(report::setShippedIndex);

@@ -13,6 +13,7 @@ import io.quorate.server.raft.CommitPolicy;
 import io.quorate.server.raft.LeaderChangeNotifier;
 import io.quorate.server.raft.UnreachablePrimaryAdvice;
 import io.quorate.server.ratis.RatisGroup;
+import io.quorate.server.replication.monitor.ReplicaLagMonitor;
 import io.quorate.server.replication.primary.InSyncSetManager;
 import io.quorate.server.request.embedding.Embedders;
 import io.quorate.server.request.embedding.EmbeddingReads;
@@ -51,12 +52,13 @@ final class RequestPipeline {
   private final Embedders embedders;
   private final GroupCoreComponents core;
 
-  RequestPipeline(GroupCoreComponents core) {
+  RequestPipeline(GroupCoreComponents core, ReplicaLagMonitor lagMonitor) {
     this.core = core;
-    this.diskFullPolicy = new DiskFullPolicy(core.replicator, core.node.disk()::space);
+    this.diskFullPolicy =
+        new DiskFullPolicy(core.replicator, core.node.disk()::space, lagMonitor::othersHaveSpace);
     core.resources.add(
         new InSyncSetManager(
-            core.replicator, core.proposer, core.state, AsyncCalls.VIRTUAL_THREADS));
+            core.replicator, core.proposer, core.state, AsyncCalls.VIRTUAL_THREADS, core.ticker));
     LeaderChangeNotifier leaderChanges = new LeaderChangeNotifier(core.replicator);
     this.writes = newWriteService(leaderChanges);
     this.embedders = core.resources.add(new Embedders(core.config));

@@ -44,14 +44,12 @@ public final class PeerChannels {
 
   /**
    * Updates the peers' addresses and resets their gRPC reconnect backoff if that is due. Called
-   * every few milliseconds, always from the same thread.
+   * periodically, always from the same thread.
    */
   public void poll(long nowNanos) {
-    Leadership leadership = replicator.leadership();
-    boolean leaderless =
-        !leadership.isLeader() && (leadership.leader().isEmpty() || isLeaderOverdue());
+
     if (nowNanos - lastResetNanos
-        >= (leaderless ? LEADERLESS_INTERVAL : NORMAL_INTERVAL).toNanos()) {
+        >= (isLeaderless() ? LEADERLESS_INTERVAL : NORMAL_INTERVAL).toNanos()) {
       lastResetNanos = nowNanos;
       for (PeerAddress peer : replicator.membership().peers()) {
         if (!peer.id().equals(replicator.self())) {
@@ -59,6 +57,12 @@ public final class PeerChannels {
         }
       }
     }
+  }
+
+  /** Returns whether this node neither is the leader nor has recently heard from one. */
+  public boolean isLeaderless() {
+    Leadership leadership = replicator.leadership();
+    return !leadership.isLeader() && (leadership.leader().isEmpty() || isLeaderOverdue());
   }
 
   private boolean isLeaderOverdue() {

@@ -7,7 +7,7 @@ import io.quorate.engine.Engine;
 import io.quorate.proto.internal.v1.ConsistencyVerdict;
 import io.quorate.proto.internal.v1.DigestAt;
 import io.quorate.proto.internal.v1.Progress;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.storage.state.LocalState;
@@ -71,7 +71,7 @@ public final class ConsistencyChecker implements AutoCloseable {
   /** Whether a resync has replaced a member's data since the last scrub. */
   private volatile boolean replaced;
 
-  private @Nullable PeriodicTask thread;
+  private @Nullable BackgroundTask thread;
 
   /**
    * The latest state digest that a member has reported, and the time at which the leader received
@@ -112,7 +112,7 @@ public final class ConsistencyChecker implements AutoCloseable {
   }
 
   public void start() {
-    thread = new PeriodicTask("quorate-consistency-check", POLL_INTERVAL, this::poll);
+    thread = new BackgroundTask("quorate-consistency-check", this::poll).every(POLL_INTERVAL);
   }
 
   /**

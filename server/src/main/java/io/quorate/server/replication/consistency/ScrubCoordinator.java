@@ -8,7 +8,8 @@ import io.quorate.proto.internal.v1.CompareRequest;
 import io.quorate.proto.v1.ScrubReport;
 import io.quorate.proto.v1.ScrubRequest;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
+import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
@@ -48,7 +49,7 @@ public final class ScrubCoordinator implements AutoCloseable {
   private final long intervalNanos;
   private final ScrubParticipant localSnapshot;
   private final Predicate<String> isWitness;
-  private final PeriodicTask thread;
+  private final BackgroundTask thread;
 
   /** The progress of the scrub that this node is coordinating, or null if none is running. */
   private volatile @Nullable ScrubReport progress;
@@ -60,7 +61,7 @@ public final class ScrubCoordinator implements AutoCloseable {
   private volatile @Nullable Set<String> requestedIds;
 
   /**
-   * Starts the polling thread.
+   * Starts to check whether a scrub is due. The thread starts with the first scrub.
    *
    * @param sender sends a request to the member with the given peer ID, which may be this node
    * @param proposeMark proposes the log entry at which all members take a snapshot to compare, and
@@ -77,7 +78,8 @@ public final class ScrubCoordinator implements AutoCloseable {
       ConsistencyChecker consistencyChecker,
       Duration interval,
       ScrubParticipant localSnapshot,
-      Predicate<String> isWitness) {
+      Predicate<String> isWitness,
+      Ticker ticker) {
     this.isWitness = isWitness;
     this.replicator = replicator;
     this.state = state;
@@ -86,7 +88,9 @@ public final class ScrubCoordinator implements AutoCloseable {
     this.consistencyChecker = consistencyChecker;
     this.intervalNanos = interval.toNanos();
     this.localSnapshot = localSnapshot;
-    this.thread = new PeriodicTask("quorate-scrub", POLL_INTERVAL, this::poll);
+    this.thread =
+        ticker.wakeWhen(
+            POLL_INTERVAL, this::isDue, new BackgroundTask("quorate-scrub", this::poll));
   }
 
   /**

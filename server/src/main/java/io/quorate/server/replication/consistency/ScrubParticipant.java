@@ -13,8 +13,8 @@ import io.quorate.proto.internal.v1.ReadRange;
 import io.quorate.proto.internal.v1.Release;
 import io.quorate.proto.v1.ScrubReport;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.NodeThreads;
-import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.concurrent.ThreadPriority;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.ColumnFamily;
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * StateComparison}). It pins a snapshot of the state at one log index and serves checksums of that
  * snapshot. The work runs on a low-priority thread, so that it uses mostly idle CPU time.
  */
-public final class ScrubParticipant implements PeriodicTask.Task, AutoCloseable {
+public final class ScrubParticipant implements BackgroundTask.Work, AutoCloseable {
   static final ScrubReport RUNNING = ScrubReport.newBuilder().setResult("running").build();
 
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(20);

@@ -2,7 +2,7 @@ package io.quorate.server.replication.monitor;
 
 import io.quorate.proto.internal.v1.MinMatchIndex;
 import io.quorate.proto.internal.v1.PeerFrame;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.peer.PeerTransport;
 import io.quorate.server.raft.Consensus;
 import java.time.Duration;
@@ -15,17 +15,15 @@ import java.util.function.Supplier;
  * sends it to the followers, because any of them may become the next leader and have to serve a
  * member that was down (docs/design/storage.md).
  */
-public final class MinMatchIndexTracker implements PeriodicTask.Task {
-  private static final long SEND_INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
+public final class MinMatchIndexTracker implements BackgroundTask.Work {
+  /** How often {@link #run} must be called. */
+  public static final Duration INTERVAL = Duration.ofSeconds(2);
 
   private final Consensus replicator;
   private final LongSupplier matchIndex;
   private final Supplier<OptionalLong> shippedIndex;
   private final PeerTransport transport;
-  private final LongSupplier nanoTime;
-  // The time at which the leader last sent the lowest match index to the followers. Only the ticker
-  // thread accesses this field.
-  private long lastSentNanos;
+
   private volatile long index = -1;
 
   /**
@@ -39,14 +37,11 @@ public final class MinMatchIndexTracker implements PeriodicTask.Task {
       Consensus replicator,
       LongSupplier matchIndex,
       Supplier<OptionalLong> shippedIndex,
-      PeerTransport transport,
-      LongSupplier nanoTime) {
+      PeerTransport transport) {
     this.replicator = replicator;
     this.matchIndex = matchIndex;
     this.shippedIndex = shippedIndex;
     this.transport = transport;
-    this.nanoTime = nanoTime;
-    this.lastSentNanos = nanoTime.getAsLong() - SEND_INTERVAL_NANOS;
   }
 
   /**
@@ -64,11 +59,10 @@ public final class MinMatchIndexTracker implements PeriodicTask.Task {
 
   @Override
   public void run() {
-    long now = nanoTime.getAsLong();
-    if (now - lastSentNanos < SEND_INTERVAL_NANOS || !replicator.leadership().isLeader()) {
+    if (!replicator.leadership().isLeader()) {
       return;
     }
-    lastSentNanos = now;
+
     long minIndex = matchIndex.getAsLong();
     index = minIndex;
     var update = MinMatchIndex.newBuilder().setMatchIndex(minIndex);

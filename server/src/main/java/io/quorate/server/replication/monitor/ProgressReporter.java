@@ -3,7 +3,7 @@ package io.quorate.server.replication.monitor;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.Progress;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.peer.PeerTransport;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.Leadership;
@@ -14,16 +14,21 @@ import java.util.function.LongSupplier;
 /**
  * Reports this node's applied index to the leader. Runs on the ticker thread.
  *
- * <p>A changed index is reported on every tick while a write on the leader is waiting for it, and
- * otherwise on every tenth tick. On a busy node the index changes constantly, and a report costs
- * both sides more than a check does.
+ * <p>A changed index is reported every {@link #INTERVAL}, and within {@link #REQUESTED_DELAY} while
+ * a write on the leader is waiting for it. On a busy node the index changes constantly, and a
+ * report costs both sides more than a check does.
  *
  * <p>A message that triggers a new peer connection is lost, so an unchanged index is also resent:
- * on every tenth tick while the leader is waiting, and otherwise once per heartbeat interval or
- * when the leader considers this node to be lagging.
+ * every interval while the leader is waiting, and otherwise once per heartbeat interval or when the
+ * leader considers this node to be lagging.
  */
-public final class ProgressReporter implements PeriodicTask.Task {
-  private static final int IDLE_REPORT_TICKS = 10;
+public final class ProgressReporter implements BackgroundTask.Work {
+  /** How often {@link #run} must be called. */
+  public static final Duration INTERVAL = Duration.ofMillis(100);
+
+  /** How soon {@link #reportChange} must follow an entry while {@link #isRequested} holds. */
+  public static final Duration REQUESTED_DELAY = Duration.ofMillis(5);
+
   private static final long REQUEST_DURATION_NANOS = Duration.ofSeconds(1).toNanos();
 
   /** The local state that the reports describe. */
@@ -43,10 +48,9 @@ public final class ProgressReporter implements PeriodicTask.Task {
   private volatile boolean resendRequested;
   private final LongAdder heartbeats = new LongAdder();
   // The applied log position that was last reported to the leader. Only the ticker thread accesses
-  // this field and the next two, so they need not be volatile.
+  // this field and the next one, so they need not be volatile.
   private TermIndex reported = TermIndex.NONE;
   private long reportedAt;
-  private int ticks;
 
   /**
    * Creates a reporter.
@@ -91,19 +95,24 @@ public final class ProgressReporter implements PeriodicTask.Task {
     return heartbeats.sum();
   }
 
+  /** Returns whether a write on the leader may be waiting for this node's reports. Thread-safe. */
+  public boolean isRequested() {
+    return nanoTime.getAsLong() - requestedAt < REQUEST_DURATION_NANOS;
+  }
+
   @Override
   public void run() {
-    ticks++;
-    boolean isReportTick = ticks % IDLE_REPORT_TICKS == 0;
-    long nanos = nanoTime.getAsLong();
-    boolean requested = nanos - requestedAt < REQUEST_DURATION_NANOS;
-    if (!isReportTick && !requested) {
-      return;
-    }
+    report(isRequested() || resendRequested || nanoTime.getAsLong() - reportedAt >= heartbeatNanos);
+  }
+
+  /** Reports the applied index if it has changed since the last report. */
+  public void reportChange() {
+    report(false);
+  }
+
+  private void report(boolean resend) {
     Leadership leadership = replicator.leadership();
     TermIndex position = source.applied();
-    boolean resend =
-        isReportTick && (requested || resendRequested || nanos - reportedAt >= heartbeatNanos);
     boolean alreadyReported = position.equals(reported) && !resend;
     if (leadership.isLeader() || leadership.leader().isEmpty() || alreadyReported) {
       return;
@@ -121,6 +130,6 @@ public final class ProgressReporter implements PeriodicTask.Task {
     transport.sendNotification(
         leadership.leader(), PeerFrame.newBuilder().setProgress(report).build());
     reported = position;
-    reportedAt = nanos;
+    reportedAt = nanoTime.getAsLong();
   }
 }

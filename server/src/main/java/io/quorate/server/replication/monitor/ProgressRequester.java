@@ -1,8 +1,9 @@
 package io.quorate.server.replication.monitor;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.ProgressRequest;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.peer.PeerTransport;
 import io.quorate.server.raft.Consensus;
 import java.time.Duration;
@@ -11,11 +12,11 @@ import java.util.function.LongSupplier;
 
 /**
  * Asks the other members to report their applied index as soon as it changes, while a write is
- * waiting for them to apply it. A request stays in effect for one second. It is repeated four times
- * per second, because messages can be lost while a peer connection is being established. Not
- * thread-safe.
+ * waiting for them to apply it. A request stays in effect for one second. It is repeated up to four
+ * times per second, because messages can be lost while a peer connection is being established.
+ * Thread-safe.
  */
-public final class ProgressRequester implements PeriodicTask.Task {
+public final class ProgressRequester implements BackgroundTask.Work {
   private static final long REQUEST_INTERVAL_NANOS = Duration.ofMillis(250).toNanos();
   private static final PeerFrame REQUEST =
       PeerFrame.newBuilder().setProgressRequest(ProgressRequest.getDefaultInstance()).build();
@@ -24,6 +25,8 @@ public final class ProgressRequester implements PeriodicTask.Task {
   private final BooleanSupplier isWaiting;
   private final PeerTransport transport;
   private final LongSupplier nanoTime;
+
+  @GuardedBy("this")
   private long lastRequestNanos;
 
   /**
@@ -44,7 +47,7 @@ public final class ProgressRequester implements PeriodicTask.Task {
   }
 
   @Override
-  public void run() {
+  public synchronized void run() {
     long now = nanoTime.getAsLong();
     if (now - lastRequestNanos < REQUEST_INTERVAL_NANOS || !isWaiting.getAsBoolean()) {
       return;

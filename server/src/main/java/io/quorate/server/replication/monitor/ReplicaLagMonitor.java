@@ -92,6 +92,19 @@ public final class ReplicaLagMonitor {
   }
 
   /**
+   * Returns whether every other member is responsive and has reported that its disk is not full.
+   * Thread-safe.
+   */
+  public boolean othersHaveSpace() {
+    return replicator.otherMemberIds().stream()
+        .allMatch(
+            id -> {
+              Progress report = progress.get(id);
+              return report != null && !report.getDiskFull() && replicator.isResponsive(id);
+            });
+  }
+
+  /**
    * Discards all replica lag measurements. Called when this node is not the leader, because only
    * the leader keeps them current.
    */

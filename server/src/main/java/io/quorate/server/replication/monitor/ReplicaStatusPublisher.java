@@ -2,9 +2,10 @@ package io.quorate.server.replication.monitor;
 
 import io.quorate.proto.internal.v1.ConsistencyVerdict;
 import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.proto.internal.v1.Replicas;
 import io.quorate.proto.v1.ReplicaStatus;
 import io.quorate.proto.v1.UnreplicatedWrites;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.peer.PeerTransport;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Replicator;
@@ -23,12 +24,13 @@ import java.util.stream.Stream;
 
 /**
  * Makes the leader's view of every replica available on all nodes. The leader broadcasts the
- * replica statuses to all members five times per second, from the ticker thread. A replica that
- * stops receiving them estimates for itself how stale its data may be.
+ * replica statuses to all members five times per second, or half as often while no replica lags,
+ * from the ticker thread. A replica that stops receiving them estimates for itself how stale its
+ * data may be.
  */
-public final class ReplicaStatusPublisher implements PeriodicTask.Task {
-  /** The number of timer ticks between the leader's broadcasts of the replica statuses. */
-  private static final int BROADCAST_TICKS = 20;
+public final class ReplicaStatusPublisher implements BackgroundTask.Work {
+  /** How often {@link #run} must be called. */
+  public static final Duration INTERVAL = Duration.ofMillis(200);
 
   /**
    * The minimum time for which a replica treats the replica statuses that the leader last broadcast
@@ -50,7 +52,7 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
   // The replicas that were not serving reads at the last check. Only the ticker thread accesses
   // this field and the next one.
   private Set<String> notServingReads = Set.of();
-  private int ticks;
+  private boolean maySkipBroadcast;
 
   /**
    * Creates a publisher.
@@ -151,6 +153,15 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
     return replicator.leadership().ready() ? lagMonitor.unreplicated() : Optional.empty();
   }
 
+  /** Returns whether every replica is known to be connected and up to date. Thread-safe. */
+  public boolean areAllConnected() {
+    return all().stream().allMatch(ReplicaStatusPublisher::isConnected);
+  }
+
+  private static boolean isConnected(ReplicaStatus status) {
+    return ReplicaState.of(status.getReplicaState()) == ReplicaState.CONNECTED;
+  }
+
   /** Returns whether clients should read from the given member. */
   public boolean servesReads(String id) {
     return all().stream()
@@ -216,22 +227,19 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
 
   @Override
   public void run() {
-    if (ticks++ % BROADCAST_TICKS != 0) {
-      return;
-    }
+
     if (replicator.leadership().isLeader()) {
       onBroadcast(
           lagMonitor.poll().stream()
               .map(status -> withConnection(status, status.getNodeId()))
               .toList());
-      PeerFrame frame =
-          PeerFrame.newBuilder()
-              .setReplicas(
-                  io.quorate.proto.internal.v1.Replicas.newBuilder()
-                      .addAllReplicas(lastBroadcast.replicas())
-                      .setConsistency(consistency.get()))
-              .build();
-      replicator.otherMemberIds().forEach(id -> transport.sendNotification(id, frame));
+      boolean isQuiet =
+          lastBroadcast.replicas().stream().allMatch(it -> it.getLagMs() == 0 && isConnected(it));
+      boolean skip = isQuiet && maySkipBroadcast;
+      maySkipBroadcast = isQuiet && !skip;
+      if (!skip) {
+        broadcast();
+      }
     } else {
       lagMonitor.reset();
     }
@@ -244,5 +252,14 @@ public final class ReplicaStatusPublisher implements PeriodicTask.Task {
       notServingReads = now;
       listeners.forEach(Runnable::run);
     }
+  }
+
+  private void broadcast() {
+    var replicas =
+        Replicas.newBuilder()
+            .addAllReplicas(lastBroadcast.replicas())
+            .setConsistency(consistency.get());
+    PeerFrame frame = PeerFrame.newBuilder().setReplicas(replicas).build();
+    replicator.otherMemberIds().forEach(id -> transport.sendNotification(id, frame));
   }
 }

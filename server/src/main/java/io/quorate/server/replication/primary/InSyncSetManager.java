@@ -6,8 +6,9 @@ import io.quorate.engine.Engine;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.NodeThreads;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.EffectiveReplicationMode;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PrimaryCommitPolicy;
@@ -27,7 +28,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the group's in-sync set and write quorum in line with the replication mode, on the primary.
- * Runs on its own thread.
+ * Runs on the ticker thread.
  *
  * <p>A primary starts alone with a write quorum of one. A replica joins the set once it has caught
  * up, and the quorum grows to what the mode requires as the first replicas join. The quorum never
@@ -48,7 +49,7 @@ public final class InSyncSetManager implements AutoCloseable {
   private final Proposer proposer;
   private final LocalState state;
   private final Executor flushExecutor;
-  private final PeriodicTask thread;
+  private final BackgroundTask task;
 
   /**
    * The set of in-sync replicas that this primary last proposed, or null if the proposal is known
@@ -65,18 +66,22 @@ public final class InSyncSetManager implements AutoCloseable {
   private @Nullable ReplicaSet flushed;
 
   /**
-   * Starts the polling thread.
+   * Starts to check the in-sync set periodically.
    *
    * @param flushExecutor an executor that may block, used to flush the state
    */
   public InSyncSetManager(
-      Replicator replicator, Proposer proposer, LocalState state, Executor flushExecutor) {
+      Replicator replicator,
+      Proposer proposer,
+      LocalState state,
+      Executor flushExecutor,
+      Ticker ticker) {
     this.state = state;
     this.flushExecutor = flushExecutor;
     this.replicator = replicator;
     this.proposer = proposer;
-    this.thread = new PeriodicTask("quorate-in-sync-set", POLL_INTERVAL, this::poll);
-    replicator.onLeadershipChange(thread::wake);
+    this.task = ticker.newTask(this::poll);
+    replicator.onLeadershipChange(task.every(POLL_INTERVAL)::wake);
   }
 
   private void poll() {
@@ -123,7 +128,7 @@ public final class InSyncSetManager implements AutoCloseable {
     if (failure instanceof RequestException e && e.error().getOutcome() == Outcome.NOT_APPLIED) {
       proposed = null;
     } else {
-      thread.wake();
+      task.wake();
     }
   }
 
@@ -174,6 +179,6 @@ public final class InSyncSetManager implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.close();
+    task.close();
   }
 }

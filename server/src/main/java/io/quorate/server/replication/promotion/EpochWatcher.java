@@ -2,7 +2,7 @@ package io.quorate.server.replication.promotion;
 
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
@@ -30,7 +30,8 @@ public final class EpochWatcher implements AutoCloseable {
   private final PromotionCoordinator coordinator;
   private final Consumer<String> onConflict;
   private final BooleanSupplier stopped;
-  private final PeriodicTask task;
+  private final BooleanSupplier allInEpoch;
+  private final BackgroundTask task;
   private volatile String lastFailure = "";
 
   /**
@@ -39,17 +40,21 @@ public final class EpochWatcher implements AutoCloseable {
    * @param onConflict a callback that receives the reason if this node cannot follow the cluster
    *     into its latest epoch
    * @param stopped a supplier of whether this node must no longer open its group
+   * @param allInEpoch a supplier of whether all members are known to follow this node's leader, so
+   *     that none of them needs to be asked for a later epoch
    */
   public EpochWatcher(
       PromotionAcceptor acceptor,
       PromotionCoordinator coordinator,
       Consumer<String> onConflict,
-      BooleanSupplier stopped) {
+      BooleanSupplier stopped,
+      BooleanSupplier allInEpoch) {
     this.acceptor = acceptor;
     this.coordinator = coordinator;
     this.onConflict = onConflict;
     this.stopped = stopped;
-    this.task = new PeriodicTask("quorate-epoch-watcher", POLL_INTERVAL, this::poll);
+    this.allInEpoch = allInEpoch;
+    this.task = new BackgroundTask("quorate-epoch-watcher", this::poll).every(POLL_INTERVAL);
   }
 
   private void poll() {
@@ -58,7 +63,8 @@ public final class EpochWatcher implements AutoCloseable {
     }
     try {
       acceptor.persistMembers();
-      if (!coordinator.followLatest()) {
+      if ((!allInEpoch.getAsBoolean() || coordinator.mustAnnounceRejoin())
+          && !coordinator.followLatest()) {
         acceptor.open();
       }
     } catch (RequestException refusal) {

@@ -249,6 +249,11 @@ public final class PromotionCoordinator {
     return latest.isPresent();
   }
 
+  /** Returns whether {@link #followLatest} has yet to tell a voter that this node has rejoined. */
+  boolean mustAnnounceRejoin() {
+    return rejoined;
+  }
+
   private static boolean isVoter(GroupSpec group, String member) {
     return group.peer(member).filter(GroupSpec.Member::voter).isPresent();
   }

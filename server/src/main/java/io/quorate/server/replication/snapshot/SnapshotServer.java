@@ -1,7 +1,7 @@
 package io.quorate.server.replication.snapshot;
 
 import io.quorate.server.api.RequestException;
-import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.peer.ChunkStream;
 import io.quorate.server.peer.Manifest;
 import io.quorate.server.peer.ManifestFile;
@@ -18,9 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -83,7 +81,7 @@ public final class SnapshotServer implements AutoCloseable {
    */
   private final Map<String, RetainedSnapshot> retained = new ConcurrentHashMap<>();
 
-  private final ScheduledExecutorService expiry = NodeThreads.scheduler("quorate-snapshot-expiry");
+  private final BackgroundTask expiry = new BackgroundTask("quorate-snapshot-expiry", this::expire);
 
   /** Whether the server has been closed. No snapshot is created afterward. */
   private volatile boolean closed;
@@ -132,8 +130,6 @@ public final class SnapshotServer implements AutoCloseable {
     this.members = new Slots(config.streams());
     DurableFiles.deleteTree(root);
     Files.createDirectories(root);
-    long period = Math.max(1, config.idleTimeout().toMillis() / 10);
-    var _ = expiry.scheduleWithFixedDelay(this::expire, period, period, TimeUnit.MILLISECONDS);
   }
 
   /**
@@ -250,6 +246,7 @@ public final class SnapshotServer implements AutoCloseable {
           id,
           new RetainedSnapshot(
               group, requester, manifest, directory, origin, nanoTime.getAsLong()));
+      scheduleExpiry();
       LOG.info(
           "created snapshot {} at {} for {}: {} files, {} bytes",
           id,
@@ -336,6 +333,13 @@ public final class SnapshotServer implements AutoCloseable {
         close(snapshot.manifest.id());
       }
     }
+    scheduleExpiry();
+  }
+
+  private void scheduleExpiry() {
+    if (!retained.isEmpty()) {
+      expiry.wakeIn(config.idleTimeout().dividedBy(10));
+    }
   }
 
   /** Returns the number of snapshots that are currently retained. */
@@ -357,7 +361,7 @@ public final class SnapshotServer implements AutoCloseable {
         retainedFor(slots).forEach(snapshot -> close(snapshot.manifest.id()));
       }
     }
-    expiry.shutdownNow();
+    expiry.close();
   }
 
   /** Deletes a snapshot directory. A failure is only logged, because the next startup cleans up. */

@@ -6,7 +6,7 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.storage.state.StateAccess;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -18,8 +18,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -45,6 +43,8 @@ final class ScanCursorTable implements AutoCloseable {
    */
   private static final Duration FINISHED_IDLE_TIMEOUT = Duration.ofSeconds(5);
 
+  private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(1);
+
   private static final Comparator<Pin> EVICTION_ORDER =
       Comparator.comparing((Pin pin) -> pin.continued && !pin.finished)
           .thenComparing((one, other) -> Long.signum(one.lastUsed - other.lastUsed));
@@ -55,14 +55,13 @@ final class ScanCursorTable implements AutoCloseable {
   private final LongSupplier nanoTime;
   private final SecureRandom random = new SecureRandom();
   private final Map<Long, Pin> pins = new HashMap<>(); // guarded by this
-  private final ScheduledExecutorService timer = NodeThreads.scheduler("quorate-scan-expiry");
+  private final BackgroundTask timer = new BackgroundTask("quorate-scan-expiry", this::sweep);
 
   ScanCursorTable(StateAccess state, String self, CursorLimits limits, LongSupplier nanoTime) {
     this.state = state;
     this.self = self;
     this.limits = limits;
     this.nanoTime = nanoTime;
-    var _ = timer.scheduleWithFixedDelay(this::sweep, 1, 1, TimeUnit.SECONDS);
   }
 
   /**
@@ -85,6 +84,7 @@ final class ScanCursorTable implements AutoCloseable {
       pin = new Pin(id, view, generation, header);
       pins.put(id, pin);
     }
+    timer.wakeIn(SWEEP_INTERVAL);
     evicted.ifPresent(this::closeQuietly);
     return pin;
   }
@@ -142,21 +142,23 @@ final class ScanCursorTable implements AutoCloseable {
       }
     }
     expiredPins.forEach(this::closeQuietly);
+    if (size() > 0) {
+      timer.wakeIn(SWEEP_INTERVAL);
+    }
   }
 
   private void closeQuietly(Pin pin) {
     try {
       pin.close();
     } catch (RuntimeException e) {
-      // Only log the failure, because an exception would cancel the periodic task that releases
-      // idle snapshots.
+      // Only log the failure, so that the other snapshots are still released.
       LOG.warn("failed to close a pinned scan snapshot", e);
     }
   }
 
   @Override
   public void close() {
-    timer.shutdownNow();
+    timer.close();
     List<Pin> all;
     synchronized (this) {
       all = List.copyOf(pins.values());

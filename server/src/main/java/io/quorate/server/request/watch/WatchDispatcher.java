@@ -19,9 +19,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the change log on its own thread, and distributes new changes to the feeds. The thread is
- * parked while there are no watchers. Only an urgent watcher makes a follower stop applying entries
- * in batches, because that slows down writes. Thread-safe.
+ * Follows the change log on its own thread, and distributes new changes to the feeds. The thread
+ * starts with the first watcher, and is parked while there are none. Only an urgent watcher makes a
+ * follower stop applying entries in batches, because that slows down writes. Thread-safe.
  */
 final class WatchDispatcher implements AutoCloseable {
   private static final Duration TICK = Duration.ofMillis(100);
@@ -54,7 +54,7 @@ final class WatchDispatcher implements AutoCloseable {
   private boolean nextIsUrgent;
 
   /**
-   * Creates a dispatcher, without starting it.
+   * Creates a dispatcher.
    *
    * @param bufferBytes the total size of the recent events that are kept in memory
    * @param onTick receives all watchers ten times per second, if there are any
@@ -66,10 +66,6 @@ final class WatchDispatcher implements AutoCloseable {
     this.feeds = new FeedIndex(bufferBytes);
     this.onTick = onTick;
     this.onIdle = onIdle;
-  }
-
-  void start() {
-    thread.start();
   }
 
   /**
@@ -93,6 +89,9 @@ final class WatchDispatcher implements AutoCloseable {
       current = new Position(generation, head);
       position = current;
       wakeUp.signal();
+      if (thread.getState() == Thread.State.NEW) {
+        thread.start();
+      }
     } else if (current.generation != generation) {
       throw WatchSource.replaced();
     }

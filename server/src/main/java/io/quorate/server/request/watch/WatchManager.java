@@ -89,7 +89,6 @@ public final class WatchManager implements WatchApi, AutoCloseable {
     this.dispatcher = new WatchDispatcher(source, tuning.bufferBytes, this::tick, loader::clear);
     this.shared =
         new Watcher.Shared(nodeName, source, dispatcher, loader, stats, tuning.snapshotPinTime);
-    dispatcher.start();
   }
 
   @Override

@@ -1,12 +1,13 @@
 package io.quorate.server.request.write;
 
+import com.google.common.primitives.Longs;
 import io.quorate.command.Command;
 import io.quorate.command.Limits;
 import io.quorate.document.IndexMaintenance;
 import io.quorate.engine.Engine;
 import io.quorate.engine.StateView;
 import io.quorate.server.api.Deadline;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.storage.state.LocalState;
 import java.time.Duration;
@@ -24,7 +25,10 @@ import java.util.function.LongSupplier;
  * proposal that comes too early has no effect, so the timing here only needs to be approximate.
  */
 public final class ExpiryProposer implements AutoCloseable {
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+  /** The shortest time between two rounds, which lets one entry remove many expired records. */
+  private static final long MIN_DELAY_MS = 100;
+
+  private static final long MAX_DELAY_MS = 60_000;
   private static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(5);
 
   private final Consensus replicator;
@@ -32,10 +36,11 @@ public final class ExpiryProposer implements AutoCloseable {
   private final Proposer proposer;
   private final LongSupplier clusterNowMs;
   private final BooleanSupplier disksFull;
-  private final PeriodicTask thread;
+  private final BackgroundTask thread;
 
   /**
-   * Starts the thread that periodically checks for expired leases and sessions.
+   * Creates the proposer, whose thread starts when this node is the leader and has something to
+   * remove or build.
    *
    * @param clusterNowMs supplies the approximate timestamp that the next log entry will have
    * @param disksFull whether writes that add data are rejected, which also pauses index builds
@@ -51,7 +56,30 @@ public final class ExpiryProposer implements AutoCloseable {
     this.proposer = proposer;
     this.clusterNowMs = clusterNowMs;
     this.disksFull = disksFull;
-    this.thread = new PeriodicTask("quorate-expiry", POLL_INTERVAL, this::poll);
+    this.thread = new BackgroundTask("quorate-expiry", this::poll);
+    replicator.onLeadershipChange(this::schedule);
+    state.onChange(this::schedule);
+  }
+
+  private void schedule() {
+    long dueMs = state.query(ExpiryProposer::dueMs).orElse(Long.MAX_VALUE);
+    if (dueMs != Long.MAX_VALUE && replicator.leadership().isLeader()) {
+      thread.wakeIn(
+          Duration.ofMillis(
+              Math.clamp(dueMs - clusterNowMs.getAsLong(), MIN_DELAY_MS, MAX_DELAY_MS)));
+    }
+  }
+
+  /**
+   * Returns the cluster time at which there is work, or {@code Long.MAX_VALUE} if there is none.
+   */
+  private static long dueMs(Engine engine) {
+    return engine.hasDropped() || engine.hasIndexTasks()
+        ? 0
+        : Longs.min(
+            engine.nextLeaseExpiryMs(),
+            engine.nextSessionExpiryMs(),
+            engine.nextIdempotencyExpiryMs());
   }
 
   private void poll() throws Exception {
@@ -71,6 +99,7 @@ public final class ExpiryProposer implements AutoCloseable {
       more = proposeIfDue(Engine::hasDropped, deleteChunk);
       more |= proposeIfDue(this::isIndexChunkDue, indexChunk);
     } while (more);
+    schedule();
   }
 
   private boolean isIndexChunkDue(Engine engine) {

@@ -4,8 +4,9 @@ import io.quorate.command.Command;
 import io.quorate.command.Limits;
 import io.quorate.engine.Engine;
 import io.quorate.server.api.Deadline;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.raft.Consensus;
+import io.quorate.server.raft.Leadership;
 import io.quorate.server.storage.state.LocalState;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +24,7 @@ import org.slf4j.LoggerFactory;
 public final class KeyExpiryProposer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(KeyExpiryProposer.class);
   private static final Command EXPIRE = new Command.ExpireKeys(Limits.KEYS_PER_CHUNK);
-  private static final long POLL_MS = 100;
+  private static final long RETRY_MS = 100;
   private static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(5);
 
   /**
@@ -38,47 +39,59 @@ public final class KeyExpiryProposer implements AutoCloseable {
   private final Consensus consensus;
   private final LocalState state;
   private final Proposer proposer;
-  private final PeriodicTask thread;
-
-  /** The engine's next expiry after the previous entry. Only used by the apply thread. */
-  private long observedExpiryMs = Long.MAX_VALUE;
+  private final BackgroundTask thread;
 
   public KeyExpiryProposer(Consensus consensus, LocalState state, Proposer proposer) {
     this.consensus = consensus;
     this.state = state;
     this.proposer = proposer;
-    this.thread = new PeriodicTask("quorate-key-expiry", Duration.ofMillis(POLL_MS), this::poll);
-    state.observeWith(this::onApplied);
+    this.thread = new BackgroundTask("quorate-key-expiry", this::poll);
+    consensus.onLeadershipChange(this::schedule);
+    state.onChange(this::schedule);
   }
 
-  private void onApplied(Engine engine) {
-    if (engine.nextKeyExpiryMs() < observedExpiryMs) {
-      thread.wake();
+  private void schedule() {
+    long dueMs = state.query(KeyExpiryProposer::dueMs).orElse(Long.MAX_VALUE);
+    if (dueMs == Long.MAX_VALUE) {
+      return;
     }
-    observedExpiryMs = engine.nextKeyExpiryMs();
+    Leadership leadership = consensus.leadership();
+    if (leadership.isLeader()) {
+      long delayMs =
+          leadership.ready()
+              ? Math.clamp(dueMs - proposer.clusterTimeMs(), 1, MAX_IDLE_MS)
+              : RETRY_MS;
+      thread.wakeIn(Duration.ofMillis(delayMs));
+    }
+  }
+
+  /** Returns the cluster time of the next proposal, or {@code Long.MAX_VALUE} if no key expires. */
+  private static long dueMs(Engine engine) {
+    long expiryMs = engine.nextKeyExpiryMs();
+    return expiryMs == Long.MAX_VALUE
+        ? expiryMs
+        : Math.min(expiryMs, engine.timeMs() + MAX_IDLE_MS);
   }
 
   private void poll() throws InterruptedException {
     long expiryMs = state.query(Engine::nextKeyExpiryMs).orElse(Long.MAX_VALUE);
-    if (expiryMs == Long.MAX_VALUE || !consensus.leadership().ready()) {
-      return;
-    }
-    long dueMs = Math.min(expiryMs, state.query(Engine::timeMs).orElse(0L) + MAX_IDLE_MS);
     long nowMs = proposer.clusterTimeMs();
-    if (dueMs > nowMs) {
-      thread.runAgainIn(dueMs - nowMs);
+    if (!consensus.leadership().ready()
+        || state.query(KeyExpiryProposer::dueMs).orElse(Long.MAX_VALUE) > nowMs) {
+      schedule();
       return;
     }
     Deadline deadline = Deadline.after(PROPOSAL_TIMEOUT);
     try {
       CompletableFuture.allOf(
               Stream.generate(() -> proposer.propose(EXPIRE, deadline))
-                  .limit(nowMs - expiryMs > POLL_MS ? CATCH_UP_COMMANDS : 1)
+                  .limit(nowMs - expiryMs > RETRY_MS ? CATCH_UP_COMMANDS : 1)
                   .toArray(CompletableFuture<?>[]::new))
           .get(PROPOSAL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-      thread.runAgainIn(1);
+      schedule();
     } catch (ExecutionException | TimeoutException e) {
       LOG.debug("cannot delete expired keys; retrying", e);
+      thread.wakeIn(Duration.ofMillis(RETRY_MS));
     }
   }
 

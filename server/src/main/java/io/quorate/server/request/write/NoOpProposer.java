@@ -2,7 +2,8 @@ package io.quorate.server.request.write;
 
 import io.quorate.command.Command;
 import io.quorate.server.api.Deadline;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.concurrent.BackgroundTask;
+import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.Replicator;
 import java.time.Duration;
@@ -10,7 +11,7 @@ import java.util.stream.Stream;
 
 /**
  * Proposes a no-op entry when a reachable member is not catching up while the leader is idle. Runs
- * on its own thread.
+ * on the ticker thread.
  *
  * <p>This works around RATIS-2523: an idle leader in Ratis 3.3.0 sends only heartbeats to a member
  * that has lost entries. One new log entry makes the leader send the missing ones.
@@ -21,13 +22,13 @@ public final class NoOpProposer implements AutoCloseable {
 
   private final Replicator replicator;
   private final Proposer proposer;
-  private final PeriodicTask thread;
+  private final BackgroundTask task;
   private long previousCommitIndex = -1;
 
-  public NoOpProposer(Replicator replicator, Proposer proposer) {
+  public NoOpProposer(Replicator replicator, Proposer proposer, Ticker ticker) {
     this.replicator = replicator;
     this.proposer = proposer;
-    this.thread = new PeriodicTask("quorate-no-op", POLL_INTERVAL, this::poll);
+    this.task = ticker.newTask(this::poll).every(POLL_INTERVAL);
   }
 
   private void poll() {
@@ -57,6 +58,6 @@ public final class NoOpProposer implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.close();
+    task.close();
   }
 }

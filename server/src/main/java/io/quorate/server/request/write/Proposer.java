@@ -11,6 +11,7 @@ import io.quorate.proto.v1.PutResult;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.CommittedEntry;
@@ -65,6 +66,11 @@ public final class Proposer implements AutoCloseable {
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(1);
 
   private static final int POLL_INTERVAL_MS = 5;
+
+  /** Bounds the delay of a timeout if a scan has missed a command on its way between two queues. */
+  private static final Duration DEADLINE_SCAN_INTERVAL = Duration.ofMillis(200);
+
+  private static final Duration MIN_DEADLINE_SCAN_INTERVAL = Duration.ofMillis(10);
 
   private static final long IDLE_NANOS = Duration.ofMillis(200).toNanos();
 
@@ -154,7 +160,7 @@ public final class Proposer implements AutoCloseable {
   private final Semaphore leadershipChanges = new Semaphore(0);
   private final Set<Batch> submitted = ConcurrentHashMap.newKeySet();
   private final Thread drainer;
-  private final Ticker.Registration deadlineTask;
+  private final BackgroundTask deadlineTask;
   private volatile boolean closed;
 
   /**
@@ -309,7 +315,7 @@ public final class Proposer implements AutoCloseable {
    * Creates a proposer and starts its thread, which batches queued commands into Raft log entries.
    *
    * @param nanoTime the clock that limits how long writes wait for a new leader to become ready
-   * @param ticker runs the periodic check for expired deadlines
+   * @param ticker runs the check for expired deadlines
    * @param earlyAckPolicy the policy that selects the puts to acknowledge before they are committed
    */
   public Proposer(
@@ -329,8 +335,9 @@ public final class Proposer implements AutoCloseable {
     this.clock = new ClusterClock(System::nanoTime, System::currentTimeMillis);
     this.queue = new LinkedBlockingQueue<>(bounds.queueCommands());
     consensus.onLeadershipChange(leadershipChanges::release);
+    this.deadlineTask = ticker.newTask(this::failExpired);
     this.drainer = NodeThreads.platform().name("quorate-proposer").start(this::drain);
-    this.deadlineTask = ticker.register(this::failExpired);
+    deadlineTask.every(DEADLINE_SCAN_INTERVAL);
   }
 
   /**
@@ -370,6 +377,7 @@ public final class Proposer implements AutoCloseable {
   private boolean enqueue(Item item) {
     boolean fits = queuedBytes.addAndGet(item.bytes) <= bounds.queueBytes() || queue.isEmpty();
     if (item.isExclusive() ? priorityQueue.add(item) : fits && queue.offer(item)) {
+      scanBy(item.deadline);
       return true;
     }
     queuedBytes.addAndGet(-item.bytes);
@@ -636,6 +644,16 @@ public final class Proposer implements AutoCloseable {
             RequestException.timeout(
                 Outcome.UNKNOWN,
                 "the write was submitted, but its commit was not confirmed within the deadline"));
+
+    Stream.concat(waiting(), submitted.stream().flatMap(batch -> batch.items.stream()))
+        .filter(item -> !item.future.isDone())
+        .map(item -> item.deadline)
+        .reduce(Deadline::orEarlier)
+        .ifPresent(this::scanBy);
+  }
+
+  private void scanBy(Deadline deadline) {
+    deadlineTask.wakeBy(deadline.orLater(Deadline.after(MIN_DEADLINE_SCAN_INTERVAL)));
   }
 
   private Stream<Item> waiting() {

@@ -8,7 +8,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,7 +18,8 @@ import org.slf4j.LoggerFactory;
  * Monitors the free space on the data disk and manages the ballast, a file that reserves space and
  * is deleted when the disk fills up. Free space is evaluated as if the ballast existed, so that
  * deleting it is not mistaken for recovery: the disk stays {@code FULL} until the ballast fits
- * again. A daemon thread polls every {@link DiskSpaceConfig#pollInterval}.
+ * again. A daemon thread polls every {@link DiskSpaceConfig#pollInterval}, or less often while
+ * there is ample space.
  */
 public final class DiskSpaceMonitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DiskSpaceMonitor.class);
@@ -33,6 +35,11 @@ public final class DiskSpaceMonitor implements AutoCloseable {
    * compete with startup for CPU and I/O.
    */
   private static final Duration BALLAST_DELAY = Duration.ofSeconds(5);
+
+  /** More free space than a node can fill in {@link #AMPLE_SPACE_INTERVALS} poll intervals. */
+  private static final long AMPLE_BYTES = 4L << 30;
+
+  private static final int AMPLE_SPACE_INTERVALS = 5;
 
   /**
    * Receives changes of the disk space state. The listener runs with the monitor's lock held, on
@@ -50,7 +57,7 @@ public final class DiskSpaceMonitor implements AutoCloseable {
   private final UsableSpace usableSpace;
   private final Listener listener;
 
-  private final ScheduledExecutorService scheduler = NodeThreads.scheduler("quorate-disk-space");
+  private final ScheduledThreadPoolExecutor scheduler = NodeThreads.scheduler("quorate-disk-space");
 
   private volatile DiskSpace space = DiskSpace.OK;
   private volatile long usableBytes;
@@ -86,11 +93,17 @@ public final class DiskSpaceMonitor implements AutoCloseable {
     this.usableSpace = usableSpace;
     this.listener = listener;
     ballast.deleteTempFile();
-    poll();
-    long period = config.pollInterval().toMillis();
-    var _ = scheduler.scheduleWithFixedDelay(this::poll, period, period, TimeUnit.MILLISECONDS);
+    scheduler.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
+    pollAndReschedule();
     var _ =
         scheduler.schedule(this::enableBallast, BALLAST_DELAY.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  private void pollAndReschedule() {
+    poll();
+    boolean isAmple = space == DiskSpace.OK && usableBytes - config.fullBytes() > AMPLE_BYTES;
+    long delayMs = config.pollInterval().toMillis() * (isAmple ? AMPLE_SPACE_INTERVALS : 1);
+    var _ = scheduler.schedule(this::pollAndReschedule, delayMs, TimeUnit.MILLISECONDS);
   }
 
   synchronized void enableBallast() {

@@ -20,8 +20,9 @@ import org.slf4j.LoggerFactory;
  * which needs no new space. A watcher thread, which never touches the disk, measures how long the
  * current write has taken. A hung fsync therefore blocks only the probe thread.
  *
- * <p>Elapsed time is accumulated per watcher poll, with a cap, so that a pause of the whole process
- * is not mistaken for a disk stall.
+ * <p>The watcher polls once per probe, and more often while it sees a write in progress. A poll
+ * that comes late counts only briefly, so that a pause of the whole process is not mistaken for a
+ * disk stall.
  */
 public final class DiskWatchdog implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DiskWatchdog.class);
@@ -89,7 +90,7 @@ public final class DiskWatchdog implements AutoCloseable {
    * threshold}. It writes often enough to detect a stall within 1.5 times the threshold.
    */
   public static DiskWatchdog of(Path dataDir, Duration threshold, Listener listener) {
-    return new DiskWatchdog(dataDir, threshold.dividedBy(4), threshold, listener);
+    return new DiskWatchdog(dataDir, threshold.multipliedBy(2).dividedBy(5), threshold, listener);
   }
 
   DiskWatchdog(
@@ -146,7 +147,9 @@ public final class DiskWatchdog implements AutoCloseable {
         failure = e.toString();
       }
       attempt = new Attempt(start, true, nanoTime.getAsLong() - start, failure);
-      LockSupport.unpark(watcher);
+      if (!failure.isEmpty() || health != DiskHealth.HEALTHY) {
+        LockSupport.unpark(watcher);
+      }
       LockSupport.parkNanos(this, interval.toNanos());
     }
   }
@@ -155,9 +158,10 @@ public final class DiskWatchdog implements AutoCloseable {
     long period = Math.min(interval.toNanos(), threshold.toNanos() / 10);
     long last = nanoTime.getAsLong();
     while (!closed) {
-      LockSupport.parkNanos(this, period);
+      long sleep = attempt.done() && canWrite() ? interval.toNanos() : period;
+      LockSupport.parkNanos(this, sleep);
       long now = nanoTime.getAsLong();
-      check(Math.min(now - last, 2 * period));
+      check(now - last > sleep + period ? 2 * period : now - last);
       last = now;
     }
   }
@@ -174,7 +178,7 @@ public final class DiskWatchdog implements AutoCloseable {
       hangingNanos = 0;
     }
     if (!now.done()) {
-      hangingNanos += elapsedNanos;
+      hangingNanos = Math.min(hangingNanos + elapsedNanos, nanoTime.getAsLong() - now.startNanos());
       // A test write is still running. Report a change in disk health only once the write has
       // completed or has exceeded the stall threshold.
       if (hangingNanos > threshold.toNanos()) {

@@ -169,6 +169,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   private volatile @Nullable IndexSnapshot<C> currentSnapshot;
   private volatile @Nullable IndexSnapshot<C> previousSnapshot;
   private volatile boolean isDamaged;
+  private volatile Runnable damageListener = () -> {};
 
   CollectionIndex(Path directory, IndexWriterConfig config) throws IOException {
     this.directory = directory;
@@ -309,6 +310,12 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   /** Marks the index as corrupt after a search failed to read it. */
   final void markDamaged() {
     isDamaged = true;
+    damageListener.run();
+  }
+
+  /** Sets the listener that runs after {@link #markDamaged}. It must not block. */
+  final void onDamaged(Runnable listener) {
+    damageListener = listener;
   }
 
   /** Returns whether a search has failed to read the index. */

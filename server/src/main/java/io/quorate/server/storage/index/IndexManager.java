@@ -3,13 +3,14 @@ package io.quorate.server.storage.index;
 import io.quorate.change.ChangeRecord;
 import io.quorate.command.TermIndex;
 import io.quorate.document.IndexedContent;
+import io.quorate.engine.Engine;
 import io.quorate.engine.StateView;
 import io.quorate.proto.v1.IndexProgress;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.NodeThreads;
-import io.quorate.server.concurrent.PeriodicTask;
 import io.quorate.server.concurrent.ThreadPriority;
-import io.quorate.server.storage.state.StateAccess;
+import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.DurableFiles;
 import io.quorate.store.StateReplacedException;
@@ -38,7 +39,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Builds and maintains either the vector indexes or the full-text indexes in the background, with
  * one index for each collection that is large enough. An index that cannot be read or written is
- * deleted and rebuilt. Repeated failures are retried with exponential backoff.
+ * deleted and rebuilt. Repeated failures are retried with exponential backoff. No thread is started
+ * until there is a collection or an index on disk.
  *
  * @param <T> the type of the indexed content
  */
@@ -47,7 +49,10 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   private static final Logger LOG = LoggerFactory.getLogger(IndexManager.class);
 
   private static final int CHANGE_BATCH_SIZE = 10_000;
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+
+  /** The time from a write to its indexing, and between rounds while work remains. */
+  private static final Duration ROUND_DELAY = Duration.ofMillis(50);
+
   private static final long RECONCILE_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
   private static final long BOOST_NANOS = Duration.ofSeconds(5).toNanos();
   private static final int MAX_BACKOFF_SECONDS = 60;
@@ -77,7 +82,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   private final Kind<T, I> kind;
   private final Path directory;
   private final SnapshotIndexFiles received;
-  private final StateAccess state;
+  private final LocalState state;
   private final BooleanSupplier diskIsFull;
   private final Map<Long, I> indexes = new ConcurrentHashMap<>();
   private final Consumer<CorruptStateException> onCorruption;
@@ -86,7 +91,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
    * The task that checks the database for changes and opens read views for indexing. It runs at
    * normal CPU priority, because it takes locks that other threads may wait for.
    */
-  private final PeriodicTask poller;
+  private final BackgroundTask poller;
 
   /**
    * The executor for indexing work. Its thread runs at low CPU priority if {@code
@@ -103,16 +108,23 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   /** Released once the indexes that were on disk at startup have been opened. */
   private final CountDownLatch opened;
 
+  /** The last {@link LocalState#generation} for which index files were looked for. */
+  private volatile long checkedGeneration = -1;
+
   private volatile boolean closing;
   private volatile long boostUntilNanos = System.nanoTime();
 
+  private volatile StateVersion indexedVersion = StateVersion.NONE;
+
   // The following fields are never accessed concurrently, so they need no lock.
-  private StateVersion indexedVersion = new StateVersion(TermIndex.NONE, -1);
+
   private boolean isPriorityLowered;
   private long lastReconcileNanos = System.nanoTime() - RECONCILE_INTERVAL_NANOS;
   private final Map<Long, Failure> failures = new HashMap<>();
 
-  private record StateVersion(TermIndex applied, long generation) {}
+  private record StateVersion(TermIndex applied, long generation) {
+    static final StateVersion NONE = new StateVersion(TermIndex.NONE, -1);
+  }
 
   /**
    * The number of times that a search index has failed, and the earliest time at which it may be
@@ -141,7 +153,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   IndexManager(
       Kind<T, I> kind,
       Path groupDirectory,
-      StateAccess state,
+      LocalState state,
       BooleanSupplier diskIsFull,
       Consumer<CorruptStateException> onCorruption) {
     this.kind = kind;
@@ -153,7 +165,19 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     this.opened = new CountDownLatch(Files.isDirectory(directory) ? 1 : 0);
     this.worker = executor("quorate-" + kind.name + "-indexer");
     this.boostedWorker = executor("quorate-" + kind.name + "-urgent");
-    this.poller = new PeriodicTask("quorate-" + kind.name, POLL_INTERVAL, this::poll);
+    this.poller = new BackgroundTask("quorate-" + kind.name, this::run);
+    state.onChange(this::onStateChange);
+  }
+
+  private void onStateChange() {
+    long generation = state.generation();
+    boolean isReplaced = generation != checkedGeneration;
+    checkedGeneration = generation;
+    // Data without collections may have replaced data that had indexes, which must be deleted.
+    if (state.query(Engine::hasHadCollections).orElse(false)
+        || (isReplaced && (Files.isDirectory(directory) || received.exists()))) {
+      poller.wakeIn(ROUND_DELAY);
+    }
   }
 
   private static ExecutorService executor(String name) {
@@ -234,13 +258,27 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     return links;
   }
 
+  private void run() throws Exception {
+    poll();
+    if (!isIdle()) {
+      poller.wakeIn(ROUND_DELAY);
+    }
+  }
+
+  /** Returns whether there is no work until the data changes. Thread-safe. */
+  boolean isIdle() {
+    return indexedVersion.equals(new StateVersion(state.applied(), state.generation()));
+  }
+
   private void poll() throws Exception {
     // Read the data's version before opening the view, so that a write applied in between is never
     // mistaken for one that has been indexed.
     var current = new StateVersion(state.applied(), state.generation());
-    boolean isDamaged = indexes.values().stream().anyMatch(CollectionIndex::isDamaged);
+    if (indexes.values().stream().anyMatch(CollectionIndex::isDamaged)) {
+      indexedVersion = StateVersion.NONE;
+    }
     boolean shouldReconcile = System.nanoTime() - lastReconcileNanos > RECONCILE_INTERVAL_NANOS;
-    if ((current.equals(indexedVersion) && !isDamaged) || (indexes.isEmpty() && !shouldReconcile)) {
+    if (current.equals(indexedVersion) || (indexes.isEmpty() && !shouldReconcile)) {
       return;
     }
     if (kind.isLowPriority && !isPriorityLowered && !indexes.isEmpty()) {
@@ -445,7 +483,11 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     }
     runStep(
         content.collection(),
-        () -> indexes.put(content.collection(), kind.opener.open(content, files)) == null);
+        () -> {
+          I index = kind.opener.open(content, files);
+          index.onDamaged(poller::wake);
+          return indexes.put(content.collection(), index) == null;
+        });
   }
 
   private void deleteAllBut(List<Path> directories) throws IOException {

@@ -4,7 +4,7 @@ import io.quorate.document.DistinctVectors;
 import io.quorate.document.SearchIndex;
 import io.quorate.document.TextFields;
 import io.quorate.proto.v1.IndexProgress;
-import io.quorate.server.storage.state.StateAccess;
+import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.CorruptStateException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -52,7 +52,7 @@ public final class SearchIndexes implements AutoCloseable {
    */
   public SearchIndexes(
       Path directory,
-      StateAccess state,
+      LocalState state,
       BooleanSupplier diskIsFull,
       Consumer<CorruptStateException> onCorruption) {
     this.vectors =
@@ -76,7 +76,7 @@ public final class SearchIndexes implements AutoCloseable {
   /**
    * Returns the indexes for searching the node's data.
    *
-   * @param generation the value of {@link StateAccess#generation}, which increases whenever a full
+   * @param generation the value of {@link LocalState#generation}, which increases whenever a full
    *     sync replaces the data
    */
   public SearchIndex of(long generation) {

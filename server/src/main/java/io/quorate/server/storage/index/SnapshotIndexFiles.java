@@ -84,6 +84,11 @@ final class SnapshotIndexFiles {
     }
   }
 
+  /** Returns whether indexes of this kind have ever been received. */
+  boolean exists() {
+    return Files.isDirectory(directory);
+  }
+
   /**
    * Returns the directories of the indexes that were received from another node but are not in use
    * yet, by collection number.

@@ -1,7 +1,8 @@
 package io.quorate.server.storage.state;
 
 import io.quorate.engine.Engine;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.store.StorageException;
 import java.time.Duration;
 import java.util.OptionalLong;
@@ -20,7 +21,7 @@ public final class KeyCounter {
   private static final Logger LOG = LoggerFactory.getLogger(KeyCounter.class);
   private static final long MAX_KEYS = 1_000_000;
   private static final long MAX_BYTES = 256 << 20;
-  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration DELAY = Duration.ofSeconds(1);
 
   /** The pause after a count, as a multiple of its duration. It limits counting to 1% of a core. */
   private static final int PAUSE_FACTOR = 100;
@@ -40,6 +41,8 @@ public final class KeyCounter {
   private final LocalState state;
   private final long maxKeys;
   private final LongSupplier nanoTime;
+  private final BackgroundTask task =
+      new BackgroundTask("quorate-key-count", this::countAndReschedule);
   private volatile @Nullable Count last;
 
   KeyCounter(LocalState state) {
@@ -53,8 +56,18 @@ public final class KeyCounter {
   }
 
   /** Starts counting in the background, until the returned task is closed. */
-  public PeriodicTask start() {
-    return new PeriodicTask("quorate-key-count", POLL_INTERVAL, this::poll);
+  public BackgroundTask start() {
+    state.onChange(() -> task.wakeIn(DELAY));
+    return task;
+  }
+
+  private void countAndReschedule() {
+    poll();
+    Count count = last;
+    if (count != null
+        && state.query(Engine::operations).orElse(count.operations()) != count.operations()) {
+      task.wakeBy(new Deadline(count.nextNanos()).orLater(Deadline.after(DELAY)));
+    }
   }
 
   /** Returns the latest count of the engine's keys, or an estimate if there is none. */

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -47,6 +48,7 @@ public final class LocalState implements StateAccess {
 
   private volatile Consumer<String> haltRecorder = reason -> {};
   private volatile Consumer<Engine> observer = _ -> {};
+  private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
   /**
    * The time until which {@link #pauseApply} is disabled, so that committed entries are applied
@@ -129,6 +131,7 @@ public final class LocalState implements StateAccess {
       LOG.error("this node halts: {}", reason);
       haltRecorder.accept(reason);
     }
+    listeners.forEach(Runnable::run);
     failWaiters(rejection(reason));
   }
 
@@ -143,6 +146,7 @@ public final class LocalState implements StateAccess {
         haltReason = reason;
       }
     }
+    listeners.forEach(Runnable::run);
     failWaiters(rejection(reason));
   }
 
@@ -160,6 +164,7 @@ public final class LocalState implements StateAccess {
    */
   public void markDiskFull(String reason) {
     diskFullReason = reason;
+    listeners.forEach(Runnable::run);
   }
 
   public Optional<String> diskFullReason() {
@@ -198,6 +203,17 @@ public final class LocalState implements StateAccess {
     observer = observer.andThen(callback);
   }
 
+  /**
+   * Adds a listener that runs after the engine is opened, an entry is applied, or the state has
+   * halted or run out of disk space. It runs on the thread that made the change, usually the apply
+   * thread, so it must be thread-safe and should do little more than wake a task. It also runs once
+   * now, so that no earlier change is missed.
+   */
+  public void onChange(Runnable listener) {
+    listeners.add(listener);
+    listener.run();
+  }
+
   public void applied(TermIndex position) {
     Engine current = engine;
     if (current != null) {
@@ -222,6 +238,7 @@ public final class LocalState implements StateAccess {
       List<CompletableFuture<Void>> ready = due;
       executor.execute(() -> ready.forEach(future -> future.complete(null)));
     }
+    listeners.forEach(Runnable::run);
   }
 
   private void releaseWaitersBeforeTerm(long term) {

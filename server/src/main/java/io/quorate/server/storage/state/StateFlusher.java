@@ -1,7 +1,8 @@
 package io.quorate.server.storage.state;
 
 import io.quorate.engine.Engine;
-import io.quorate.server.concurrent.PeriodicTask;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.store.StorageFullException;
 import java.time.Duration;
 import java.util.function.LongSupplier;
@@ -12,13 +13,14 @@ import java.util.function.LongSupplier;
  * flushed entry.
  */
 public final class StateFlusher implements AutoCloseable {
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+  /** How soon after a write the size of the unflushed data is checked. */
+  private static final Duration CHECK_DELAY = Duration.ofMillis(500);
 
   private final LocalState state;
   private final long flushBytes;
   private final long intervalNanos;
   private final LongSupplier spareBytes;
-  private final PeriodicTask thread;
+  private final BackgroundTask thread;
   private long lastFlushNanos = System.nanoTime();
 
   /**
@@ -34,12 +36,18 @@ public final class StateFlusher implements AutoCloseable {
     this.state = state;
     this.flushBytes = flushBytes;
     this.intervalNanos = interval.toNanos();
-    this.thread = new PeriodicTask("quorate-flusher", POLL_INTERVAL, this::poll);
+    this.thread = new BackgroundTask("quorate-flusher", this::poll);
+    // The periodic run compacts a disk that has filled up without any writes.
+    thread.every(interval);
+    state.onChange(() -> thread.wakeIn(CHECK_DELAY));
   }
 
   private void poll() {
     if (state.query(this::flushIfDue).orElse(false)) {
       lastFlushNanos = System.nanoTime();
+    } else if (state.query(engine -> !engine.durable().equals(engine.applied())).orElse(false)) {
+      thread.wakeBy(
+          new Deadline(lastFlushNanos + intervalNanos).orLater(Deadline.after(CHECK_DELAY)));
     }
   }
 

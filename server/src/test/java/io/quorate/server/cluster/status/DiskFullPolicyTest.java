@@ -1,6 +1,7 @@
 package io.quorate.server.cluster.status;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.proto.v1.ClusterStatus;
@@ -20,7 +21,9 @@ class DiskFullPolicyTest {
   private DiskSpace space = DiskSpace.OK;
   private int statusQueries;
   private int stepDowns;
-  private final DiskFullPolicy policy = new DiskFullPolicy(raft, () -> space);
+  private boolean othersHaveSpace;
+  private final DiskFullPolicy policy =
+      new DiskFullPolicy(raft, () -> space, () -> othersHaveSpace);
 
   private ClusterStatus queryStatus() {
     statusQueries++;
@@ -95,6 +98,22 @@ class DiskFullPolicyTest {
       poll("running", "running", "running");
     }
     assertEquals(4, statusQueries);
+  }
+
+  @Test
+  void needsNoPollsUntilAMemberMayBeFull() {
+    othersHaveSpace = true;
+    assertFalse(policy.needsPoll());
+
+    othersHaveSpace = false;
+    assertTrue(policy.needsPoll());
+    assertTrue(poll("running", "disk_full", "disk_full").isPresent());
+
+    othersHaveSpace = true;
+    while (policy.needsPoll()) {
+      poll("running", "running", "running");
+    }
+    assertEquals(Optional.empty(), policy.rejectionReason());
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.quorate.server.replication.monitor;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.TermIndex;
@@ -37,8 +38,8 @@ class ProgressReporterTest {
           nanos::get);
 
   @Test
-  void reportsOnEveryTenthTickByDefault() {
-    assertEquals(2, reportsDuring(20));
+  void reportsAChangedIndexOnEveryRun() {
+    assertEquals(2, reportsDuring(2));
     assertEquals("b", transport.notifications.getLast().peer());
     assertEquals(
         index, transport.notifications.getLast().notification().getProgress().getAppliedIndex());
@@ -46,10 +47,14 @@ class ProgressReporterTest {
 
   @Test
   void reportsEveryChangeForOneSecondAfterARequest() {
+    assertFalse(reporter.isRequested());
     reporter.onProgressRequested();
-    assertEquals(20, reportsDuring(20));
+    assertTrue(reporter.isRequested());
+    reporter.reportChange();
+    reporter.reportChange();
+    assertEquals(1, transport.notifications.size());
     nanos.addAndGet(Duration.ofSeconds(1).toNanos());
-    assertEquals(2, reportsDuring(20));
+    assertFalse(reporter.isRequested());
   }
 
   @Test
@@ -59,7 +64,7 @@ class ProgressReporterTest {
     }
     assertEquals(1, transport.notifications.size());
     reporter.onProgressRequested();
-    for (int i = 0; i < 20; i++) {
+    for (int i = 0; i < 2; i++) {
       reporter.run();
     }
     assertEquals(3, transport.notifications.size());
@@ -67,7 +72,7 @@ class ProgressReporterTest {
 
   @Test
   void sendsHeartbeatsWhileTheIndexIsUnchanged() {
-    reportsDuring(10);
+    reportsDuring(1);
     for (int second = 0; second < 20; second++) {
       nanos.addAndGet(Duration.ofSeconds(1).toNanos());
       for (int i = 0; i < 100; i++) {

@@ -67,10 +67,8 @@ class ReplicaStatusPublisherTest {
    * arrives} is true.
    */
   private void broadcast(boolean arrives) {
-    for (int tick = 0; tick < 20; tick++) {
-      atLeader.run();
-      atReplica.run();
-    }
+    atLeader.run();
+    atReplica.run();
     if (arrives) {
       atReplica.onBroadcast(
           transport.notifications.getLast().notification().getReplicas().getReplicasList());
@@ -107,6 +105,29 @@ class ReplicaStatusPublisherTest {
       assertTrue(replica.hasLastContactMs());
       assertTrue(replica.getServesReads());
     }
+  }
+
+  @Test
+  void aReplicaStopsAssumingThatAllAreConnectedWithoutBroadcasts() {
+    assertFalse(atReplica.areAllConnected());
+    leader.lastReplyAges.put("b", Duration.ZERO);
+    applied(100);
+    broadcast(true);
+    assertTrue(atReplica.areAllConnected());
+    advanceClock(Duration.ofSeconds(2));
+    assertFalse(atReplica.areAllConnected());
+  }
+
+  @Test
+  void aMemberHasSpaceOnlyIfItRespondsAndHasReportedIt() {
+    leader.lastReplyAges.put("b", Duration.ZERO);
+    assertFalse(lagMonitor.othersHaveSpace());
+    lagMonitor.onProgress(Progress.newBuilder().setNodeId("b").setDiskFull(true).build());
+    assertFalse(lagMonitor.othersHaveSpace());
+    applied(100);
+    assertTrue(lagMonitor.othersHaveSpace());
+    leader.unresponsive("b");
+    assertFalse(lagMonitor.othersHaveSpace());
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.quorate.server.replication.snapshot;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -218,6 +219,19 @@ class SnapshotServerTest {
     server.expire();
     assertEquals(0, server.retainedCount());
     assertEquals(0, directories());
+  }
+
+  @Test
+  void deletesAnAbandonedSnapshotWithoutAnotherRequest() throws IOException {
+    Duration timeout = Duration.ofMillis(100);
+    var config =
+        new TransferConfig(
+            1024, 0, 2, timeout, 1, timeout, timeout, 0, TransferConfig.DEFAULT.memoryBytes());
+    try (var expiring =
+        new SnapshotServer(data, _ -> Optional.of(opened), config, System::nanoTime)) {
+      expiring.open(GROUP, member("b"));
+      await().until(() -> expiring.retainedCount() == 0);
+    }
   }
 
   @Test

@@ -714,15 +714,4 @@ class ReadServiceTest {
     assertEquals(ErrorCode.DATA_CORRUPT, Failures.of(get(at(Consistency.EVENTUAL))).getCode());
     assertEquals(1, corruptions.size());
   }
-
-  @Test
-  void closeStopsItsThreads() {
-    service.close();
-    await()
-        .atMost(5, SECONDS)
-        .until(
-            () ->
-                Thread.getAllStackTraces().keySet().stream()
-                    .noneMatch(thread -> thread.getName().equals("quorate-scan-expiry")));
-  }
 }

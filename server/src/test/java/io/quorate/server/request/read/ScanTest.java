@@ -1,5 +1,6 @@
 package io.quorate.server.request.read;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -223,6 +224,20 @@ class ScanTest {
     nanos.addAndGet(Duration.ofSeconds(60).toNanos());
     assertEquals(ErrorCode.PAGE_EXPIRED, pageError(page));
     assertEquals(0, service.pinnedScans());
+  }
+
+  @Test
+  void anAbandonedScanIsReleasedWithoutAnotherRequest() {
+    assertFalse(pinnedPage().isEmpty());
+    nanos.addAndGet(Duration.ofSeconds(60).toNanos());
+    await().until(() -> service.pinnedScans() == 0);
+
+    service.close();
+    await()
+        .until(
+            () ->
+                Thread.getAllStackTraces().keySet().stream()
+                    .noneMatch(thread -> thread.getName().equals("quorate-scan-expiry")));
   }
 
   @Test

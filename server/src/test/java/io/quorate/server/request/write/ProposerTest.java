@@ -217,7 +217,7 @@ class ProposerTest {
     proposer.propose(puts);
     Awaitility.await().until(() -> !busy.isEmpty());
     AtomicInteger ticks = new AtomicInteger();
-    ticker.register(ticks::incrementAndGet);
+    ticker.newTask(ticks::incrementAndGet).every(Duration.ofMillis(10));
     Awaitility.await().until(() -> ticks.get() >= 3);
     assertEquals(1, busy.size());
     busy.remove().run();

@@ -1,5 +1,6 @@
 package io.quorate.server.storage.index;
 
+import static java.util.Objects.requireNonNull;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -25,7 +26,7 @@ import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.proto.v1.Value;
 import io.quorate.server.TestOperations;
-import io.quorate.server.request.read.EngineReplica;
+import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -392,11 +393,32 @@ class IndexedVectorsTest {
     }
   }
 
+  @Test
+  void rebuildsADamagedIndexWithoutAnotherWrite() {
+    try (var engine = open("state")) {
+      put(engine, List.of(document("a", randomVector(new Random(1), 0, 1))));
+      try (var manager = newManager(engine);
+          var view = engine.view()) {
+        long collection = view.read(IndexedContent::all).getFirst().collection();
+        VectorIndex damaged = await().until(() -> manager.get(collection), index -> index != null);
+        await().until(manager::isIdle);
+        requireNonNull(damaged).markDamaged();
+        await().until(() -> manager.get(collection), index -> index != null && !index.isDamaged());
+      }
+    }
+  }
+
+  private static LocalState stateOf(Engine engine) {
+    var state = new LocalState(Runnable::run);
+    state.onOpened(engine);
+    return state;
+  }
+
   private IndexManager<DistinctVectors, VectorIndex> newManager(Engine engine) {
     return new IndexManager<>(
         new IndexManager.Kind<>("vectors", DistinctVectors.class, 1, false, VectorIndex::new),
         directory,
-        new EngineReplica(engine),
+        stateOf(engine),
         () -> false,
         damage -> {
           throw damage;
@@ -581,7 +603,7 @@ class IndexedVectorsTest {
       try (var indexes =
               new SearchIndexes(
                   directory,
-                  new EngineReplica(engine),
+                  stateOf(engine),
                   () -> false,
                   damage -> {
                     throw damage;

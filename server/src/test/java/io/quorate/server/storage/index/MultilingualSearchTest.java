@@ -15,7 +15,7 @@ import io.quorate.proto.v1.Hit;
 import io.quorate.proto.v1.ListCollections;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.server.TestOperations;
-import io.quorate.server.request.read.EngineReplica;
+import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,6 +30,7 @@ class MultilingualSearchTest {
   private static final String COLLECTION = "texts";
 
   private final Engine engine;
+  private final LocalState state = new LocalState(Runnable::run);
   private final SearchIndexes indexes;
 
   /**
@@ -40,10 +41,11 @@ class MultilingualSearchTest {
 
   MultilingualSearchTest(@TempDir Path directory) {
     engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL);
+    state.onOpened(engine);
     indexes =
         new SearchIndexes(
             directory,
-            new EngineReplica(engine),
+            state,
             () -> indexerPaused,
             damage -> {
               throw damage;
@@ -161,6 +163,7 @@ class MultilingualSearchTest {
   private void apply(Command command) {
     long index = Math.max(0, engine.applied().index()) + 1;
     var _ = engine.apply(1, index, new Entry(index, index, List.of(ProposedCommand.of(command))));
+    state.applied(engine.applied());
   }
 
   private long indexedDocuments() {

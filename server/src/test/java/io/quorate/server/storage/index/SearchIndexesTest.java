@@ -17,7 +17,7 @@ import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.proto.v1.SearchResult;
 import io.quorate.server.TestOperations;
-import io.quorate.server.request.read.EngineReplica;
+import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.DurableFiles;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
@@ -45,6 +45,7 @@ class SearchIndexesTest {
 
   private final Path directory;
   private final Engine engine;
+  private final LocalState state = new LocalState(Runnable::run);
   private final AtomicInteger steps = new AtomicInteger();
   private volatile boolean isFull;
 
@@ -54,6 +55,7 @@ class SearchIndexesTest {
   SearchIndexesTest(@TempDir Path directory) {
     this.directory = directory;
     this.engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL);
+    state.onOpened(engine);
     var options =
         Collection.newBuilder().setName(NAME).setDimension(2).setMetric(DistanceMetric.EUCLIDEAN);
     apply(TestOperations.createCollection(options.build()));
@@ -82,12 +84,13 @@ class SearchIndexesTest {
   private void apply(Command command) {
     long index = Math.max(0, engine.applied().index()) + 1;
     var _ = engine.apply(1, index, new Entry(index, index, List.of(ProposedCommand.of(command))));
+    state.applied(engine.applied());
   }
 
   private SearchIndexes open() {
     return new SearchIndexes(
         directory,
-        new EngineReplica(engine),
+        state,
         () -> {
           niceness = niceness();
           steps.incrementAndGet();
