@@ -333,7 +333,7 @@ public final class Node extends AbstractNode {
   private boolean canWarmUp() {
     return disk.space() == DiskSpace.OK
         && notReadyReason().isEmpty()
-        && serving.member().filter(Group::isLeader).isEmpty();
+        && serving.member().filter(group -> group.isLeader() || group.isOverloaded()).isEmpty();
   }
 
   private GroupIdentity identity(GroupSpec group) {

@@ -62,7 +62,8 @@ public final class FailoverJitWarmup implements AutoCloseable {
    * Starts the warm-up on a new thread.
    *
    * @param directory the directory for the temporary Raft group, which is deleted afterward
-   * @param useful whether the node would benefit from a warm-up and has disk capacity for one
+   * @param useful whether the node would benefit from a warm-up and has the capacity for one;
+   *     checked again before each election
    */
   public static FailoverJitWarmup start(
       Path directory, TransportSecurity security, BooleanSupplier useful) {
@@ -89,9 +90,9 @@ public final class FailoverJitWarmup implements AutoCloseable {
       }
       if (useful.getAsBoolean()) {
         long begin = System.nanoTime();
-        runFailovers(PeerVerifier.withoutMembers(security.forLoopback()));
+        int elections = runFailovers(PeerVerifier.withoutMembers(security.forLoopback()), useful);
         long ms = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin);
-        LOG.info("failover warm-up completed: {} elections in {} ms", ELECTIONS, ms);
+        LOG.info("failover warm-up completed: {} elections in {} ms", elections, ms);
         completed = true;
       }
     } catch (IOException | InterruptedException | TimeoutException | RuntimeException e) {
@@ -114,14 +115,16 @@ public final class FailoverJitWarmup implements AutoCloseable {
     } while (system.getCpuLoad() >= BUSY_LOAD && !deadline.isPast());
   }
 
-  private void runFailovers(PeerVerifier verifier)
+  /** Returns the number of elections that were held. */
+  private int runFailovers(PeerVerifier verifier, BooleanSupplier useful)
       throws IOException, InterruptedException, TimeoutException {
     Map<WarmupMember, WarmupNode> nodes = new HashMap<>();
     try (var group = new WarmupGroup(directory, verifier);
         var started = new CloseableStack()) {
       group.members().forEach(it -> nodes.put(it, started.add(new WarmupNode(it, verifier))));
       WarmupMember leader = awaitLeader(group, 0);
-      for (int election = 0; election < ELECTIONS; election++) {
+      int elections = 0;
+      for (; elections < ELECTIONS && useful.getAsBoolean(); elections++) {
         WarmupNode node = Objects.requireNonNull(nodes.get(leader));
         write(node);
         long term = leader.leadership().term();
@@ -134,6 +137,7 @@ public final class FailoverJitWarmup implements AutoCloseable {
         nodes.put(leader, started.add(new WarmupNode(leader, verifier)));
         leader = next;
       }
+      return elections;
     }
   }
 
