@@ -17,16 +17,24 @@ final class UnknownFields {
 
   /** Returns whether an operation that {@link OperationValidator} has normalized has any. */
   static boolean existIn(Operation operation) {
-    if (!operation.hasPut()) {
-      return existInMessage(operation);
+    // Reflection is slow, so visit only the kind that is set, and avoid it entirely for puts. A
+    // test
+    // compares these shortcuts with the descriptors.
+    if (!operation.getUnknownFields().isEmpty()) {
+      return true;
     }
-    // Puts are too frequent for reflection. A test compares this shortcut with the descriptors.
-    return !operation.getUnknownFields().isEmpty()
-        || !operation.getPut().getUnknownFields().isEmpty()
-        || !operation.getPut().getPrecondition().getUnknownFields().isEmpty();
+    if (operation.hasPut()) {
+      return !operation.getPut().getUnknownFields().isEmpty()
+          || !operation.getPut().getPrecondition().getUnknownFields().isEmpty();
+    }
+    var kind = Operation.getDescriptor().findFieldByNumber(operation.getKindCase().getNumber());
+    return kind != null && existInMessage((Message) operation.getField(kind));
   }
 
   private static boolean existInMessage(Message message) {
+    if (message instanceof Operation step) {
+      return existIn(step);
+    }
     // Documents can be large, and DocumentValidator has already rebuilt them.
     if (message instanceof Document) {
       return false;

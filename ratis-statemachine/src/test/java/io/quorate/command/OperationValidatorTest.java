@@ -227,7 +227,12 @@ class OperationValidatorTest {
   }
 
   @Test
-  void theShortcutForPutsCoversAllNestedMessages() {
+  void theShortcutsCoverAllNestedMessages() {
+    assertEquals(
+        Operation.getDescriptor().getOneofs().getFirst().getFields().stream()
+            .map(FieldDescriptor::getName)
+            .toList(),
+        messageFields(Operation.getDefaultInstance()));
     assertEquals(List.of("precondition"), messageFields(Put.getDefaultInstance()));
     assertEquals(List.of(), messageFields(Precondition.getDefaultInstance()));
   }
