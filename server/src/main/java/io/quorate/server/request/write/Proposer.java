@@ -153,7 +153,7 @@ public final class Proposer implements AutoCloseable {
    */
   private final Queue<Item> deferred = new ConcurrentLinkedQueue<>();
 
-  /** Wakes the proposer thread when a command is queued or an entry completes. */
+  /** Wakes the proposer thread; see {@link #wakeIfReady}. */
   private final Semaphore wakeup = new Semaphore(0);
 
   private final AtomicLong queuedBytes = new AtomicLong();
@@ -169,11 +169,14 @@ public final class Proposer implements AutoCloseable {
    */
   private volatile @Nullable Item dequeued;
 
-  // The following four fields need no lock, because only the proposer thread accesses them.
+  /**
+   * Whether puts may be acknowledged before they are committed. The proposer thread sets it once
+   * per Raft term.
+   */
+  private volatile boolean acknowledgesEarly;
+
+  // The following three fields need no lock, because only the proposer thread accesses them.
   private long clockTerm = -1;
-  // This flag says whether puts may be acknowledged before they are committed. It is set once per
-  // Raft term.
-  private boolean acknowledgesEarly;
   private long readyWaitTerm = -1;
   private long readyWaitStartNanos;
 
@@ -358,7 +361,7 @@ public final class Proposer implements AutoCloseable {
    */
   void propose(List<Item> items) {
     List<Item> rejected = items.stream().filter(item -> !enqueue(item)).toList();
-    wakeup.release();
+    wakeIfReady();
     rejected.forEach(
         item ->
             item.future.completeExceptionally(
@@ -371,6 +374,18 @@ public final class Proposer implements AutoCloseable {
                         + " bytes")));
     if (closed) {
       rejectWaiting();
+    }
+  }
+
+  /**
+   * Wakes the proposer thread if a command is waiting and there may be room for another entry. Call
+   * this after changing either condition: of two concurrent callers, at least one then sees both
+   * changes.
+   */
+  private void wakeIfReady() {
+    boolean hasRoom = submitted.size() < bounds.entriesInFlight() || acknowledgesEarly;
+    if (!priorityQueue.isEmpty() || (hasRoom && !(queue.isEmpty() && deferred.isEmpty()))) {
+      wakeup.release();
     }
   }
 
@@ -543,7 +558,7 @@ public final class Proposer implements AutoCloseable {
             batch.traces.forEach(trace -> trace.onApplied(result));
             requeueDeferred(batch, result.results());
           }
-          wakeup.release();
+          wakeIfReady();
           batch.byExecutor.forEach(
               (replyExecutor, items) ->
                   AsyncCalls.executeOrRun(
@@ -602,7 +617,7 @@ public final class Proposer implements AutoCloseable {
 
   private void acknowledge(Batch batch, List<Item> early, long index, long term) {
     batch.acknowledged = true;
-    wakeup.release();
+    wakeIfReady();
     var tentative = new AppliedCommand(TENTATIVE, index, false);
     dispatch(
         early.stream(),
