@@ -12,6 +12,7 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.impl.CaughtUpMarker;
+import org.apache.ratis.server.impl.CommitEventFilter;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
@@ -55,7 +56,7 @@ final class FollowerProgressInterceptor implements LeaderState {
     // trigger the response to the client, which must list this follower among the members that
     // stored the entry.
     tracker.onReply(member, follower.getMatchIndex());
-    delegate.onFollowerSuccessAppendEntries(follower);
+    CommitEventFilter.onAcknowledged(division, delegate, follower);
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.quorate.server.ratis;
 
 import io.quorate.server.raft.ReplicationTracker;
+import io.quorate.server.ratis.workaround.PrivateField;
 import java.util.function.LongUnaryOperator;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcFactory;
@@ -107,6 +108,7 @@ public final class QuorateRpcType implements RpcType {
     private final DiskFence fence;
     private final LongUnaryOperator highWatermark;
     private final CommitNotificationTimer commitNotifier = new CommitNotificationTimer();
+    private final AppendTimeouts timeouts = new AppendTimeouts(System::nanoTime);
 
     /** The term in which this node was elected leader. */
     private final long term;
@@ -136,6 +138,7 @@ public final class QuorateRpcType implements RpcType {
       this.highWatermark = highWatermark;
       this.intervalMs = intervalMs;
       this.fence = fence;
+      PrivateField.APPEND_TIMEOUTS.set(this, timeouts);
     }
 
     /**
@@ -224,6 +227,8 @@ public final class QuorateRpcType implements RpcType {
      */
     @Override
     public long getWaitTimeMs() {
+      // Ratis calls this method on the appender's thread, before every sleep.
+      timeouts.runDue();
       // Set the flag before computing the sleep time, so that any later change to the commit index
       // wakes this thread.
       inLongSleep = true;

@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -36,6 +37,7 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.CommitEventFilter;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
@@ -59,6 +61,7 @@ public final class RaftServerHost implements AutoCloseable {
   }
 
   private final RaftServer server;
+  private final AppendRequestExecutor appends = new AppendRequestExecutor(this::canAppendInline);
   private final PeerConnections connections;
   private final Map<RaftGroupId, HostedGroup> groups = new ConcurrentHashMap<>();
   private final Set<RaftGroupId> open = ConcurrentHashMap.newKeySet();
@@ -114,7 +117,7 @@ public final class RaftServerHost implements AutoCloseable {
                 // Use keepalives to close connections from peers that have disappeared and from
                 // unrelated clients.
                 .keepAliveTime(1, TimeUnit.MINUTES)
-                .callExecutor(new AppendRequestExecutor(this::canAppendInline)));
+                .callExecutor(appends));
     this.server =
         RaftServer.newBuilder()
             .setServerId(RaftPeerId.valueOf(self))
@@ -228,10 +231,21 @@ public final class RaftServerHost implements AutoCloseable {
     return opening.thenApply(
         reply -> {
           if (reply.isSuccess()) {
-            open.add(add.getRaftGroupId());
+            onOpened(add.getRaftGroupId());
           }
           return reply;
         });
+  }
+
+  private void onOpened(RaftGroupId group) {
+    try {
+      RaftServer.Division division = server.getDivision(group);
+      appends.install(division);
+      CommitEventFilter.install(division);
+    } catch (IOException e) {
+      throw new CompletionException(e);
+    }
+    open.add(group);
   }
 
   /**

@@ -20,7 +20,7 @@ final class RatisProperties {
   private static final Duration IMMEDIATE = Duration.ofMillis(1);
 
   /** The number of AppendEntries requests that may be in flight to one follower. */
-  private static final int OUTSTANDING_APPENDS = 8;
+  static final int OUTSTANDING_APPENDS = 8;
 
   private RatisProperties() {}
 

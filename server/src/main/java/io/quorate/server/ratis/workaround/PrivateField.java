@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 public enum PrivateField {
   DIVISION_PROPERTIES("server.impl.RaftServerImpl", "divisionProperties", "DivisionProperties"),
   TRANSACTION_MANAGER("server.impl.RaftServerImpl", "transactionManager", "TransactionManager"),
+  SERVER_EXECUTOR("server.impl.RaftServerImpl", "serverExecutor", "ExecutorService"),
   SNAPSHOT_HANDLER(
       "server.impl.RaftServerImpl", "snapshotInstallationHandler", "SnapshotInstallationHandler"),
   SNAPSHOT_IN_PROGRESS(
@@ -35,6 +36,8 @@ public enum PrivateField {
   WRITER_QUEUE(
       "server.raftlog.segmented.SegmentedRaftLogWorker", "queue", "DataBlockingQueue<Task>"),
   WRITER_RUNNING("server.raftlog.segmented.SegmentedRaftLogWorker", "running", "boolean"),
+  WRITER_COMMIT_EVENT(
+      "server.raftlog.segmented.SegmentedRaftLogWorker", "submitUpdateCommitEvent", "Runnable"),
   FINALIZED_START_INDEX(
       "server.raftlog.segmented.SegmentedRaftLogWorker$FinalizeLogSegment", "startIndex", "long"),
   TRUNCATED_SEGMENTS(
@@ -47,6 +50,7 @@ public enum PrivateField {
       "ref",
       "AtomicReference<RaftStorageMetadataFileImpl>"),
 
+  APPEND_TIMEOUTS("grpc.server.GrpcLogAppender", "scheduler", "TimeoutExecutor"),
   SERVER_BOSSES("grpc.server.GrpcServicesImpl", "serverBosses", "EventLoopGroup"),
   SERVER_WORKERS("grpc.server.GrpcServicesImpl", "serverWorkers", "EventLoopGroup"),
   CLIENT_FACTORY(
