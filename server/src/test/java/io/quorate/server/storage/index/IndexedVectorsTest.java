@@ -400,10 +400,11 @@ class IndexedVectorsTest {
       try (var manager = newManager(engine);
           var view = engine.view()) {
         long collection = view.read(IndexedContent::all).getFirst().collection();
-        VectorIndex damaged = await().until(() -> manager.get(collection), index -> index != null);
-        await().until(manager::isIdle);
-        requireNonNull(damaged).markDamaged();
-        await().until(() -> manager.get(collection), index -> index != null && !index.isDamaged());
+        await().until(() -> manager.get(collection) != null && manager.isIdle());
+VectorIndex damaged = requireNonNull(manager.get(collection));
+damaged.markDamaged();
+await().until(() -> !damaged.equals(manager.get(collection)) && manager.isIdle());
+assertEquals(1, manager.progress(collection).count());
       }
     }
   }
