@@ -72,7 +72,7 @@ public final class BackgroundTask implements AutoCloseable {
     return executor;
   }
 
-  /** Makes the task also run periodically, and returns it. */
+  /** Makes the task also run periodically, or changes its interval. Returns the task. */
   @CanIgnoreReturnValue
   public BackgroundTask every(Duration period) {
     interval = period;

@@ -8,7 +8,7 @@ import java.util.function.BooleanSupplier;
 /**
  * The thread that runs a node's short background tasks. On an idle node, waking a thread costs more
  * CPU time than running such a task, so periodic tasks run at multiples of their interval from a
- * common origin. Intervals that are multiples of 50 ms therefore share their wakeups. The tasks
+ * common origin. Intervals that are multiples of 100 ms therefore share their wakeups. The tasks
  * must not block, or they would delay each other. Thread-safe.
  */
 public final class Ticker implements AutoCloseable {

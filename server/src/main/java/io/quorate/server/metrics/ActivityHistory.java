@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class ActivityHistory {
   /** How often {@link #poll} should be called. A sample ends at most this much too late. */
-  public static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+  public static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
   /** The outcomes of requests that failed through no fault of the client. */
   private static final Set<String> ERRORS =

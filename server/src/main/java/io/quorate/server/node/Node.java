@@ -68,7 +68,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Node extends AbstractNode {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
-  private static final Duration READINESS_INTERVAL = Duration.ofMillis(250);
+  private static final Duration READINESS_INTERVAL = Duration.ofMillis(200);
   private static final Duration DIRECTORY_CHECK_INTERVAL = Duration.ofSeconds(2);
 
   private final UnaryOperator<KvApi> kvDecorator;

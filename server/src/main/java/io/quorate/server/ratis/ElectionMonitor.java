@@ -84,7 +84,8 @@ public final class ElectionMonitor {
 
   /**
    * Adapts the election timeouts, records leader changes, and checks whether a local leader is
-   * still in contact with a majority. Must be called at least once per heartbeat interval.
+   * still in contact with a majority. On a leader, it must be called at least once per heartbeat
+   * interval.
    */
   void poll() {
     history.poll();

@@ -50,7 +50,10 @@ import org.slf4j.LoggerFactory;
  * this node's steps in a promotion. Thread-safe.
  */
 public final class RatisGroup implements Replicator, AutoCloseable {
-  /** The longest time between two polls. A shorter heartbeat interval takes precedence. */
+  /**
+   * The time between two polls on a leader, unless the heartbeat interval is shorter. A follower
+   * has no quorum to check, and polls half as often.
+   */
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   /** The time between two polls while there is no working leader, or an election is expected. */
@@ -177,7 +180,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
                 elections.heartbeats(),
                 epochGate)));
     this.pollTask = ticker.newTask(this::poll);
-    pollTask.every(Comparators.min(POLL_INTERVAL, settings.heartbeatInterval()));
+    pollTask.wakeIn(ELECTION_POLL_INTERVAL);
     events.onLeadershipChange(pollTask::wake);
   }
 
@@ -243,6 +246,9 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   }
 
   private void poll() {
+    Leadership leadership = leadership();
+    Duration interval = Comparators.min(POLL_INTERVAL, settings.heartbeatInterval());
+    pollTask.every(leadership.isLeader() ? interval : interval.multipliedBy(2));
     Membership now = membership();
     // Notify the leadership listeners of any membership change, because a member's address may
     // have changed and clients need to learn the new one.
@@ -263,7 +269,6 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     epochs.appendEpochStartEntry();
     channels.poll(System.nanoTime());
     elections.poll();
-    Leadership leadership = leadership();
     if ((leadership.isLeader() ? !leadership.ready() : channels.isLeaderless())
         || !electionExpectedUntil.isPast()) {
       pollTask.wakeIn(ELECTION_POLL_INTERVAL);

@@ -52,7 +52,7 @@ import java.util.concurrent.TimeUnit;
  * #clusterApi}, and other nodes through {@link #peerDispatcher} and {@link #joinService}.
  */
 public final class Group implements AutoCloseable {
-  private static final Duration CATCH_UP_RETRY_INTERVAL = Duration.ofMillis(50);
+  private static final Duration CATCH_UP_RETRY_INTERVAL = Duration.ofMillis(100);
   private static final Duration LEADER_AUTH_INTERVAL = Duration.ofMillis(200);
   private static final Duration FULL_DISKS_INTERVAL = Duration.ofMillis(200);
 
