@@ -39,6 +39,7 @@ import org.apache.ratis.util.TimeDuration;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -46,6 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests with two real Ratis voters that no work is lost where a thread is not woken up. The
  * election timeout is so long that Ratis' periodic checks cannot hide a missed event.
  */
+@Tag("integration")
 class ThreadHandoffsTest {
   private static final Duration NEVER = Duration.ofMinutes(5);
 
