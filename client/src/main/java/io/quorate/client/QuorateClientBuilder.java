@@ -304,7 +304,8 @@ public final class QuorateClientBuilder {
 
   /**
    * Sets the executor on which the futures of asynchronous calls complete. By default, they
-   * complete on a single client thread.
+   * complete on a single client thread. An executor that runs its tasks directly runs them on the
+   * I/O thread, which other clients in the process may share, so such callbacks must never block.
    *
    * @param executor the executor, which the client does not shut down
    */

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -203,13 +204,34 @@ class LimitsTest {
       }
     }
     client.close();
-    await().atMost(Duration.ofSeconds(10)).until(() -> threads() == 0);
+    await()
+        .atMost(Duration.ofSeconds(10))
+        .until(() -> threads("quorate-client-") + threads("globalEvent") == 0);
   }
 
-  private static long threads() {
+  /** With an I/O thread each, a burst of new clients starves itself until its calls time out. */
+  @Test
+  void manyClientsShareALimitedNumberOfIoThreads() {
+    var limit = 2 * Runtime.getRuntime().availableProcessors();
+    var clients = Stream.generate(() -> cluster.client().build()).limit(3L * limit).toList();
+    try {
+      var puts = clients.stream().map(other -> other.kv().async().put("a", "1")).toList();
+      puts.forEach(CompletableFuture::join);
+      await().until(() -> threads("quorate-client-io") <= limit);
+
+      // Closing a client does not affect those that share its thread.
+      clients.subList(0, 2 * limit).forEach(QuorateClient::close);
+      for (var other : clients.subList(2 * limit, 3 * limit)) {
+        assertTrue(other.kv().get("a").found());
+      }
+    } finally {
+      clients.forEach(QuorateClient::close);
+    }
+  }
+
+  private static long threads(String prefix) {
     return Thread.getAllStackTraces().keySet().stream()
-        .map(Thread::getName)
-        .filter(name -> name.startsWith("quorate-client-") || name.startsWith("globalEvent"))
+        .filter(thread -> thread.getName().startsWith(prefix))
         .count();
   }
 }

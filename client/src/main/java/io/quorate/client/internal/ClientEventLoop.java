@@ -2,7 +2,6 @@ package io.quorate.client.internal;
 
 import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
-import io.grpc.netty.shaded.io.netty.channel.nio.NioEventLoopGroup;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -16,22 +15,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Owns a client's threads, all of which are daemon threads. A single event loop runs all calls,
- * connections, timers and socket I/O. A separate callback thread completes the application's
- * futures, so that application code cannot stall the event loop. DNS lookups and watch listeners
- * also run on their own threads.
+ * Provides a client's threads, all of which are daemon threads. A single event loop, which other
+ * clients may share ({@link IoThread}), runs all calls, connections, timers and socket I/O. A
+ * separate callback thread completes the application's futures, so that application code cannot
+ * stall the event loop. DNS lookups and watch listeners also run on their own threads.
  */
 final class ClientEventLoop {
   private static final Logger log = LoggerFactory.getLogger(ClientEventLoop.class);
 
-  private final EventLoop loop = group(daemonThreads("quorate-client-io")).next();
-  private final ExecutorService dnsExecutor =
-      Executors.newCachedThreadPool(daemonThreads("quorate-client-dns"));
+  private static final int TIMEOUT_STEPS = 10;
+
+  private final IoThread io = IoThread.acquire();
+  private final EventLoop loop = io.loop;
   private final ExecutorService defaultCallbacks =
       Executors.newSingleThreadExecutor(daemonThreads("quorate-client-callbacks"));
   private final ExecutorService watchExecutor =
       Executors.newCachedThreadPool(daemonThreads("quorate-client-watch"));
   private final Executor callbacks;
+
+  /** Whether this client has released the event loop. Written only on the loop. */
+  private volatile boolean stopped;
 
   /**
    * Creates the client's threads. If {@code callbacks} is null, application callbacks run on a
@@ -41,16 +44,7 @@ final class ClientEventLoop {
     this.callbacks = callbacks == null ? defaultCallbacks : callbacks;
   }
 
-  /**
-   * Creates the event loop group. This method uses an API that is deprecated in Netty 4.2, because
-   * the client must also run on Netty 4.1, which the gRPC version in Spring Boot 4.1.0 still uses.
-   */
-  @SuppressWarnings("deprecation")
-  private static EventLoopGroup group(ThreadFactory threads) {
-    return new NioEventLoopGroup(1, threads);
-  }
-
-  private static ThreadFactory daemonThreads(String name) {
+  static ThreadFactory daemonThreads(String name) {
     return task -> {
       var thread = new Thread(task, name);
       thread.setDaemon(true);
@@ -63,7 +57,7 @@ final class ClientEventLoop {
   }
 
   Executor dnsExecutor() {
-    return dnsExecutor;
+    return io.dnsExecutor;
   }
 
   /** Returns the default executor of watch listeners, on which a slow one delays nothing else. */
@@ -96,8 +90,11 @@ final class ClientEventLoop {
     }
   }
 
-  /** Queues the task on the event loop. Returns false if the event loop has shut down. */
+  /** Queues the task on the event loop. Returns false if the client has stopped. */
   boolean tryExecute(Runnable task) {
+    if (stopped) {
+      return false;
+    }
     try {
       loop.execute(() -> runGuarded(task));
       return true;
@@ -106,9 +103,32 @@ final class ClientEventLoop {
     }
   }
 
-  /** Runs the task after a delay. Must be called on the event loop. */
+  /**
+   * Runs the task after a delay, unless the client has stopped. Must be called on the event loop.
+   */
   Future<?> schedule(Runnable task, long nanos) {
-    return loop.schedule(() -> runGuarded(task), Math.max(0, nanos), TimeUnit.NANOSECONDS);
+    return loop.schedule(
+        () -> {
+          if (!stopped) {
+            runGuarded(task);
+          }
+        },
+        Math.max(0, nanos),
+        TimeUnit.NANOSECONDS);
+  }
+
+  /**
+   * Runs the task once a node has had the given time to respond. The time passes in steps, each of
+   * which starts when the previous one has run, so the time by which the event loop is behind does
+   * not count against the node. Must be called on the event loop.
+   */
+  void scheduleTimeout(Runnable task, long nanos) {
+    scheduleSteps(task, nanos / TIMEOUT_STEPS, TIMEOUT_STEPS);
+  }
+
+  private void scheduleSteps(Runnable task, long stepNanos, int steps) {
+    var unused =
+        schedule(steps == 1 ? task : () -> scheduleSteps(task, stepNanos, steps - 1), stepNanos);
   }
 
   /**
@@ -124,7 +144,7 @@ final class ClientEventLoop {
   }
 
   /**
-   * Stops the threads once {@code canStop} returns true, or after one second. Queued callbacks
+   * Releases the threads once {@code canStop} returns true, or after one second. Queued callbacks
    * still run. The delay is needed because aborting a connection attempt is asynchronous and still
    * uses the event loop and the DNS executor. Must be called on the event loop.
    */
@@ -137,8 +157,8 @@ final class ClientEventLoop {
       var unused = schedule(() -> close(canStop, deadline), TimeUnit.MILLISECONDS.toNanos(5));
       return;
     }
-    dnsExecutor.shutdown();
-    var unused = loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+    stopped = true;
+    IoThread.release(io);
     defaultCallbacks.shutdown();
     watchExecutor.shutdown();
   }

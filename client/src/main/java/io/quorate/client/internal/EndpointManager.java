@@ -39,6 +39,8 @@ import org.slf4j.LoggerFactory;
  * An attempt that exceeds the connect timeout counts as failed and is followed by another, but it
  * stays open, and the first attempt to complete is used. The ping timeout doubles with every
  * ejection until the node responds, like TCP's retransmission timeout (RFC 6298, section 5.5).
+ * Neither timeout counts the time by which the client's own event loop is behind, because an
+ * overloaded client would otherwise add to its load by opening further connections.
  */
 /**
  * Tracks the cluster's nodes, the connections to them, and the current leader. Confined to the
@@ -257,10 +259,9 @@ final class EndpointManager {
     node.connection = connection;
     node.connectStartNanos = System.nanoTime();
     connection.open();
-    var unused =
-        loop.schedule(
-            () -> onConnectTimeout(connection, connectTimeoutMs),
-            TimeUnit.MILLISECONDS.toNanos(connectTimeoutMs));
+    loop.scheduleTimeout(
+        () -> onConnectTimeout(connection, connectTimeoutMs),
+        TimeUnit.MILLISECONDS.toNanos(connectTimeoutMs));
   }
 
   /** Reports the node as down if the attempt is still pending, but lets the attempt continue. */
@@ -385,20 +386,19 @@ final class EndpointManager {
     log.debug("{} is unresponsive; sending a ping", node);
     var pingNanos = System.nanoTime();
     connection.ping();
-    var unused =
-        loop.schedule(
-            () -> {
-              if (node.connection != connection) {
-                return;
-              }
-              if (connection.lastReceivedNanos() - pingNanos < 0) {
-                node.unansweredPings = Math.min(node.unansweredPings + 1, MAX_PING_DOUBLINGS);
-                connection.close("disconnected because the node did not respond to a ping");
-              } else {
-                node.suspect = false;
-              }
-            },
-            node.roundTrip.timeoutNanos() << node.unansweredPings);
+    loop.scheduleTimeout(
+        () -> {
+          if (node.connection != connection) {
+            return;
+          }
+          if (connection.lastReceivedNanos() - pingNanos < 0) {
+            node.unansweredPings = Math.min(node.unansweredPings + 1, MAX_PING_DOUBLINGS);
+            connection.close("disconnected because the node did not respond to a ping");
+          } else {
+            node.suspect = false;
+          }
+        },
+        node.roundTrip.timeoutNanos() << node.unansweredPings);
   }
 
   /**

@@ -11,8 +11,10 @@ import io.grpc.Metadata;
 import io.quorate.client.QuorateClient;
 import io.quorate.proto.v1.KvGrpc;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.logging.Handler;
@@ -20,6 +22,7 @@ import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ClientEventLoopTest {
@@ -49,6 +52,49 @@ class ClientEventLoopTest {
   void stopsAfterATimeout() {
     loop.tryExecute(() -> loop.close(() -> false));
     await().until(() -> !loop.tryExecute(() -> {}));
+  }
+
+  @Test
+  void timeoutDoesNotCountTheTimeByWhichTheLoopIsBehind() {
+    var timeoutNanos = TimeUnit.MILLISECONDS.toNanos(20);
+    var first = new CompletableFuture<String>();
+    var expired = new CompletableFuture<Void>();
+    loop.tryExecute(
+        () -> {
+          loop.scheduleTimeout(
+              () -> {
+                first.complete("timeout");
+                expired.complete(null);
+              },
+              timeoutNanos);
+          var unused = loop.schedule(() -> first.complete("response"), 2 * timeoutNanos);
+          var busyUntil = System.nanoTime() + 2 * timeoutNanos;
+          while (System.nanoTime() - busyUntil < 0) {
+            Thread.onSpinWait();
+          }
+        });
+    await().until(expired::isDone);
+    assertEquals("response", first.join());
+    loop.tryExecute(() -> loop.close(() -> true));
+  }
+
+  @Test
+  void timersOfAStoppedClientDoNotRunOnASharedLoop() {
+    var others =
+        Stream.generate(() -> new ClientEventLoop(null)).limit(2L * IoThread.LIMIT).toList();
+    var ran = new AtomicBoolean();
+    var later = new CompletableFuture<Future<?>>();
+    // The last client shares its thread, which keeps running when that client stops.
+    var stopping = others.get(others.size() - 1);
+    stopping.tryExecute(
+        () -> {
+          later.complete(stopping.schedule(() -> ran.set(true), 0));
+          stopping.close(() -> true);
+        });
+    await().until(() -> later.join().isDone());
+    assertFalse(ran.get());
+    others.forEach(other -> other.tryExecute(() -> other.close(() -> true)));
+    loop.tryExecute(() -> loop.close(() -> true));
   }
 
   @Test
@@ -87,6 +133,8 @@ class ClientEventLoopTest {
           @Override
           public void close() {}
         };
+    // Start this test's own loop first, because the clients may share it.
+    loop.tryExecute(() -> {});
     var before = clientThreads();
     var grpc = Logger.getLogger("io.grpc");
     grpc.addHandler(handler);
