@@ -217,8 +217,8 @@ public record NodeStatus(
    * @param durableIndex the index of the last log entry whose effect has been flushed to the
    *     database files; later entries are replayed from the log after a power failure
    * @param operations the number of operations that the node has applied
-   * @param keys the number of keys at the node's latest count, which can lag behind writes; an
-   *     estimate above 1,000,000 keys or 256 MiB of keys and values
+   * @param keys the number of keys; an estimate shortly after the node starts, and if the keys do
+   *     not fit in its header table
    * @param bytes the size of the database files, without the log and search indexes; empty on a
    *     witness and while the database is closed
    * @param digest the digest of the data; empty on a witness and while the database is closed

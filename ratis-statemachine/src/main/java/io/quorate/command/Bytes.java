@@ -62,6 +62,11 @@ public final class Bytes implements Comparable<Bytes> {
     return wrap(joined);
   }
 
+  /** Returns up to {@code length} leading bytes. */
+  public Bytes head(int length) {
+    return array.length <= length ? this : wrap(Arrays.copyOf(array, length));
+  }
+
   /** Returns a copy without the first {@code offset} bytes. */
   public Bytes from(int offset) {
     return wrap(Arrays.copyOfRange(array, offset, array.length));

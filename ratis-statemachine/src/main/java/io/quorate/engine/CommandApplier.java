@@ -23,9 +23,8 @@ import io.quorate.digest.Digest;
 import io.quorate.document.DocumentTable;
 import io.quorate.document.DroppedCollections;
 import io.quorate.document.IndexMaintenance;
-import io.quorate.kv.HeaderIndex;
+import io.quorate.kv.HeaderTable;
 import io.quorate.kv.KeyExpiryIndex;
-import io.quorate.kv.KvHeaderCache;
 import io.quorate.kv.KvTable;
 import io.quorate.lease.LeaseTable;
 import io.quorate.proto.v1.AuthPolicy;
@@ -72,20 +71,19 @@ final class CommandApplier {
   private final AuthTable auth;
   private final RevisionCounter revisions;
   private final KeyExpiryIndex expiries;
-  private final KvHeaderCache headers = new KvHeaderCache();
-  private final HeaderIndex headerIndex;
+  private final HeaderTable headers;
   private ReplicatedSettings settings;
   private @Nullable ReplicaSet replicas;
 
   /** The session or lease that the current command was not allowed to use, if any. */
   private String denied = "";
 
-  CommandApplier(RocksStore state) {
+  CommandApplier(RocksStore state, HeaderTable headers) {
     this.state = state;
+    this.headers = headers;
     changes = ChangeLog.open(state);
     sessions = new SessionTable(changes::session, resource -> denied = resource);
     digest = Digest.load(state);
-    headerIndex = HeaderIndex.open(state);
     auth = new AuthTable(state);
     revisions = new RevisionCounter(state);
     expiries = new KeyExpiryIndex(state);
@@ -112,10 +110,6 @@ final class CommandApplier {
 
   ChangeLog changes() {
     return changes;
-  }
-
-  HeaderIndex headerIndex() {
-    return headerIndex;
   }
 
   RevisionCounter revisions() {
@@ -158,7 +152,7 @@ final class CommandApplier {
     EntryContext(Batch batch) {
       this.batch = batch;
       this.idempotency = new IdempotencyTable(batch, IdempotencyTable.Quota.DEFAULT);
-      this.kv = new KvTable(batch, headers, headerIndex, expiries, this);
+      this.kv = new KvTable(batch, headers, expiries, this);
       this.leases = new LeaseTable(batch, this, resource -> denied = resource);
       this.documents = new DocumentTable(batch, this);
     }
@@ -166,11 +160,7 @@ final class CommandApplier {
     List<AppliedCommand> apply(Entry entry) {
       changes.beginEntry(batch, changeLimits());
       revisions.beginEntry(entry, batch);
-      for (ProposedCommand proposed : entry.commands()) {
-        if (proposed.operation().hasPut()) {
-          headers.prefetch(Bytes.copyOf(proposed.operation().getPut().getKey()));
-        }
-      }
+      kv.prefetch(entry.commands());
       var results = new ArrayList<AppliedCommand>(entry.commands().size());
       for (int ordinal = 0; ordinal < entry.commands().size(); ordinal++) {
         ProposedCommand proposed = entry.commands().get(ordinal);
@@ -192,8 +182,6 @@ final class CommandApplier {
       if (digestMarked) {
         digest.mark(batch);
       }
-      headers.update(batch);
-      headerIndex.update(batch);
       return results;
     }
 

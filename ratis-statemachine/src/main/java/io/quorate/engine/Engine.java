@@ -13,6 +13,7 @@ import io.quorate.digest.Digest;
 import io.quorate.digest.DigestMark;
 import io.quorate.document.DocumentQuery;
 import io.quorate.document.IndexMaintenance;
+import io.quorate.kv.HeaderTable;
 import io.quorate.kv.KvCache;
 import io.quorate.lease.LeaseQuery;
 import io.quorate.proto.v1.AuthPolicy;
@@ -37,7 +38,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -66,14 +66,9 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 public final class Engine implements AutoCloseable {
-  /**
-   * The number of keys from which the header index is used. In a smaller store, the header cache
-   * has most keys, and the index would cost more than it saves.
-   */
-  private static final long HEADER_INDEX_MIN_KEYS = 250_000;
-
   private final RocksStore store;
   private final KvCache cache;
+  private final HeaderTable headers;
 
   /** The record hasher is not thread-safe, so only the apply thread uses this instance. */
   private final RecordHasher hasher = new RecordHasher();
@@ -132,19 +127,17 @@ public final class Engine implements AutoCloseable {
 
   private volatile @Nullable Consumer<StateView> markListener;
 
-  /** Whether the apply thread should enable the header index, which may be enabled already. */
-  private volatile boolean headerIndexRequested;
-
-  private Engine(RocksStore store, KvCache cache) {
+  private Engine(RocksStore store, KvCache cache, HeaderTable headers) {
     this.store = store;
     this.cache = cache;
+    this.headers = headers;
     this.entryVersion = entryVersion(store);
     if (entryVersion > Entry.VERSION) {
       // Such entries may have left records that this release would misread.
       throw new UnknownFormatException(
           "the log that was applied to " + store.directory(), entryVersion, Entry.VERSION);
     }
-    this.applier = new CommandApplier(store);
+    this.applier = new CommandApplier(store, headers);
     this.head = load(applier);
     this.stored = head;
     this.durable = head.applied();
@@ -165,9 +158,11 @@ public final class Engine implements AutoCloseable {
   /** Opens the state without deleting the given earlier generations, which are still being read. */
   public static Engine open(Path stateDirectory, StoreOptions options, Set<Long> inUse) {
     RocksStore store = new StateDirectory(stateDirectory).open(options, inUse);
+    var headers = new HeaderTable(options.headerTableBytes());
     try {
-      return new Engine(store, new KvCache(options.recordCacheBytes()));
+      return new Engine(store, new KvCache(options.recordCacheBytes()), headers);
     } catch (RuntimeException e) {
+      headers.close();
       store.close();
       throw e;
     }
@@ -401,12 +396,9 @@ public final class Engine implements AutoCloseable {
       Entry entry,
       Consumer<List<AppliedCommand>> onResults) {
     if (applier == null) {
-      applier = new CommandApplier(store);
+      applier = new CommandApplier(store, headers);
     }
     CommandApplier loaded = applier;
-    if (headerIndexRequested) {
-      loaded.headerIndex().enable();
-    }
     var applied = new TermIndex(term, index);
     long timeMs = Math.max(before.timeMs(), entry.timeMs());
     var batch = new Batch(store, term, index, timeMs, entry.wallMs(), hasher);
@@ -456,6 +448,7 @@ public final class Engine implements AutoCloseable {
       write(after, batch);
       head = after;
     }
+    headers.update(batch);
     if (batch.hasWrittenPrefix(ColumnFamily.META, Keyspace.DIGEST_MARKS)) {
       lastMark = new DigestMark(index, after.digestRoot());
       Consumer<StateView> listener = markListener;
@@ -552,18 +545,25 @@ public final class Engine implements AutoCloseable {
     }
     trimmedTo = target.firstChange();
     store.dropFiles(ColumnFamily.CHANGE, Keyspace.change(trimmedTo));
-    if (store.estimateDistinctKeys(ColumnFamily.KV) >= HEADER_INDEX_MIN_KEYS) {
-      enableHeaderIndex();
-    }
     return reached;
   }
 
   /**
-   * Enables the {@link io.quorate.kv.HeaderIndex} from the next entry on, permanently. {@link
-   * #flush} calls this method once the store is large enough to benefit.
+   * Fills the {@link HeaderTable} with the stored keys, while entries may be applied. Until then,
+   * the table has only the keys that were written since the engine was opened. This takes seconds
+   * per gigabyte, and must not be called on the apply thread.
    */
-  public void enableHeaderIndex() {
-    headerIndexRequested = true;
+  public void loadHeaders() {
+    headers.load(store::scanOnce);
+  }
+
+  /** Frees the {@link HeaderTable} of an engine that stays open only for its views. */
+  public void releaseHeaders() {
+    headers.close();
+  }
+
+  public HeaderTable.Stats headerStats() {
+    return headers.stats();
   }
 
   /**
@@ -576,7 +576,6 @@ public final class Engine implements AutoCloseable {
     store.moveOutOfLevel0(ColumnFamily.CHANGE, Keyspace.change(trimmedTo));
     store.dropFiles(ColumnFamily.CHANGE, Keyspace.change(trimmedTo));
     store.compact(ColumnFamily.KV, spareBytes);
-    store.compact(ColumnFamily.HEADER, spareBytes);
     store.compact(ColumnFamily.DOCUMENT, spareBytes);
     store.compact(ColumnFamily.VECTOR, spareBytes);
   }
@@ -796,34 +795,14 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Counts the keys by reading all of them, without filling the block cache.
-   *
-   * @return empty if there are more than {@code maxKeys} keys, or more than {@code maxBytes} bytes
-   *     of keys and values
+   * Returns the number of keys. It is exact if the header table is complete. Otherwise it is
+   * RocksDB's estimate, which counts an overwritten key several times until it has been compacted.
    */
-  public OptionalLong countKeys(long maxKeys, long maxBytes) {
-    long[] keys = {0};
-    long[] bytes = {0};
-    store.scanOnce(
-        ColumnFamily.KV,
-        Bytes.EMPTY,
-        Bytes.EMPTY,
-        (key, value) -> {
-          keys[0]++;
-          bytes[0] += key.size() + value.size();
-          return keys[0] <= maxKeys && bytes[0] <= maxBytes;
-        });
-    return keys[0] <= maxKeys && bytes[0] <= maxBytes
-        ? OptionalLong.of(keys[0])
-        : OptionalLong.empty();
-  }
-
-  /**
-   * Returns RocksDB's estimate of the number of keys, which counts an overwritten key several times
-   * until it has been compacted.
-   */
-  public long estimateKeys() {
-    return Math.max(0, store.estimateRecords(ColumnFamily.KV));
+  public long countKeys() {
+    HeaderTable.Stats table = headers.stats();
+    return table.complete()
+        ? table.keys()
+        : Math.max(table.keys(), store.estimateRecords(ColumnFamily.KV));
   }
 
   private long count(ColumnFamily columnFamily, Bytes start, Bytes end) {
@@ -861,6 +840,7 @@ public final class Engine implements AutoCloseable {
    */
   @Override
   public void close() {
+    headers.close();
     store.close();
   }
 

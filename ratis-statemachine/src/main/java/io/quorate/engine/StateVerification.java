@@ -6,7 +6,6 @@ import io.quorate.command.Bytes;
 import io.quorate.command.TermIndex;
 import io.quorate.digest.Digest;
 import io.quorate.digest.DigestVerification;
-import io.quorate.kv.HeaderIndex;
 import io.quorate.store.AppliedPosition;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.CorruptStateException;
@@ -51,7 +50,7 @@ public record StateVerification(
    * @param meter a callback that receives the number of bytes read since its last call, and may
    *     block to limit the rate
    * @throws CorruptStateException if the state cannot be read, or its records do not match its
-   *     digest or its header index
+   *     digest
    */
   public static StateVerification of(Path directory, LongConsumer progress, LongConsumer meter) {
     try (RocksStore store = RocksStore.openReadOnly(directory)) {
@@ -63,8 +62,6 @@ public record StateVerification(
                 .formatted(directory, scrub.differingBuckets().size(), scrub.damagedKeys().size()));
       }
       Hash128 root = Digest.load(store).root();
-      // Use another reader, so that the keys are not counted twice.
-      HeaderIndex.verify(new CountingReader(store, _ -> {}, meter)::scan, Bytes.EMPTY, Bytes.EMPTY);
       AppliedPosition position =
           AppliedPosition.read(store.get(ColumnFamily.META, Keyspace.APPLIED_KEY));
       return new StateVerification(

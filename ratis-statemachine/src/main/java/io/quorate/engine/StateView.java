@@ -19,7 +19,6 @@ import io.quorate.digest.RangeDigest;
 import io.quorate.document.DocumentQuery;
 import io.quorate.document.DocumentSearch;
 import io.quorate.document.SearchIndex;
-import io.quorate.kv.HeaderIndex;
 import io.quorate.kv.KvCache;
 import io.quorate.kv.KvQuery;
 import io.quorate.kv.RangeScanPage;
@@ -391,19 +390,10 @@ public final class StateView implements AutoCloseable {
     return ClusterTable.elections(state, limit);
   }
 
-  /**
-   * Computes the digest of a key range, as described in {@link RangeDigest#of}.
-   *
-   * @throws io.quorate.store.CorruptStateException if the header index does not match the records
-   *     in the range
-   */
+  /** Computes the digest of a key range, as described in {@link RangeDigest#of}. */
   public RangeDigest digest(
       ColumnFamily columnFamily, Bytes start, Bytes end, long maxBytes, boolean list) {
-    RangeDigest digest = RangeDigest.of(state, columnFamily, start, end, maxBytes, list);
-    if (columnFamily == ColumnFamily.KV) {
-      HeaderIndex.verify(state::scanOnce, start, digest.end());
-    }
-    return digest;
+    return RangeDigest.of(state, columnFamily, start, end, maxBytes, list);
   }
 
   /**
@@ -417,11 +407,8 @@ public final class StateView implements AutoCloseable {
   /**
    * Recomputes the digest from all records and compares it with the stored digest. This is slow,
    * because it reads the entire state.
-   *
-   * @throws io.quorate.store.CorruptStateException if the header index does not match the records
    */
   public DigestVerification scrub() {
-    HeaderIndex.verify(state::scanOnce, Bytes.EMPTY, Bytes.EMPTY);
     return DigestVerification.of(state);
   }
 

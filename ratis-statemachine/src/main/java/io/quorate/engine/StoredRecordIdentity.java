@@ -40,8 +40,7 @@ public record StoredRecordIdentity(String kind, String collection, Bytes key) {
             case 'v' -> ofDocument(state, "index", Keyspace.firstNumber(key), key.from(25));
             default -> ofDocument(state, "collection", Keyspace.firstNumber(key), Bytes.EMPTY);
           };
-      case CHANGE, DIGEST, CLUSTER, META, HEADER ->
-          new StoredRecordIdentity(columnFamily.name(), "", key);
+      case CHANGE, DIGEST, CLUSTER, META -> new StoredRecordIdentity(columnFamily.name(), "", key);
     };
   }
 

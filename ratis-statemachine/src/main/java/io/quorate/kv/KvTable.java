@@ -5,6 +5,7 @@ import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.KeyValue;
 import io.quorate.command.PreconditionCheck;
+import io.quorate.command.ProposedCommand;
 import io.quorate.command.Results;
 import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.Delete;
@@ -21,7 +22,10 @@ import io.quorate.proto.v1.PutResult;
 import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
+import io.quorate.store.RecordHead;
 import io.quorate.store.StateReader;
+import io.quorate.store.WorkBudget;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -59,29 +63,78 @@ public final class KvTable {
     void deleted(KeyValue record, boolean expired);
   }
 
+  /** The number of keys per multi-get. RocksDB keeps their values in memory at the same time. */
+  private static final int FETCH_KEYS = 32;
+
   private final Batch batch;
-  private final KvHeaderCache headers;
-  private final HeaderIndex headerIndex;
+  private final HeaderTable headers;
   private final KeyExpiryIndex expiries;
   private final Listener effects;
+
+  /** The headers that {@link #prefetch} has found, as they were before the entry. */
+  private final Map<Bytes, RecordHeader> prefetched = new LinkedHashMap<>();
 
   /**
    * Creates a table for applying one log entry.
    *
-   * @param headers the header cache, which the caller must update at the end of the entry
-   * @param headerIndex the header index, which the caller must update likewise
+   * @param headers the header table, which the caller must update once the batch is stored
    */
-  public KvTable(
-      Batch batch,
-      KvHeaderCache headers,
-      HeaderIndex headerIndex,
-      KeyExpiryIndex expiries,
-      Listener effects) {
+  public KvTable(Batch batch, HeaderTable headers, KeyExpiryIndex expiries, Listener effects) {
     this.batch = batch;
     this.headers = headers;
-    this.headerIndex = headerIndex;
     this.expiries = expiries;
     this.effects = effects;
+  }
+
+  /**
+   * Reads the headers that the commands will need and that the header table lacks, many at a time.
+   * It stops at the work limit of an entry, and headers that it leaves out are read when needed.
+   */
+  public void prefetch(List<ProposedCommand> commands) {
+    if (headers.stats().complete()) {
+      return;
+    }
+    // This work differs between nodes, so it must not be counted in the batch's budget.
+    var work = new WorkBudget();
+    var missing = new ArrayList<Bytes>(FETCH_KEYS);
+    for (ProposedCommand proposed : commands) {
+      for (Operation step : OperationInfo.steps(proposed.operation())) {
+        OperationInfo info = OperationInfo.of(step);
+        // An operation that returns values reads the entire record anyway.
+        if (info.scope() != OperationInfo.Scope.KEYS || info.returnsValues()) {
+          continue;
+        }
+        for (ByteString name : info.keys()) {
+          Bytes key = Bytes.copyOf(name);
+          RecordHeader found = findHeader(key);
+          if (found == null) {
+            missing.add(key);
+          } else {
+            prefetched.put(key, found);
+            work.read(found.recordSize());
+          }
+        }
+        if (missing.size() >= FETCH_KEYS) {
+          fetch(missing, work);
+        }
+        if (work.isEntryFull()) {
+          return;
+        }
+      }
+    }
+    fetch(missing, work);
+  }
+
+  private void fetch(List<Bytes> missing, WorkBudget work) {
+    List<@Nullable RecordHead> heads = batch.storedHeads(ColumnFamily.KV, missing, KvRecord.HEADER);
+    for (int i = 0; i < missing.size(); i++) {
+      RecordHead head = heads.get(i);
+      RecordHeader header =
+          head == null ? RecordHeader.ABSENT : new RecordHeader(head.bytes(), head.recordSize());
+      prefetched.put(missing.get(i), header);
+      work.read(header.recordSize());
+    }
+    missing.clear();
   }
 
   public OperationResult put(Put put) {
@@ -293,13 +346,17 @@ public final class KvTable {
     }
     // Charge for reading the record, because every node must count the same amount of work.
     batch.budget().read(key.size() + found.recordSize());
+    if (!found.exists()) {
+      batch.setBase(ColumnFamily.KV, key, null);
+      return null;
+    }
     batch.setBase(ColumnFamily.KV, key, Hash128.read(found.header().array(), 0));
     return KvRecord.withoutValue(key, found.header(), batch.timeMs());
   }
 
   private @Nullable RecordHeader findHeader(Bytes key) {
-    RecordHeader cached = headers.find(key);
-    return cached != null ? cached : headerIndex.find(key);
+    RecordHeader found = prefetched.get(key);
+    return found != null ? found : headers.find(key);
   }
 
   private void remove(KeyValue old, boolean expired) {

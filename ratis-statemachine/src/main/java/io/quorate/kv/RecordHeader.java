@@ -9,20 +9,28 @@ import java.util.Arrays;
 /**
  * The parts of a stored record that a write needs in order to replace it.
  *
- * <p>In the {@link HeaderIndex}, the record's hash is followed by varints: the header's six 64-bit
- * fields, and the record size. This about halves the size. Each field is rotated left by two bits,
- * so that the flags in the highest bits of the version do not lengthen its varint.
+ * <p>In the {@link HeaderTable}, the record's hash is followed by varints: the header's four 64-bit
+ * fields, and the record size. This about halves the size. Each field is rotated left by one bit,
+ * so that the flag in the highest bit of the version does not lengthen its varint.
  *
  * @param header the first {@link KvRecord#HEADER} bytes of the record
  * @param recordSize the size of the entire record, in bytes
  */
 record RecordHeader(Bytes header, int recordSize) {
-  private static final int FLAG_BITS = 2;
-  private static final int MAX_ENCODED_BYTES = Hash128.BYTES + 7 * 10;
+  /** Stands for a record that does not exist. */
+  static final RecordHeader ABSENT = new RecordHeader(Bytes.EMPTY, 0);
 
-  /** Encodes the header at the start of {@code record}, which may be just the header. */
-  static Bytes encode(Bytes record, int recordSize) {
-    ByteBuffer out = ByteBuffer.allocate(MAX_ENCODED_BYTES).put(record.array(), 0, Hash128.BYTES);
+  private static final int FLAG_BITS = 1;
+  private static final int MAX_ENCODED_BYTES = Hash128.BYTES + 5 * 10;
+
+  boolean exists() {
+    return recordSize > 0;
+  }
+
+  /** Returns a prefix followed by the header of {@code record}, which may be just the header. */
+  static Bytes encode(Bytes prefix, Bytes record, int recordSize) {
+    ByteBuffer out = ByteBuffer.allocate(prefix.size() + MAX_ENCODED_BYTES);
+    out.put(prefix.array()).put(record.array(), 0, Hash128.BYTES);
     for (int field = Hash128.BYTES; field < KvRecord.HEADER; field += Long.BYTES) {
       putVarint(out, Long.rotateLeft(BigEndianLongs.get(record.array(), field), FLAG_BITS));
     }
@@ -30,9 +38,10 @@ record RecordHeader(Bytes header, int recordSize) {
     return Bytes.wrap(Arrays.copyOf(out.array(), out.position()));
   }
 
-  static RecordHeader decode(Bytes encoded) {
+  static RecordHeader decode(Bytes encoded, int prefixSize) {
     byte[] header = new byte[KvRecord.HEADER];
-    ByteBuffer in = ByteBuffer.wrap(encoded.array()).get(header, 0, Hash128.BYTES);
+    ByteBuffer in =
+        ByteBuffer.wrap(encoded.array()).position(prefixSize).get(header, 0, Hash128.BYTES);
     for (int field = Hash128.BYTES; field < KvRecord.HEADER; field += Long.BYTES) {
       BigEndianLongs.put(header, field, Long.rotateRight(getVarint(in), FLAG_BITS));
     }

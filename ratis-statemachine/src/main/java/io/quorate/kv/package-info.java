@@ -3,7 +3,7 @@
  * create revision and an optional lease. {@link io.quorate.kv.KvQuery} implements reads. {@link
  * io.quorate.kv.KvTable} implements writes and reports them to {@link
  * io.quorate.kv.KvTable.Listener}, which updates leases and the change log. {@link
- * io.quorate.kv.KvHeaderCache} caches the metadata that a put needs about the record it replaces.
+ * io.quorate.kv.HeaderTable} keeps the metadata that a write needs about the record it replaces.
  */
 @NullMarked
 package io.quorate.kv;

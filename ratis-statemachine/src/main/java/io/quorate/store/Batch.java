@@ -4,7 +4,6 @@ import io.quorate.command.Bytes;
 import io.quorate.store.BatchIndex.Slot;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Deque;
 import java.util.EnumMap;
 import java.util.Iterator;
@@ -116,6 +115,15 @@ public final class Batch implements StateReader {
     return value;
   }
 
+  /**
+   * Reads the start of several records as they were before this entry, without counting the work.
+   * See {@link RocksStore#getHeads}.
+   */
+  public List<@Nullable RecordHead> storedHeads(
+      ColumnFamily columnFamily, List<Bytes> keys, int length) {
+    return store.getHeads(columnFamily, keys, length);
+  }
+
   private @Nullable Bytes find(ColumnFamily columnFamily, Bytes key) {
     Slot slot = slots(columnFamily).find(key);
     if (slot != null && slot.written) {
@@ -209,7 +217,7 @@ public final class Batch implements StateReader {
 
     @Override
     public Bytes head(int length) {
-      return bytes.size() <= length ? bytes : Bytes.wrap(Arrays.copyOf(bytes.array(), length));
+      return bytes.head(length);
     }
   }
 
@@ -248,8 +256,10 @@ public final class Batch implements StateReader {
   /**
    * Tells the batch the hash that a record had before this log entry. The batch can then update the
    * state digest (the hash of all data) without reading the old record.
+   *
+   * @param hash the hash, or null if the record did not exist
    */
-  public void setBase(ColumnFamily columnFamily, Bytes key, Hash128 hash) {
+  public void setBase(ColumnFamily columnFamily, Bytes key, @Nullable Hash128 hash) {
     slotWithBase(columnFamily, key, hash);
   }
 

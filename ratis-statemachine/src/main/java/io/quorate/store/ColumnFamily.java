@@ -13,12 +13,12 @@ public enum ColumnFamily {
   CHANGE(4, "change", false),
   DIGEST(5, "digest", false),
   CLUSTER(6, "cluster", false),
-  META(7, "meta", false),
-  DOCUMENT(8, "document", true),
-  VECTOR(9, "vector", true),
 
-  /** The header index. It uses the default column family, which RocksDB always creates. */
-  HEADER(10, "default", false);
+  /** Uses the default column family, which RocksDB always creates. */
+  META(7, "default", false),
+
+  DOCUMENT(8, "document", true),
+  VECTOR(9, "vector", true);
 
   /**
    * A tag that is included in the hash of every record in this column family, and therefore must

@@ -11,7 +11,6 @@ import java.nio.charset.StandardCharsets;
  *
  * <pre>
  * kv       user key                       → hash:16 version:8 revision:8 createRevision:8 leaseId:8 value; see KvRecord
- * default  user key                       → the header and size of some kv records; see HeaderIndex and RecordHeader
  * lease    'h' leaseId:8                  → ttl:8 expires:8 ending:1 keys:8 lockKeys:8 owner
  *          'k' leaseId:8 user key         → (empty)          keys attached to the lease
  *          'e' expires:8 leaseId:8        → (empty)          leases by expiration time
@@ -42,7 +41,6 @@ import java.nio.charset.StandardCharsets;
  *          'c'                            → change log: first:8 next:8 bytes:8, open segment: first:8 bytes:8 firstTime:8 lastTime:8; see ChangeLog
  *          'g' first counter:8            → closed segment of the change log: count:8 bytes:8 lastTime:8 ChangePosition
  *          'o'                            → timeline of the backup that the cluster was restored from, as JSON
- *          'h'                            → (empty)          present once the header index is enabled
  *          'm' index:8                    → digest root:16
  * document 'c' name                       → collection:8 Collection (document.proto)
  *          'g' collection:8               → deletion cursor of a dropped collection that still has records
@@ -67,7 +65,6 @@ public final class Keyspace {
   public static final Bytes REVISION_KEY = Bytes.utf8("r");
   public static final Bytes REVISION_JUMPS = Bytes.utf8("j");
   public static final Bytes NEXT_KEY_EXPIRY_KEY = Bytes.utf8("t");
-  public static final Bytes HEADER_INDEX_KEY = Bytes.utf8("h");
   public static final Bytes ORIGIN_KEY = Bytes.utf8("o");
   public static final Bytes CHANGE_LOG_KEY = Bytes.utf8("c");
   public static final Bytes CHANGE_SEGMENTS = Bytes.utf8("g");

@@ -93,7 +93,7 @@ final class RocksOptions implements AutoCloseable {
     for (ColumnFamily columnFamily : ColumnFamily.values()) {
       boolean busy =
           switch (columnFamily) {
-            case KV, SESSION, CHANGE, DOCUMENT, VECTOR, HEADER -> true;
+            case KV, SESSION, CHANGE, DOCUMENT, VECTOR -> true;
             case LEASE, DIGEST, CLUSTER, META -> false;
           };
       ColumnFamilyOptions family =
@@ -102,15 +102,12 @@ final class RocksOptions implements AutoCloseable {
         // Do not compress the change log. Its files are deleted without being rewritten, and it
         // grows to its size limit with or without compression.
         family.setCompressionType(CompressionType.NO_COMPRESSION);
-      } else if (columnFamily == ColumnFamily.HEADER) {
-        // Hashes and varints are incompressible.
-        family.setCompressionType(CompressionType.NO_COMPRESSION);
       } else {
         // Newly flushed files are compacted soon, so compressing them would be wasted work.
         family.setCompressionPerLevel(
             List.of(CompressionType.NO_COMPRESSION, CompressionType.LZ4_COMPRESSION));
       }
-      if (columnFamily == ColumnFamily.KV || columnFamily == ColumnFamily.HEADER) {
+      if (columnFamily == ColumnFamily.KV) {
         // In a large store, few lookups find their key in a memtable. A Bloom filter, which counts
         // toward the memtable's size, saves them the search.
         family.setMemtableWholeKeyFiltering(true).setMemtablePrefixBloomSizeRatio(0.005);

@@ -2,6 +2,8 @@ package io.quorate.store;
 
 import io.quorate.command.Bytes;
 import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.SegmentAllocator;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -18,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.ByteBufferGetStatus;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
@@ -260,7 +263,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
         "reading",
         database -> {
           synchronized (writeBuffer) {
-            if (columnFamily.digested() || columnFamily == ColumnFamily.HEADER) {
+            if (columnFamily.digested()) {
               WriteBuffer.Found found = writeBuffer.find(columnFamily, key);
               if (found != null) {
                 return found.value();
@@ -273,6 +276,71 @@ public final class RocksStore implements StateReader, AutoCloseable {
           }
           return get(columnFamily, key, readLatest);
         });
+  }
+
+  /**
+   * Reads up to {@code length} leading bytes of several records from the latest state, with one
+   * multi-get. Only the thread that writes batches may rely on the result.
+   *
+   * @param columnFamily a column family that is covered by the digest
+   * @return the results in the order of the keys, with null for each missing key
+   */
+  List<@Nullable RecordHead> getHeads(ColumnFamily columnFamily, List<Bytes> keys, int length) {
+    // Return early, because RocksDB's multiGet rejects an empty list of keys.
+    if (keys.isEmpty()) {
+      return new ArrayList<>();
+    }
+    return use(
+        "reading",
+        database -> {
+          // Look in the write buffer first, because another thread may pass it to RocksDB.
+          var buffered = new ArrayList<WriteBuffer.@Nullable Found>(keys.size());
+          synchronized (writeBuffer) {
+            keys.forEach(key -> buffered.add(writeBuffer.find(columnFamily, key)));
+          }
+          List<@Nullable RecordHead> heads = multiGetHeads(database, columnFamily, keys, length);
+          for (int i = 0; i < keys.size(); i++) {
+            WriteBuffer.Found found = buffered.get(i);
+            if (found != null) {
+              Bytes value = found.value();
+              heads.set(i, value == null ? null : new RecordHead(value.head(length), value.size()));
+            }
+          }
+          return heads;
+        });
+  }
+
+  /**
+   * Uses direct buffers, because only that form of multiGet truncates values and reports errors.
+   */
+  private List<@Nullable RecordHead> multiGetHeads(
+      RocksDB database, ColumnFamily columnFamily, List<Bytes> keys, int length)
+      throws RocksDBException {
+    try (Arena arena = Arena.ofConfined()) {
+      long bytes = keys.stream().mapToLong(key -> (long) key.size() + length).sum();
+      var memory = SegmentAllocator.slicingAllocator(arena.allocate(bytes));
+      var names = new ArrayList<ByteBuffer>(keys.size());
+      var values = new ArrayList<ByteBuffer>(keys.size());
+      for (Bytes key : keys) {
+        names.add(memory.allocate(key.size()).asByteBuffer().put(0, key.array()));
+        values.add(memory.allocate(length).asByteBuffer());
+      }
+      var heads = new ArrayList<@Nullable RecordHead>(keys.size());
+      for (ByteBufferGetStatus result :
+          database.multiGetByteBuffers(
+              readLatest, Collections.nCopies(keys.size(), family(columnFamily)), names, values)) {
+        switch (result.status.getCode()) {
+          case Ok -> {
+            byte[] head = new byte[Math.min(length, result.requiredSize)];
+            result.value.get(0, head);
+            heads.add(new RecordHead(Bytes.wrap(head), result.requiredSize));
+          }
+          case NotFound -> heads.add(null);
+          default -> throw new RocksDBException(result.status);
+        }
+      }
+      return heads;
+    }
   }
 
   /** Reads a record from flushed data only, which is what would survive a crash now. */
@@ -698,26 +766,6 @@ public final class RocksStore implements StateReader, AutoCloseable {
             return database.getLongProperty(family(columnFamily), "rocksdb.estimate-num-keys")
                 + writeBuffer.newRecords(columnFamily);
           }
-        });
-  }
-
-  /**
-   * Returns the estimated number of distinct keys in the files of a column family. Unlike {@link
-   * #estimateRecords}, the result does not grow when the same keys are overwritten.
-   */
-  public long estimateDistinctKeys(ColumnFamily columnFamily) {
-    return use(
-        "reading a property",
-        database -> {
-          ColumnFamilyHandle family = family(columnFamily);
-          long records =
-              database.getLongProperty(family, "rocksdb.estimate-num-keys")
-                  - database.getLongProperty(family, "rocksdb.num-entries-active-mem-table")
-                  - database.getLongProperty(family, "rocksdb.num-entries-imm-mem-tables");
-          double liveBytes =
-              (double) database.getLongProperty(family, "rocksdb.estimate-live-data-size");
-          long fileBytes = database.getLongProperty(family, "rocksdb.live-sst-files-size");
-          return (long) (Math.max(0, records) * liveBytes / Math.max(1, fileBytes));
         });
   }
 

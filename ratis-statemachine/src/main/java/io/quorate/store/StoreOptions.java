@@ -10,6 +10,8 @@ package io.quorate.store;
  *     another fifth of this in address space
  * @param recordCacheBytes the size of the {@link io.quorate.kv.KvCache} for point lookups; 0
  *     disables the cache
+ * @param headerTableBytes the maximum size of the {@link io.quorate.kv.HeaderTable} for writes; 0
+ *     disables the table
  * @param maxOpenFiles the maximum number of open files
  * @param backgroundJobs the number of flush and compaction threads
  */
@@ -18,15 +20,16 @@ public record StoreOptions(
     long totalWriteBufferBytes,
     long blockCacheBytes,
     long recordCacheBytes,
+    long headerTableBytes,
     int maxOpenFiles,
     int backgroundJobs) {
   private static final long MIB = 1 << 20;
 
   public static final StoreOptions DEFAULT =
-      new StoreOptions(16 * MIB, 64 * MIB, 32 * MIB, 16 * MIB, 512, 2);
+      new StoreOptions(16 * MIB, 64 * MIB, 32 * MIB, 16 * MIB, 64 * MIB, 512, 2);
 
   /** Options for tests, which use little memory and produce many small files. */
-  public static final StoreOptions SMALL = new StoreOptions(MIB / 4, 2 * MIB, MIB, MIB, 64, 1);
+  public static final StoreOptions SMALL = new StoreOptions(MIB / 4, 2 * MIB, MIB, MIB, MIB, 64, 1);
 
   public StoreOptions {
     // The block cache needs a minimum size, because a cache with no room crashes the process.

@@ -35,7 +35,7 @@ class KillTest {
                 Path.of(args[0] + "-shadow-" + ProcessHandle.current().pid()), StoreOptions.SMALL);
         Engine engine = Engine.open(Path.of(args[0]), StoreOptions.SMALL)) {
       requireClean(engine);
-      engine.enableHeaderIndex();
+      Thread.ofPlatform().daemon().start(engine::loadHeaders);
       long applied = engine.applied().index();
       System.out.println("open " + applied);
       var flusher = Thread.ofPlatform().daemon().unstarted(() -> flushUntilClosed(engine));
@@ -54,7 +54,7 @@ class KillTest {
     }
   }
 
-  /** Checks the records against the digest, and the header index against the records. */
+  /** Checks the records against the digest. */
   private static void requireClean(Engine engine) {
     try (StateView view = engine.view()) {
       assertTrue(view.scrub().isClean());

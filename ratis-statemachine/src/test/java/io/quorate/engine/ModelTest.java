@@ -33,11 +33,11 @@ class ModelTest {
           try (Engine engine =
               Engine.open(directory.resolve("run" + run[0]++), StoreOptions.SMALL)) {
             engine.apply(1, 1, settings());
-            // The runs have a complete header index, two partial ones, and none.
-            int indexedFrom = 2 + (run[0] - 1) % 4 * 150;
+            // The runs have a header table that is loaded at once, later, or never.
+            int loadedAt = 2 + (run[0] - 1) % 4 * 150;
             for (int index = 2; index < 400; index++) {
-              if (index == indexedFrom) {
-                engine.enableHeaderIndex();
+              if (index == loadedAt) {
+                engine.loadHeaders();
               }
               Entry entry = EntryCodec.decode(EntryCodec.encode(entries.next()));
               List<AppliedCommand> expected = model.apply(index, entry);

@@ -21,9 +21,8 @@ import java.util.Random;
  * session IDs are taken from the results of earlier entries.
  */
 final class RandomEntries {
-  private static final int KEYS = 24;
-
   private final Random random;
+  private final int keys;
   private final List<Long> leases = new ArrayList<>(List.of(7L));
   private final List<Client> clients = new ArrayList<>();
   private long timeMs = 1_000;
@@ -41,7 +40,12 @@ final class RandomEntries {
   }
 
   RandomEntries(Random random) {
+    this(random, 24);
+  }
+
+  RandomEntries(Random random, int keys) {
     this.random = random;
+    this.keys = keys;
   }
 
   Entry next() {
@@ -153,8 +157,8 @@ final class RandomEntries {
   }
 
   private ClientOperation range() {
-    int from = random.nextInt(KEYS - 1);
-    Bytes end = random.nextInt(5) == 0 ? Bytes.EMPTY : key(from + 1 + random.nextInt(KEYS - from));
+    int from = random.nextInt(keys - 1);
+    Bytes end = random.nextInt(5) == 0 ? Bytes.EMPTY : key(from + 1 + random.nextInt(keys - from));
     return TestOperations.deleteRange(key(from), end, 1 + random.nextInt(5));
   }
 
@@ -225,17 +229,14 @@ final class RandomEntries {
   }
 
   private Bytes key() {
-    return key(random.nextInt(KEYS));
+    return key(random.nextInt(keys));
   }
 
-  /**
-   * Every other key is too long for the header cache, so that its header is read from the store.
-   */
-  private static Bytes key(int number) {
-    return Bytes.utf8("k" + (char) ('a' + number) + "-".repeat(number % 2 * 60));
+  /** Every other key is so long that the header table stores its hash. */
+  static Bytes key(int number) {
+    return Bytes.utf8("k" + (char) ('a' + number) + "-".repeat(number % 2 * 130));
   }
 
-  /** About half of the values are large enough for the header index. */
   private Bytes value() {
     return random.nextInt(12) == 0
         ? Bytes.wrap(new byte[random.nextInt(3_000)])

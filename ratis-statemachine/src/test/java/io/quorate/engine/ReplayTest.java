@@ -36,7 +36,7 @@ class ReplayTest {
           try {
             for (int index = 1; index <= log.size(); index++) {
               if (random.nextInt(50) == 0) {
-                engine.enableHeaderIndex();
+                engine.loadHeaders();
               }
               engine.apply(term(index), index, log.get(index - 1));
               if (random.nextInt(10) == 0) {
@@ -68,7 +68,7 @@ class ReplayTest {
             int crashes = 0;
             for (int index = 1; index <= log.size(); index++) {
               if (random.nextInt(50) == 0) {
-                engine.enableHeaderIndex();
+                engine.loadHeaders();
               }
               engine.apply(term(index), index, log.get(index - 1));
               if (random.nextInt(30) == 0) {

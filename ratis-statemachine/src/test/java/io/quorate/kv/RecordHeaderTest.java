@@ -21,7 +21,9 @@ class RecordHeaderTest {
               new RecordHeader(Bytes.wrap(fields.array()), random.nextInt(Integer.MAX_VALUE));
           assertEquals(
               expected,
-              RecordHeader.decode(RecordHeader.encode(expected.header(), expected.recordSize())));
+              RecordHeader.decode(
+                  RecordHeader.encode(Bytes.utf8("key"), expected.header(), expected.recordSize()),
+                  3));
         });
   }
 }

@@ -25,7 +25,7 @@ class WriteBatchWriterTest {
    * a batch, but accepts it when it reads one.
    */
   private static final List<ColumnFamily> COLUMN_FAMILIES =
-      List.copyOf(EnumSet.complementOf(EnumSet.of(ColumnFamily.HEADER)));
+      List.copyOf(EnumSet.complementOf(EnumSet.of(ColumnFamily.META)));
 
   @TempDir Path directory;
 

@@ -39,6 +39,7 @@ final class PreloadedEngine implements AutoCloseable {
   private long lastFlushNanos = System.nanoTime();
 
   PreloadedEngine(PutGenerator puts) {
+    engine.loadHeaders();
     var open = Operation.newBuilder().setOpenSession(OpenSession.newBuilder().setClient("micro"));
     sessionId = apply(new ClientOperation(open.build())).getSession().getSessionId();
     for (var key = 0; key < PutGenerator.KEYS; key += LOAD_BATCH_SIZE) {

@@ -24,6 +24,7 @@ public final class ServerDefaults {
         memtable,
         CONFIG.get(StorageSettings.BLOCK_CACHE),
         CONFIG.get(StorageSettings.RECORD_CACHE),
+        CONFIG.get(StorageSettings.HEADER_TABLE),
         StoreOptions.DEFAULT.maxOpenFiles(),
         StoreOptions.DEFAULT.backgroundJobs());
   }

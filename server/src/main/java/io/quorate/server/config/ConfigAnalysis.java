@@ -66,6 +66,7 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
     return config.get(StorageSettings.MEMTABLE)
         + config.get(StorageSettings.BLOCK_CACHE)
         + config.get(StorageSettings.RECORD_CACHE)
+        + config.get(StorageSettings.HEADER_TABLE)
         + config.logCacheBytes()
         + config.get(RequestSettings.MAX_QUEUE_BYTES)
         + TuningConstants.TRANSFER_MEMORY_BYTES;
@@ -144,7 +145,7 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
 
   private String memoryWithoutBudget() {
     return """
-    Memory     These settings use up to %s (memtables, block and record caches, log cache, write queue, transfers).
+    Memory     These settings use up to %s (memtables, block and record caches, header table, log cache, write queue, transfers).
                Requests, indexes and the JVM itself need more. Set memory.budget to limit the total.\
     """
         .formatted(UnitParser.print(memoryBytes()));

@@ -24,6 +24,7 @@ import static io.quorate.server.config.SecuritySettings.TLS_PEER_KEY;
 import static io.quorate.server.config.SettingCatalog.*;
 import static io.quorate.server.config.StorageSettings.BLOCK_CACHE;
 import static io.quorate.server.config.StorageSettings.FLUSH_BYTES;
+import static io.quorate.server.config.StorageSettings.HEADER_TABLE;
 import static io.quorate.server.config.StorageSettings.LOG_SEGMENT_SIZE;
 import static io.quorate.server.config.StorageSettings.MEMTABLE;
 import static io.quorate.server.config.StorageSettings.RECORD_CACHE;
@@ -356,7 +357,8 @@ final class ConfigValidator {
   }
 
   private void checkMemory(ProcessMemory process) {
-    if (areResolved(MEMORY_BUDGET, MEMTABLE, BLOCK_CACHE, RECORD_CACHE, LOG_SEGMENT_SIZE)) {
+    if (areResolved(
+        MEMORY_BUDGET, MEMTABLE, BLOCK_CACHE, RECORD_CACHE, HEADER_TABLE, LOG_SEGMENT_SIZE)) {
       MemoryBudget.of(settings, process).ifPresent(this::checkFits);
     }
     if (areResolved(MEMORY_BUDGET) && get(MEMORY_BUDGET) > 0) {
@@ -385,15 +387,16 @@ final class ConfigValidator {
     if (budget.assignedBytes() > budget.usableBytes()) {
       addProblem(
           MEMORY_BUDGET,
-          ("too small for a heap of %s, state.memtable %s, state.block_cache %s and"
-                  + " state.record_cache %s. With buffers and the JVM's overhead they need %dMiB,"
-                  + " but may use only 90%% of the budget. Raise the budget or lower these sizes"
-                  + " (the heap for this budget is -Xmx%dm)")
+          ("too small for a heap of %s, state.memtable %s, state.block_cache %s, state.record_cache"
+                  + " %s and state.header_table %s. With buffers and the JVM's overhead they need"
+                  + " %dMiB, but may use only 90%% of the budget. Raise the budget or lower these"
+                  + " sizes (the heap for this budget is -Xmx%dm)")
               .formatted(
                   UnitParser.print(budget.heapBytes()),
                   print(MEMTABLE),
                   print(BLOCK_CACHE),
                   print(RECORD_CACHE),
+                  print(HEADER_TABLE),
                   budget.assignedBytes() >> 20,
                   MemoryBudget.defaultHeap(budget.totalBytes()) >> 20));
     }

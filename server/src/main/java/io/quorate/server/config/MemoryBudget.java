@@ -15,7 +15,8 @@ public record MemoryBudget(
     long heapBytes,
     long memtableBytes,
     long blockCacheBytes,
-    long recordCacheBytes) {
+    long recordCacheBytes,
+    long headerTableBytes) {
   private static final long MIB = 1L << 20;
 
   /** The smallest budget with which a node starts. */
@@ -35,7 +36,8 @@ public record MemoryBudget(
                 process.heapBytes(total),
                 settings.get(StorageSettings.MEMTABLE),
                 settings.get(StorageSettings.BLOCK_CACHE),
-                settings.get(StorageSettings.RECORD_CACHE)));
+                settings.get(StorageSettings.RECORD_CACHE),
+                settings.get(StorageSettings.HEADER_TABLE)));
   }
 
   static long defaultHeap(long total) {
@@ -57,6 +59,11 @@ public record MemoryBudget(
   /** The limit keeps the cache's index, which is on the heap, small. */
   static long defaultRecordCache(long total) {
     return Math.min(fraction(total - 256 * MIB, 32), 1024 * MIB);
+  }
+
+  /** The upper limit keeps the table's directory, which is on the heap, small. */
+  static long defaultHeaderTable(long total) {
+    return Math.clamp(fraction(total - 512 * MIB, 4), 16 * MIB, 16_384 * MIB);
   }
 
   static long defaultLogSegment(long total, long preset) {
@@ -83,6 +90,7 @@ public record MemoryBudget(
     shares.put("memtables", 2 * memtableBytes);
     shares.put("block_cache", blockCacheBytes);
     shares.put("record_cache", recordCacheBytes);
+    shares.put("header_table", headerTableBytes);
     // Classes, compiled code, thread stacks, and the memory of the compilers and the collector.
     shares.put("jvm_overhead", 144 * MIB + fraction(totalBytes, 32));
     return shares;

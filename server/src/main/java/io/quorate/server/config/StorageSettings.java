@@ -83,6 +83,18 @@ public final class StorageSettings {
           "The maximum size of the cache of recently read keys, which avoids block lookups. It uses"
               + " native memory, allocated on demand. 0 disables the cache.");
 
+  public static final Setting<Long> HEADER_TABLE =
+      GROUP.byBudget(
+          "state.header_table",
+          (budget, _) -> MemoryBudget.defaultHeaderTable(budget),
+          bytes(0, 64 * GIB),
+          64 * MIB,
+          64 * MIB,
+          16 * MIB,
+          "The maximum size of the table with the version and hash of every key, which saves a"
+              + " write from reading the previous value. It uses native memory, allocated on"
+              + " demand. 0 disables the table.");
+
   public static final Setting<Long> FLUSH_BYTES =
       GROUP.byBudget(
           "state.flush_bytes",

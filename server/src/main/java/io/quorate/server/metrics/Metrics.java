@@ -167,9 +167,24 @@ public final class Metrics implements AutoCloseable {
   public void contents(LocalState state) {
     engineGauge(
         "quorate.keys",
-        "Number of keys at the latest count; an estimate above 1,000,000 keys or 256 MiB",
+        "Number of keys; an estimate unless the header table is complete",
         state,
-        state.keyCounter()::keys);
+        Engine::countKeys);
+    engineGauge(
+        "quorate.header.table.keys",
+        "Keys in the header table, whose writes do not have to read the previous value",
+        state,
+        it -> it.headerStats().keys());
+    engineGauge(
+        "quorate.header.table.size.bytes",
+        "Memory of the header table, which state.header_table limits",
+        state,
+        it -> it.headerStats().bytes());
+    engineGauge(
+        "quorate.header.table.complete",
+        "1 if the header table has every key; 0 while it is loaded, or if the keys have not fit",
+        state,
+        it -> it.headerStats().complete() ? 1 : 0);
     engineGauge(
         "quorate.data.size.bytes",
         "Size of the database files, without the Raft log and the search indexes",

@@ -110,7 +110,6 @@ final class MirrorState implements AutoCloseable {
             NodeThreads.platform().name("quorate-apply-notifier").factory());
     resources.add(waiters::shutdown);
     this.local = new LocalState(waiters);
-    resources.add(local.keyCounter().start());
     local.observeWith(opened -> policies.onApplied(opened.applied(), opened.authPolicy()));
     resources.add(this::closeEngine);
     this.indexes =

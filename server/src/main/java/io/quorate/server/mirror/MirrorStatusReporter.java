@@ -181,7 +181,7 @@ final class MirrorStatusReporter implements NodeHealth, TopologySource {
         .filter(it -> it.getAddress().equals(topology.getLeader()))
         .forEach(leader -> status.setLeader(leader.getName()));
     state.local().query(Engine::timeMs).ifPresent(status::setTimeMs);
-    state.local().query(state.local().keyCounter()::keys).ifPresent(status::setKeys);
+    state.local().query(Engine::countKeys).ifPresent(status::setKeys);
     state
         .local()
         .query(Engine::stats)

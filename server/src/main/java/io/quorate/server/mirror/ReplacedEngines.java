@@ -22,6 +22,7 @@ final class ReplacedEngines implements AutoCloseable {
 
   /** Takes ownership of an engine that receives no new reads. */
   synchronized void add(Engine engine) {
+    engine.releaseHeaders();
     try (StateView view = engine.view()) {
       byGeneration.put(view.generation(), engine);
     }

@@ -59,7 +59,7 @@ class ConfigExplainerTest {
     assertContains(text, "The log retains up to 512MiB and 1,000,000,000 operations for up to 1d.");
     assertContains(text, "At an assumed 1MiB of writes per second");
     assertContains(text, "can be offline for 8 min");
-    assertContains(text, "These settings use up to 252MiB");
+    assertContains(text, "These settings use up to 316MiB");
   }
 
   @Test

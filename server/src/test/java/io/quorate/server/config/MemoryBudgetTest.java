@@ -58,7 +58,7 @@ class MemoryBudgetTest {
     NodeConfig config =
         load(inContainer(4096), Map.of("memory.budget", "1GiB", "state.block_cache", "128MiB"));
     assertEquals(
-        new MemoryBudget(1024 * MIB, 288 * MIB, 32 * MIB, 128 * MIB, 24 * MIB),
+        new MemoryBudget(1024 * MIB, 288 * MIB, 32 * MIB, 128 * MIB, 24 * MIB, 128 * MIB),
         config.memory().orElseThrow());
   }
 

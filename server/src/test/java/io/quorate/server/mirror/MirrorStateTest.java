@@ -41,6 +41,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -151,14 +152,15 @@ class MirrorStateTest {
   }
 
   @Test
-  void keepsTheHeaderIndexOfItsUpstreamUpToDate() throws IOException {
+  void loadsTheHeaderTableAfterAFullSync() throws IOException {
     var put = TestOperations.put(Bytes.utf8("key"), Bytes.wrap(new byte[200]));
     var entry = new Entry(1, 1, List.of(ProposedCommand.of(put)));
-    source.enableHeaderIndex();
     var _ = source.apply(1, 1, entry);
     state.replace(GROUP, source.checkpoint(directory.resolve("snapshot")), () -> {});
 
     Engine mirror = state.local().query(engine -> engine).orElseThrow();
+    Awaitility.await().until(() -> mirror.headerStats().complete());
+    assertEquals(1, mirror.countKeys());
     assertEquals(source.apply(1, 2, entry), mirror.apply(1, 2, entry));
     assertEquals(source.digest(), mirror.digest());
     try (StateView view = mirror.view()) {

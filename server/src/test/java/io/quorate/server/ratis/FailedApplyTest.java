@@ -133,17 +133,13 @@ class FailedApplyTest {
   @Test
   void reportsAWriteThatCannotBeStoredAsApplied() throws Exception {
     store(ProposedCommand.of(PUT));
-    // Close the store so that writing to it fails. The next put can still compute its result,
+    // Close the store so that writing to it fails. The next command can still compute its result,
     // because it reads nothing from the store.
     opened.getLast().close();
-    var reported = propose(ProposedCommand.of(PUT)).result();
-    TestResults.assertKind(KindCase.PUT, reported);
+    var configure = new Command.Configure(0, 0, 0, 12_345, 0, 0);
+    TestResults.assertKind(KindCase.EMPTY, propose(ProposedCommand.of(configure)).result());
     restartAfterFailure();
-    try (var view = state.view()) {
-      assertEquals(
-          reported.getPut().getVersion(),
-          view.get(Bytes.copyOf(PUT.operation().getPut().getKey())).orElseThrow().version());
-    }
+    assertEquals(Optional.of(12_345L), state.query(engine -> engine.settings().sessionTtlMs()));
   }
 
   @Test

@@ -127,7 +127,6 @@ final class GroupCoreComponents implements Proposer.Source {
     String nodeId = node.directory().nodeId();
     this.metrics = resources.add(new Metrics(config.cluster(), node.profile().name(), nodeId));
     this.state = new LocalState(newSingleThreadExecutor("quorate-apply-notifier"));
-    resources.add(state.keyCounter().start());
     state.observeWith(engine -> node.policies().onApplied(engine.applied(), engine.authPolicy()));
     this.witness = directory.isWitness(config.get(NodeSettings.ROLE) == IntendedRole.WITNESS);
     SnapshotClient client =

@@ -94,7 +94,7 @@ record NodeStatusPopulator(GroupCoreComponents core, ConsistencyChecker checker)
         .setDigest(digest.root())
         .setDigestIndex(Math.max(0, digest.applied().index()))
         .setTimeMs(engine.timeMs())
-        .setKeys(core.state.keyCounter().keys(engine))
+        .setKeys(engine.countKeys())
         .setDataBytes(stats.diskBytes())
         .setOperations(stats.nextChange() - 1);
   }

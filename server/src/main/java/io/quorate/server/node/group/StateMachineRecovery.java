@@ -229,6 +229,7 @@ public final class StateMachineRecovery implements SnapshotTransfer, AutoCloseab
         memtable,
         config.get(StorageSettings.BLOCK_CACHE),
         recordCache(config.get(StorageSettings.RECORD_CACHE)),
+        config.get(StorageSettings.HEADER_TABLE),
         defaults.maxOpenFiles(),
         defaults.backgroundJobs());
   }

@@ -5,7 +5,9 @@ import io.quorate.document.SearchIndex;
 import io.quorate.engine.Engine;
 import io.quorate.engine.StateView;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.store.StateReplacedException;
+import io.quorate.store.StorageException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +36,6 @@ public final class LocalState implements StateAccess {
 
   private final Executor executor;
   private final Object lock = new Object();
-  private final KeyCounter keyCounter = new KeyCounter(this);
 
   // The following fields are written under the lock and may be read by any thread.
   private volatile @Nullable Engine engine;
@@ -80,11 +81,10 @@ public final class LocalState implements StateAccess {
     return indexes.apply(forGeneration);
   }
 
-  public KeyCounter keyCounter() {
-    return keyCounter;
-  }
-
-  /** Makes a newly opened storage engine available to the rest of the server. */
+  /**
+   * Makes a newly opened storage engine available to the rest of the server, and loads its header
+   * table on a thread that ends when it is done or the engine is closed.
+   */
   public void onOpened(Engine opened) {
     // The new data must not be readable before its access control policy is enforced.
     observer.accept(opened);
@@ -93,6 +93,20 @@ public final class LocalState implements StateAccess {
       generation++;
     }
     applied(opened.applied());
+    NodeThreads.platform().name("quorate-header-loader").start(() -> loadHeaders(opened));
+  }
+
+  private static void loadHeaders(Engine engine) {
+    try {
+      engine.loadHeaders();
+    } catch (StateReplacedException e) {
+      LOG.debug("the state was closed before its header table was loaded", e);
+    } catch (StorageException e) {
+      // The components that serve and verify the data react to storage failures.
+      LOG.warn(
+          "cannot load the header table, so writes may be slower until the next restart: {}",
+          e.getMessage());
+    }
   }
 
   /**

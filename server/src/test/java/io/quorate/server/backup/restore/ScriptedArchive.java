@@ -47,7 +47,6 @@ final class ScriptedArchive implements AutoCloseable {
     this.store = store;
     this.archive = store.archive();
     this.node = new SourceNode(directory.resolve("first"));
-    node.engine().enableHeaderIndex();
     put("initial");
     skip();
   }

@@ -22,11 +22,6 @@ import io.quorate.server.cluster.FakeReplicator;
 import io.quorate.server.logging.Redactor;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.storage.state.LocalState;
-import io.quorate.store.Batch;
-import io.quorate.store.ColumnFamily;
-import io.quorate.store.RecordHasher;
-import io.quorate.store.RocksStore;
-import io.quorate.store.StateDirectory;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -176,25 +171,6 @@ class StateComparisonTest {
     assertEquals("match", report.getResult(), report::toString);
     members.values().forEach(member -> assertEquals(report, member.snapshot.report()));
     assertEquals(KEYS, report.getKeys());
-  }
-
-  @Test
-  void theHeaderIndexIsComparedOnlyWithTheMembersOwnRecords() throws InterruptedException {
-    try (RocksStore store = new StateDirectory(directory.resolve("c")).open(StoreOptions.SMALL)) {
-      var batch = new Batch(store, 0, 0, 0, 0, new RecordHasher());
-      batch.put(ColumnFamily.HEADER, Bytes.utf8("key-00005"), Bytes.utf8("wrong"));
-      var _ = store.write(batch);
-      store.flush();
-    }
-    start("a", "b", "c");
-    member("a").engine.enableHeaderIndex();
-    applyToAll(put("key-00006", "y".repeat(200)));
-
-    ScrubReport report = compare();
-    assertEquals(
-        List.of("match", "match", "mismatch"),
-        report.getNodesList().stream().map(node -> node.getResult()).toList());
-    assertTrue(member("c").wrong.contains("header index"), member("c").wrong);
   }
 
   @Test
