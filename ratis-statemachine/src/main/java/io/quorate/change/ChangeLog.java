@@ -195,10 +195,10 @@ public final class ChangeLog {
     return bytes;
   }
 
-  public void put(KeyValue record, Batch batch) {
+  public void put(KeyValue record, ByteString value, Batch batch) {
     add(
-        Change.newBuilder().setPut(record.toProto()),
-        record.key().size() + record.value().size(),
+        Change.newBuilder().setPut(record.toProto(value)),
+        record.key().size() + value.size(),
         batch);
   }
 

@@ -1,5 +1,7 @@
 package io.quorate.command;
 
+import com.google.protobuf.ByteString;
+
 /**
  * A key with its value and metadata.
  *
@@ -27,12 +29,17 @@ public record KeyValue(
   }
 
   public io.quorate.proto.v1.KeyValue toProto() {
+    return toProto(value.toByteString());
+  }
+
+  /** Returns the message for this key's metadata with the given value, which is not copied. */
+  public io.quorate.proto.v1.KeyValue toProto(ByteString withValue) {
     var wire = io.quorate.proto.v1.KeyValue.newBuilder();
     if (hasTtl()) {
       wire.setTtlMs(Math.max(0, ttlMs));
     }
     return wire.setKey(key.toByteString())
-        .setValue(value.toByteString())
+        .setValue(withValue)
         .setVersion(version)
         .setLeaseId(leaseId)
         .setRevision(revision)

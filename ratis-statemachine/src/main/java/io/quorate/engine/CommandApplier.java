@@ -1,5 +1,6 @@
 package io.quorate.engine;
 
+import com.google.protobuf.ByteString;
 import io.quorate.auth.AuthTable;
 import io.quorate.change.ChangeLog;
 import io.quorate.change.ChangeLogRetention;
@@ -445,14 +446,14 @@ final class CommandApplier {
     }
 
     @Override
-    public void put(KeyValue record, long previousLeaseId) {
+    public void put(KeyValue record, ByteString value, long previousLeaseId) {
       if (record.leaseId() != previousLeaseId) {
         detach(record.key(), previousLeaseId);
         if (record.leaseId() != 0) {
           leases.attach(record.leaseId(), record.key());
         }
       }
-      changes.put(record, batch);
+      changes.put(record, value, batch);
     }
 
     @Override

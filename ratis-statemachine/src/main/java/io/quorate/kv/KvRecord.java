@@ -1,5 +1,6 @@
 package io.quorate.kv;
 
+import com.google.protobuf.ByteString;
 import io.quorate.command.Bytes;
 import io.quorate.command.KeyValue;
 import io.quorate.store.BigEndianLongs;
@@ -27,15 +28,18 @@ final class KvRecord {
 
   private KvRecord() {}
 
-  /** Encodes a record whose time to live, if it has one, starts at cluster time {@code timeMs}. */
-  static Bytes encode(KeyValue record, long timeMs, RecordHasher hasher) {
-    byte[] array = new byte[HEADER + record.value().size()];
+  /**
+   * Encodes the metadata of a record with the given value. The time to live, if there is one,
+   * starts at cluster time {@code timeMs}.
+   */
+  static Bytes encode(KeyValue record, ByteString value, long timeMs, RecordHasher hasher) {
+    byte[] array = new byte[HEADER + value.size()];
     BigEndianLongs.put(array, VERSION, (record.hasTtl() ? HAS_TTL : 0) | record.version());
     BigEndianLongs.put(array, REVISION, record.revision());
     BigEndianLongs.put(array, CREATE_REVISION, record.createRevision());
     BigEndianLongs.put(
         array, LEASE_OR_EXPIRY, record.hasTtl() ? timeMs + record.ttlMs() : record.leaseId());
-    System.arraycopy(record.value().array(), 0, array, HEADER, record.value().size());
+    value.copyTo(array, HEADER);
     hasher.compute(ColumnFamily.KV, record.key(), array).write(array, 0);
     return Bytes.wrap(array);
   }

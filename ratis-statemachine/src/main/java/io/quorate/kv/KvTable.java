@@ -48,12 +48,12 @@ public final class KvTable {
     @Nullable OperationResult checkAttach(long leaseId);
 
     /**
-     * Called after a key is written.
+     * Called after a key is written. The value is passed separately, and is empty in the record.
      *
      * @param previousLeaseId the lease that the key was attached to before the write, or 0 if there
      *     was none
      */
-    void put(KeyValue record, long previousLeaseId);
+    void put(KeyValue record, ByteString value, long previousLeaseId);
 
     /**
      * Called after a key is deleted, with the deleted record but without its value.
@@ -150,7 +150,7 @@ public final class KvTable {
       return OperationResult.newBuilder().setRejected(rejected).build();
     }
     long ttlMs = put.hasTtlMs() ? put.getTtlMs() : KeyValue.NO_TTL;
-    KeyValue record = write(key, Bytes.copyOf(put.getValue()), put.getLeaseId(), ttlMs, old);
+    KeyValue record = write(key, put.getValue(), put.getLeaseId(), ttlMs, old);
     var result =
         PutResult.newBuilder()
             .setVersion(record.version())
@@ -165,18 +165,20 @@ public final class KvTable {
    * Stores the next version of a key, and updates the expiry index, the leases and the change log.
    *
    * @param old the current record, with or without its value, or null if the key does not exist
+   * @return the new record, without its value
    */
-  private KeyValue write(Bytes key, Bytes value, long leaseId, long ttlMs, @Nullable KeyValue old) {
+  private KeyValue write(
+      Bytes key, ByteString value, long leaseId, long ttlMs, @Nullable KeyValue old) {
     long createRevision = old == null ? batch.revision() : old.createRevision();
     var record =
         new KeyValue(
-            key, value, version(old) + 1, leaseId, batch.revision(), createRevision, ttlMs);
-    batch.put(ColumnFamily.KV, key, KvRecord.encode(record, batch.timeMs(), batch.hasher()));
+            key, Bytes.EMPTY, version(old) + 1, leaseId, batch.revision(), createRevision, ttlMs);
+    batch.put(ColumnFamily.KV, key, KvRecord.encode(record, value, batch.timeMs(), batch.hasher()));
     if (old != null) {
       expiries.remove(old, batch);
     }
     expiries.add(record, batch);
-    effects.put(record, old == null ? 0 : old.leaseId());
+    effects.put(record, value, old == null ? 0 : old.leaseId());
     return record;
   }
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.quorate.Seeds;
 import io.quorate.command.Bytes;
 import io.quorate.command.KeyValue;
@@ -20,7 +21,8 @@ class KvCacheTest {
 
   private Bytes record(Bytes key, int valueBytes, long revision) {
     return KvRecord.encode(
-        new KeyValue(key, Bytes.wrap(new byte[valueBytes]), 1, 0, revision, 1, KeyValue.NO_TTL),
+        new KeyValue(key, Bytes.EMPTY, 1, 0, revision, 1, KeyValue.NO_TTL),
+        ByteString.copyFrom(new byte[valueBytes]),
         0,
         hasher);
   }
