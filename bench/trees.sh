@@ -86,7 +86,7 @@ build_commit() { # COMMIT | DIRECTORY
 }
 
 # Prints the environment with which `quorate up` starts a tree's nodes as its systemd unit does, one variable per line. The caller's
-# QUORATE_JVM_OPTS is appended to the unit's.
+# QUORATE_JVM_OPTS is appended to the unit's, and QUORATE_MEMORY_BUDGET is passed on.
 production_environment() { # TREE
   local unit options
   unit=$(sed -n 's/^Environment=//p' "$1/deploy/systemd/quorate.service" | xargs -r -n 1)
@@ -101,6 +101,7 @@ production_environment() { # TREE
   # Restore two defaults of glibc, which `quorate up` changes in older versions.
   printf '%s\n' MALLOC_TOP_PAD_=131072 GLIBC_TUNABLES=glibc.malloc.hugetlb=0
   grep -v -e ^QUORATE_JVM_OPTS= -e '^$' <<<"$unit"
+  [ -z "${QUORATE_MEMORY_BUDGET:-}" ] || echo "QUORATE_MEMORY_BUDGET=$QUORATE_MEMORY_BUDGET"
   # `quorate up` uses its own options if the variable is empty.
   echo "QUORATE_JVM_OPTS=${options:--XX:+ExitOnOutOfMemoryError} ${QUORATE_JVM_OPTS:-}"
 }

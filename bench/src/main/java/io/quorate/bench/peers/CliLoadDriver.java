@@ -24,9 +24,14 @@ final class CliLoadDriver implements LoadDriver {
 
   private static final long SAMPLE_INTERVAL_MS = 100;
 
+  private static final String PRELOADED = "--preloaded";
+
   private final QuorateCli cli;
   private final BenchmarkCase row;
   private final KeySet keys;
+
+  /** Whether both builds can skip their scan of all keys, which also fills the page cache. */
+  private final boolean preloaded;
 
   /** Creates a driver for a cluster that already contains the keys. */
   CliLoadDriver(QuorateCli cli, BenchmarkCase row, KeySet keys)
@@ -34,9 +39,16 @@ final class CliLoadDriver implements LoadDriver {
     this.cli = cli;
     this.row = row;
     this.keys = keys;
-    // The command scans all keys before a run, but stops at the first missing one. Gets cannot use
-    // this shortcut, because they would then load all keys again.
-    if (row.work() == OperationType.PUT) cli.runWithRetries("kv", "delete", firstKey());
+    this.preloaded = QuorateCli.of("commit").run("bench", "put", "--help").contains(PRELOADED);
+    if (hidesFirstKey()) cli.runWithRetries("kv", "delete", firstKey());
+  }
+
+  /**
+   * An older command always scans the keys, but stops at the first missing one. Gets cannot use
+   * this shortcut, because they would then load all keys again.
+   */
+  private boolean hidesFirstKey() {
+    return !preloaded && row.work() == OperationType.PUT;
   }
 
   /** Loads the first {@code count} keys, which the command does before it runs gets. */
@@ -77,6 +89,7 @@ final class CliLoadDriver implements LoadDriver {
     arguments.addAll(List.of("--keys=" + keys.count(), "--keep", "--seed=" + row.seed(number)));
     arguments.addAll(List.of("--warm-up=" + WARM_UP_SECONDS, "--seconds=" + seconds));
     arguments.add("--timeout=30s");
+    if (preloaded) arguments.add(PRELOADED);
     if (keys.distribution() != KeyDistribution.UNIFORM) {
       arguments.add("--distribution=" + keys.distribution());
     }
@@ -107,7 +120,7 @@ final class CliLoadDriver implements LoadDriver {
 
   @Override
   public void close() throws IOException {
-    if (row.work() != OperationType.PUT) return;
+    if (!hidesFirstKey()) return;
     try {
       cli.runWithRetries("kv", "put", firstKey(), "x".repeat(StandardLoad.VALUE_BYTES));
     } catch (InterruptedException e) {

@@ -14,6 +14,7 @@ import java.util.List;
  *
  * @param connections the number of clients over which the load is spread
  * @param keep whether to keep the keys after the run
+ * @param preloaded whether to assume that all keys exist, without scanning them
  */
 record BenchConfig(
     Workload workload,
@@ -22,6 +23,7 @@ record BenchConfig(
     int connections,
     LoadRun.Times times,
     boolean keep,
+    boolean preloaded,
     List<String> endpoints) {
   /** The prefix of all benchmark keys. */
   static final String PREFIX = "bench/";
@@ -74,6 +76,7 @@ record BenchConfig(
             .add("read_share", plan.readShare())
             .add("seed", plan.seed())
             .add("keep", keep)
+            .add("preloaded", preloaded)
             .add("timeout_ms", times.callTimeout().toMillis())
             .add("endpoints", endpoints);
     if (plan.kinds().contains(OperationKind.PUT)) {

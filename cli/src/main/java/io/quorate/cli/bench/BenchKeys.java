@@ -35,7 +35,12 @@ final class BenchKeys implements AutoCloseable {
     this.keys = config.plan().keys();
     this.shutdown = shutdown;
     this.note = note;
-    complete = allKeysExist() && haveValueSize(config.plan().valueSize());
+    complete = (config.preloaded() || allKeysExist()) && haveValueSize(config.plan().valueSize());
+    if (config.preloaded() && !complete) {
+      throw CommandFailure.usage(
+          "--preloaded requires %,d keys with values of %,d bytes, but the first or the last one is missing or has another size; load them with `quorate bench get --keep`"
+              .formatted(keys.count(), config.plan().valueSize()));
+    }
     keep = config.keep() || complete;
   }
 

@@ -98,6 +98,13 @@ final class BenchLoadOptions {
       description = "Keeps the keys after the run so that the next run can reuse them.")
   private boolean keep;
 
+  @Option(
+      names = "--preloaded",
+      description =
+          "Assumes that an earlier run with --keep has loaded the keys. They are not scanned,"
+              + " loaded or deleted.")
+  private boolean preloaded;
+
   /**
    * Validates the options and returns the benchmark configuration.
    *
@@ -125,6 +132,7 @@ final class BenchLoadOptions {
             connections,
             new LoadRun.Times(warmUp, seconds, timeout),
             keep,
+            preloaded,
             endpoints);
     // Build the parameters now, so that invalid read or write options fail before the run starts.
     var _ = config.parameters();

@@ -91,6 +91,22 @@ class BenchCommandsTest {
   }
 
   @Test
+  void preloadedKeysAreNeitherScannedNorLoadedNorDeleted() {
+    var missing = bench("get", 1, "--preloaded");
+    assertEquals(ExitCode.USAGE, missing.code(), missing::toString);
+    assertTrue(missing.err().contains("--preloaded requires 20 keys"), missing::toString);
+
+    // A scan would find that the keys between these two are missing.
+    for (var key : List.of("bench/0000000000", "bench/0000000019")) {
+      assertEquals(ExitCode.OK, cluster.run("kv", "put", key, "x").code());
+    }
+    var ran = bench("get", 1, "--preloaded", "--value-size", "1", "-o", "json");
+    assertEquals(ExitCode.OK, ran.code(), ran::toString);
+    assertEquals("null", JsonDocument.of(ran.out()).get("load"));
+    assertEquals(2, keys().lines().count());
+  }
+
+  @Test
   void anOpenLoopSendsAtItsRate() {
     var args = "bench put --rate 50 --seconds 1 --warm-up 0 --keys 20".split(" ", -1);
     var ran = cluster.run(args);
