@@ -8,12 +8,15 @@ import java.util.Objects;
 import java.util.Properties;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
+import org.rocksdb.Cache;
 import org.rocksdb.ChecksumType;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.DataBlockIndexType;
+import org.rocksdb.Filter;
 import org.rocksdb.HyperClockCache;
+import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
@@ -41,7 +44,6 @@ final class RocksOptions implements AutoCloseable {
 
   private final List<AutoCloseable> owned = new ArrayList<>();
   private final DBOptions db;
-  private final BlockBasedTableConfig table;
   private final Map<ColumnFamily, ColumnFamilyOptions> families = new EnumMap<>(ColumnFamily.class);
 
   RocksOptions(StoreOptions options) {
@@ -49,18 +51,14 @@ final class RocksOptions implements AutoCloseable {
     // time in the cache.
     var cache = own(new HyperClockCache(options.blockCacheBytes(), 0, -1, false));
     var bloom = own(new BloomFilter(10));
-    table =
-        new BlockBasedTableConfig()
-            .setBlockCache(cache)
-            .setCacheIndexAndFilterBlocks(true)
-            .setCacheIndexAndFilterBlocksWithHighPriority(true)
-            .setPinL0FilterAndIndexBlocksInCache(true)
-            .setFilterPolicy(bloom)
-            .setFormatVersion(5)
-            // Point lookups find a key within a block by hash instead of binary search.
-            .setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash)
-            .setDataBlockHashTableUtilRatio(0.75)
-            .setChecksumType(ChecksumType.kXXH3);
+    BlockBasedTableConfig table = table(cache, bloom);
+    // The filters and indexes of many keys may not fit in the block cache. A miss then reads a
+    // partition of 4 KiB instead of hundreds of kilobytes. Prefix compression shrinks the indexes.
+    BlockBasedTableConfig partitioned =
+        table(cache, bloom)
+            .setIndexType(IndexType.kTwoLevelIndexSearch)
+            .setPartitionFilters(true)
+            .setIndexBlockRestartInterval(16);
     // Memtables are not charged to the block cache, so that a burst of writes cannot evict
     // blocks that readers use.
     var buffers =
@@ -97,7 +95,8 @@ final class RocksOptions implements AutoCloseable {
             case LEASE, DIGEST, CLUSTER, META -> false;
           };
       ColumnFamilyOptions family =
-          family(busy ? options.writeBufferBytes() : options.writeBufferBytes() / 4);
+          family(busy ? options.writeBufferBytes() : options.writeBufferBytes() / 4)
+              .setTableFormatConfig(columnFamily == ColumnFamily.KV ? partitioned : table);
       if (columnFamily == ColumnFamily.CHANGE) {
         // Do not compress the change log. Its files are deleted without being rewritten, and it
         // grows to its size limit with or without compression.
@@ -116,6 +115,20 @@ final class RocksOptions implements AutoCloseable {
     }
   }
 
+  private static BlockBasedTableConfig table(Cache cache, Filter filter) {
+    return new BlockBasedTableConfig()
+        .setBlockCache(cache)
+        .setCacheIndexAndFilterBlocks(true)
+        .setCacheIndexAndFilterBlocksWithHighPriority(true)
+        .setPinL0FilterAndIndexBlocksInCache(true)
+        .setFilterPolicy(filter)
+        .setFormatVersion(5)
+        // Point lookups find a key within a block by hash instead of binary search.
+        .setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash)
+        .setDataBlockHashTableUtilRatio(0.75)
+        .setChecksumType(ChecksumType.kXXH3);
+  }
+
   private ColumnFamilyOptions family(long writeBufferBytes) {
     return own(
         ColumnFamilyOptions.getColumnFamilyOptionsFromProps(DELAYED_BOTTOMMOST_COMPACTION)
@@ -125,7 +138,6 @@ final class RocksOptions implements AutoCloseable {
             // compactions and reduces background work by a quarter. Bloom filters let reads skip
             // most of the extra files.
             .setLevel0FileNumCompactionTrigger(8)
-            .setTableFormatConfig(table)
             .setLevelCompactionDynamicLevelBytes(true)
             // Use LZ4, because support for it is built into the RocksDB library that Quorate
             // bundles.
