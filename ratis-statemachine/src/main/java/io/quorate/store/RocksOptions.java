@@ -110,6 +110,12 @@ final class RocksOptions implements AutoCloseable {
         // In a large store, few lookups find their key in a memtable. A Bloom filter, which counts
         // toward the memtable's size, saves them the search.
         family.setMemtableWholeKeyFiltering(true).setMemtablePrefixBloomSizeRatio(0.005);
+        // Random writes make every level 0 compaction rewrite the entire next level, so collect
+        // more files first. The stall limits keep their distance from the trigger.
+        family
+            .setLevel0FileNumCompactionTrigger(16)
+            .setLevel0SlowdownWritesTrigger(28)
+            .setLevel0StopWritesTrigger(44);
       }
       families.put(columnFamily, family);
     }
