@@ -45,9 +45,7 @@ public final class ElectionMonitor {
   /** Whether this node should let other nodes start an election first. */
   private volatile boolean defersToOthers;
 
-  // What the previous poll saw. Accessed only by the polling thread.
-  private RaftServer.@Nullable Division lastDivision;
-  private long lastTerm;
+  /** Accessed only by the polling thread. */
   private boolean wasExtended;
 
   /**
@@ -100,13 +98,11 @@ public final class ElectionMonitor {
     Leadership leadership = group.leadership();
     defersToOthers = !leadership.isLeader() && (group.log().isReplaying() || !group.keepsData());
     timeout.onTerm(leadership.term(), group.commitIndex(), nowNanos);
-    if (current.equals(lastDivision) && leadership.term() != lastTerm) {
-      // A member starts with the configured timeouts, so that a new cluster elects a leader
-      // quickly. Pre-votes keep it from disturbing a leader, but not an election in progress.
+    // A member starts with the configured timeouts, so that a new cluster or a sole voter has a
+    // leader quickly. Once there has been an election, a hasty candidate could depose a leader.
+    if ((leadership.term() > 0 || defersToOthers) && group.membership().voters().size() > 1) {
       FirstElection.end(current);
     }
-    lastDivision = current;
-    lastTerm = leadership.term();
   }
 
   private void onLateMajority(Duration silence) {

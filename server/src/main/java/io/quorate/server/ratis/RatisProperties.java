@@ -113,7 +113,9 @@ final class RatisProperties {
         properties, TimeDuration.valueOf(100, TimeUnit.MILLISECONDS));
   }
 
-  /** Sets the election timeouts that apply until a Raft member sees a leader or a new term. */
+  /**
+   * Sets the election timeouts that a Raft member starts with; see {@link ElectionMonitor#poll}.
+   */
   private static void setFirstElectionTimeouts(
       RaftProperties properties, Duration min, Duration max) {
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, time(max));

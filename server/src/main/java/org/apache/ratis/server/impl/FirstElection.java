@@ -12,6 +12,6 @@ public final class FirstElection {
 
   /** Makes the local Raft member use its regular election timeouts. Does not block. */
   public static void end(RaftServer.Division division) {
-    ((RaftServerImpl) division).setFirstElection("a new term");
+    ((RaftServerImpl) division).setFirstElection("adaptive timeouts");
   }
 }
