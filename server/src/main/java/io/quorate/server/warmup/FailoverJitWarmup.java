@@ -85,6 +85,11 @@ public final class FailoverJitWarmup implements AutoCloseable {
   private void run(Duration delay, BooleanSupplier useful) {
     try {
       sleep(delay);
+      // The node may still be catching up, or be overloaded by its own start.
+      Deadline deadline = Deadline.after(delay.multipliedBy(10));
+      while (!useful.getAsBoolean() && !deadline.isPast()) {
+        sleep(delay);
+      }
       if (useful.getAsBoolean()) {
         awaitIdleCpus(Deadline.after(delay));
       }
