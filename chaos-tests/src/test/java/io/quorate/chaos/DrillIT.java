@@ -66,6 +66,10 @@ class DrillIT {
    */
   private static final long FAULT_HOLD_NS = 1_000_000_000;
 
+  // The cluster keeps a setting until it is replaced.
+  private static final String FIXED_TIMEOUTS = "raft.election_timeout_limit=300ms";
+  private static final String ADAPTIVE_TIMEOUTS = "raft.election_timeout_limit=2s";
+
   private static final int BASE_PORT = 16_400;
   private static Path directory;
   private static CliRunner quorate;
@@ -342,7 +346,7 @@ class DrillIT {
   void pausedLeaderGapTracksTheElectionTimeout() throws Exception {
     var ciReport = runPassingDrill("leader-pause");
     assertElected(ciReport);
-    up("lan");
+    up("lan", FIXED_TIMEOUTS);
     assertEquals(3, runPassingDrill("rolling-restart").get("faults").size());
     var lanReport = runPassingDrill("leader-pause");
     assertElected(lanReport);
@@ -356,12 +360,11 @@ class DrillIT {
   }
 
   @Test
-  @Order(7)
+  @Order(9)
   void leaderSurvivesCpuStarvationWithTheDefaultTimeouts() throws Exception {
-    restartCluster("lan");
+    restartCluster("lan", ADAPTIVE_TIMEOUTS, "election.fast_failover=true");
     var json = runPassingDrill("cpu-starvation");
     assertEquals(0, json.get("elections").size(), json::toString);
-    up("ci");
   }
 
   /**
@@ -370,9 +373,9 @@ class DrillIT {
   @Test
   @Order(8)
   void killedLeaderGapTracksTheElectionTimeoutWithoutFastFailover() throws Exception {
-    restartCluster("ci", "election.fast_failover=false");
+    restartCluster("ci", ADAPTIVE_TIMEOUTS, "election.fast_failover=false");
     var ciReport = runPassingDrill("leader-kill");
-    restartCluster("lan", "election.fast_failover=false");
+    restartCluster("lan", FIXED_TIMEOUTS, "election.fast_failover=false");
     var lanReport = runPassingDrill("leader-kill");
     TestLog.line(
         "leader-kill without fast failover: first write after %s ms with preset ci, %s ms with"

@@ -51,9 +51,25 @@ class FollowerReadIT {
       faults.put("a lossy network", lossy(network));
       Cluster.named("follower-read")
           .preset("lan")
+          // Fixed timeouts, so that a short pause causes a failover.
+          .set("raft.election_timeout_limit", "300ms")
           .site(network)
           .run(cluster -> readInWindows(cluster, faults));
     }
+  }
+
+  @Test
+  @Tag(Tier.CONSENSUS)
+  void missesNoAcknowledgedWriteWithAdaptedTimeouts() throws Exception {
+    // The short pause keeps the timeouts at their limit, and the long one outlasts them.
+    Fault pauses =
+        cluster -> {
+          Fault.pausedLeader(PAUSE).injectAndHeal(cluster);
+          Fault.pausedLeader(Duration.ofMillis(4500)).injectAndHeal(cluster);
+        };
+    Cluster.named("follower-read-adapted")
+        .preset("lan")
+        .run(cluster -> readInWindows(cluster, Map.of("paused leaders", pauses)));
   }
 
   private static Map<String, Fault> faults() {

@@ -26,7 +26,9 @@ class FrozenNodeIT {
   private static final Duration DEADLINE = Duration.ofSeconds(5);
 
   @RegisterExtension
-  static final SharedCluster SHARED = new SharedCluster(Cluster.named("frozen").preset("lan"));
+  static final SharedCluster SHARED =
+      new SharedCluster(
+          Cluster.named("frozen").preset("lan").set("raft.election_timeout_limit", "300ms"));
 
   private final Cluster cluster = SHARED.get();
 
