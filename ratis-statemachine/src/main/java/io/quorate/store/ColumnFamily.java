@@ -13,10 +13,7 @@ public enum ColumnFamily {
   CHANGE(4, "change", false),
   DIGEST(5, "digest", false),
   CLUSTER(6, "cluster", false),
-
-  /** Uses the default column family, which RocksDB always creates. */
-  META(7, "default", false),
-
+  META(7, "meta", false),
   DOCUMENT(8, "document", true),
   VECTOR(9, "vector", true);
 

@@ -170,6 +170,11 @@ public final class RocksStore implements StateReader, AutoCloseable {
         descriptors.add(
             new ColumnFamilyDescriptor(columnFamily.familyName(), options.family(columnFamily)));
       }
+      // RocksDB requires the default column family, which stays empty. Closing the database
+      // closes its handle.
+      descriptors.add(
+          new ColumnFamilyDescriptor(
+              RocksDB.DEFAULT_COLUMN_FAMILY, options.family(ColumnFamily.META)));
       var handles = new ArrayList<ColumnFamilyHandle>();
       RocksDB db =
           mode == Mode.READ
