@@ -13,6 +13,7 @@ import io.quorate.store.ColumnFamily;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.RecordHasher;
 import io.quorate.store.StateReader;
+import java.util.List;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
@@ -147,14 +148,33 @@ class HeaderTableTest {
   @Test
   void keysWithCollidingHashesOverflowOnlyTheirOwnPage() {
     try (HeaderTable table = loadedEmpty(32 * HeaderPage.BYTES)) {
-      IntStream.iterate(1_000_000, i -> i + 1)
-          .filter(i -> (RecordHasher.hash64(Bytes.utf8("\7" + i)) & 0x3ff) == 0)
-          .limit(200)
-          .forEach(i -> table.update(Bytes.utf8(Integer.toString(i)), RECORD));
+      collidingKeys().forEach(key -> table.update(key, RECORD));
       assertFalse(table.stats().complete());
       assertEquals(10 * HeaderPage.BYTES, table.stats().bytes());
       assertEquals(RecordHeader.ABSENT, table.find(Bytes.utf8("other")));
     }
+  }
+
+  @Test
+  void theLoaderDoesNotRestoreTheOldHeaderOfAnEvictedKey() {
+    List<Bytes> keys = collidingKeys();
+    try (var table = new HeaderTable(32 * HeaderPage.BYTES)) {
+      table.load(
+          (_, _, _, visitor) -> {
+            keys.forEach(key -> table.update(key, Bytes.wrap(new byte[KvRecord.HEADER + 1])));
+            assertTrue(visitor.visit(keys.getFirst(), new StoredValue(RECORD)));
+          });
+      assertNull(table.find(keys.getFirst()));
+    }
+  }
+
+  /** Returns more keys than fit in a page. The table hashes a key together with its length. */
+  private static List<Bytes> collidingKeys() {
+    return IntStream.iterate(1_000_000, i -> i + 1)
+        .filter(i -> (RecordHasher.hash64(Bytes.utf8("\7" + i)) & 0x3ff) == 0)
+        .limit(200)
+        .mapToObj(i -> Bytes.utf8(Integer.toString(i)))
+        .toList();
   }
 
   @Test
