@@ -224,6 +224,17 @@ class LimitsTest {
       for (var other : clients.subList(2 * limit, 3 * limit)) {
         assertTrue(other.kv().get("a").found());
       }
+      // Nor does a closed client keep using that thread.
+      for (var closed : clients.subList(0, 2 * limit)) {
+        await()
+            .untilAsserted(
+                () ->
+                    assertEquals(
+                        ErrorCode.CANCELLED,
+                        assertThrows(
+                                QuorateException.class, () -> closed.replication().planPromotion())
+                            .code()));
+      }
     } finally {
       clients.forEach(QuorateClient::close);
     }

@@ -57,6 +57,11 @@ final class ChannelFactory {
     return channel;
   }
 
+  /** Closes every channel, which fails the calls on it. */
+  void closeAll() {
+    opened.forEach(ManagedChannel::shutdownNow);
+  }
+
   /** Returns whether every channel created by this instance has terminated. */
   boolean allTerminated() {
     return opened.stream().allMatch(ManagedChannel::isTerminated);

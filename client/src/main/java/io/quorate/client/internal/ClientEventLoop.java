@@ -56,8 +56,14 @@ final class ClientEventLoop {
     return loop;
   }
 
+  /** Returns the executor of DNS lookups, which rejects them once this client has stopped. */
   Executor dnsExecutor() {
-    return io.dnsExecutor;
+    return task -> {
+      if (stopped) {
+        throw new RejectedExecutionException("the client is closed");
+      }
+      io.dnsExecutor.execute(task);
+    };
   }
 
   /** Returns the default executor of watch listeners, on which a slow one delays nothing else. */

@@ -180,6 +180,7 @@ public final class ClientImpl implements QuorateClient {
           try {
             context.calls.close();
           } finally {
+            context.channels.closeAll();
             context.loop.close(context.channels::allTerminated);
             stopped.countDown();
           }
