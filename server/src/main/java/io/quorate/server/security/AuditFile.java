@@ -42,6 +42,7 @@ public final class AuditFile implements AutoCloseable {
   private final AuditLog log;
   private final BackgroundTask writer;
   private long reportedAt = System.nanoTime();
+  private long lastRecordAt = System.nanoTime();
   private boolean failing;
 
   /**
@@ -80,7 +81,9 @@ public final class AuditFile implements AutoCloseable {
   }
 
   private synchronized void flush() {
-    boolean hadRecords = !queue.isEmpty();
+    if (!queue.isEmpty()) {
+      lastRecordAt = System.nanoTime();
+    }
     // Suppressed denials are reported at most once per interval, so that a flood yields few
     // records.
     if (System.nanoTime() - reportedAt >= RETRY_INTERVAL.toNanos()) {
@@ -101,7 +104,9 @@ public final class AuditFile implements AutoCloseable {
       failing = true;
     }
     // Denials are suppressed only within a second of a recorded one.
-    if (hadRecords || log.hasSuppressed()) {
+    if (failing
+        || log.hasSuppressed()
+        || System.nanoTime() - lastRecordAt < RETRY_INTERVAL.toNanos()) {
       writer.wakeIn(RETRY_INTERVAL);
     }
   }
