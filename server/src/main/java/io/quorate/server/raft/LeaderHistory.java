@@ -16,7 +16,7 @@ import java.util.function.Supplier;
  *
  * <p>Leaders are reported by Ratis and by other voters rather than sampled, because a sample may
  * pair one term's leader with the next term. The other timestamps are sampled, so they are accurate
- * to about 10 ms. Timestamps are {@link System#nanoTime} values, and 0 means that the event did not
+ * to about 25 ms. Timestamps are {@link System#nanoTime} values, and 0 means that the event did not
  * happen.
  */
 public final class LeaderHistory {
