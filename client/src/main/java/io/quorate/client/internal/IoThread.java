@@ -1,6 +1,7 @@
 package io.quorate.client.internal;
 
 import io.grpc.netty.shaded.io.netty.channel.EventLoop;
+import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioEventLoopGroup;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -53,6 +54,9 @@ final class IoThread {
    */
   @SuppressWarnings("deprecation")
   private static EventLoop newLoop() {
-    return new NioEventLoopGroup(1, ClientEventLoop.daemonThreads("quorate-client-io")).next();
+    // Call next() through the interface, because the class's return type differs between versions.
+    EventLoopGroup group =
+        new NioEventLoopGroup(1, ClientEventLoop.daemonThreads("quorate-client-io"));
+    return group.next();
   }
 }
