@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
  * raft.server.rpc.timeout} for each election.
  */
 public final class AdjustableElectionTimeouts implements DivisionProperties {
-  private final DivisionProperties configured;
-  private final Supplier<ElectionTimeout> current;
-
   /**
    * The timeouts from which the current thread last read the minimum. Ratis reads the minimum, then
    * the maximum, and picks a random timeout between them, so both must belong to the same range.
    */
-  private final ThreadLocal<@Nullable ElectionTimeout> lastRead = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable ElectionTimeout> LAST_READ = new ThreadLocal<>();
+
+  private final DivisionProperties configured;
+  private final Supplier<ElectionTimeout> current;
 
   AdjustableElectionTimeouts(DivisionProperties configured, Supplier<ElectionTimeout> current) {
     this.configured = configured;
@@ -46,14 +46,14 @@ public final class AdjustableElectionTimeouts implements DivisionProperties {
   @Override
   public int minRpcTimeoutMs() {
     ElectionTimeout timeout = current.get();
-    lastRead.set(timeout);
+    LAST_READ.set(timeout);
     return Math.toIntExact(timeout.min().toMillis());
   }
 
   @Override
   public int maxRpcTimeoutMs() {
-    ElectionTimeout timeout = lastRead.get();
-    lastRead.set(null);
+    ElectionTimeout timeout = LAST_READ.get();
+    LAST_READ.set(null);
     return Math.toIntExact((timeout == null ? current.get() : timeout).max().toMillis());
   }
 
