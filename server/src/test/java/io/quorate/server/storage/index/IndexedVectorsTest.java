@@ -401,10 +401,10 @@ class IndexedVectorsTest {
           var view = engine.view()) {
         long collection = view.read(IndexedContent::all).getFirst().collection();
         await().until(() -> manager.get(collection) != null && manager.isIdle());
-VectorIndex damaged = requireNonNull(manager.get(collection));
-damaged.markDamaged();
-await().until(() -> !damaged.equals(manager.get(collection)) && manager.isIdle());
-assertEquals(1, manager.progress(collection).count());
+        VectorIndex damaged = requireNonNull(manager.get(collection));
+        damaged.markDamaged();
+        await().until(() -> !damaged.equals(manager.get(collection)) && manager.isIdle());
+        assertEquals(1, manager.progress(collection).count());
       }
     }
   }
