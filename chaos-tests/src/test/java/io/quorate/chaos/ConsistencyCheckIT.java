@@ -17,7 +17,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -30,7 +29,6 @@ import org.junit.jupiter.api.Test;
 class ConsistencyCheckIT {
   private static final String KEY = "tampered";
   private static final String QUOTED_KEY = "key \"" + KEY + "\"";
-  private static final Pattern TABLE = Pattern.compile(".*\\.sst");
 
   @Test
   void inconsistentNodeIsReportedHaltedAndRepaired() throws Exception {
@@ -71,7 +69,7 @@ class ConsistencyCheckIT {
   private static void corruptReplicaFile(Cluster cluster) throws IOException {
     var victim = cluster.followers().getLast();
     stopAfterPersistingKey(cluster, victim);
-    var file = FileCorruption.flipBytes(victim.data(), TABLE).getFileName().toString();
+    var file = FileCorruption.flipKeyTable(victim.data()).getFileName().toString();
     victim.start();
     // A normal read on the node may detect the corruption before the scrub (the full data
     // comparison) does.

@@ -30,7 +30,6 @@ class DamagedFileIT {
   private static final int VALUE_BYTES = 16 << 10;
   private static final int WRITES = 600;
   private static final Pattern CLOSED_SEGMENT = Pattern.compile("log_\\d+-\\d+");
-  private static final Pattern TABLE = Pattern.compile(".*\\.sst");
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
 
   @Test
@@ -72,7 +71,7 @@ class DamagedFileIT {
       var node = cluster.followers().getFirst();
       var oldId = cluster.status(node).id();
       node.terminate();
-      var file = FileCorruption.flipBytes(node.data(), TABLE);
+      var file = FileCorruption.flipKeyTable(node.data());
       node.start();
       awaitHalted(cluster, node);
       assertNamesFileAndRemedy(cluster.status(node).reason().orElse(""), file, "resync");

@@ -1,17 +1,24 @@
 package io.quorate.chaos.fault;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileReader;
 
 /** Simulates silent corruption of files on disk. */
 public final class FileCorruption {
   private static final int FLIP_INTERVAL_BYTES = 2048;
   private static final int SECTOR_BYTES = 512;
+  private static final Pattern TABLE = Pattern.compile(".*\\.sst");
 
   private FileCorruption() {}
 
@@ -20,7 +27,26 @@ public final class FileCorruption {
    * that file. One bit is flipped every 2 KiB in the first half of the file.
    */
   public static Path flipBytes(Path directory, Pattern name) throws IOException {
-    var file = largest(directory, name);
+    return flipBytes(largest(directory, name, _ -> true));
+  }
+
+  /** Corrupts the largest RocksDB table of keys in the same way, and returns that file. */
+  public static Path flipKeyTable(Path directory) throws IOException {
+    return flipBytes(largest(directory, TABLE, FileCorruption::holdsKeys));
+  }
+
+  private static boolean holdsKeys(Path table) {
+    try (var options = new Options();
+        var reader = new SstFileReader(options)) {
+      reader.open(table.toString());
+      return "kv".equals(new String(reader.getTableProperties().getColumnFamilyName(), US_ASCII));
+    } catch (RocksDBException e) {
+      // The node was stopped while it wrote this table, and will delete it.
+      return false;
+    }
+  }
+
+  private static Path flipBytes(Path file) throws IOException {
     try (var access = new RandomAccessFile(file.toFile(), "rw")) {
       // Corrupt only the data blocks. Leave the file's header and the index at its end intact.
       for (var offset = FLIP_INTERVAL_BYTES / 2L;
@@ -97,10 +123,12 @@ public final class FileCorruption {
     }
   }
 
-  private static Path largest(Path directory, Pattern name) throws IOException {
+  private static Path largest(Path directory, Pattern name, Predicate<Path> condition)
+      throws IOException {
     try (var paths = Files.walk(directory)) {
       return paths
           .filter(path -> name.matcher(path.getFileName().toString()).matches())
+          .filter(condition)
           .max(Comparator.comparingLong(path -> path.toFile().length()))
           .orElseThrow(
               () -> new AssertionError("no file matching " + name + " under " + directory));
