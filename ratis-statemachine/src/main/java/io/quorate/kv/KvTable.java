@@ -63,8 +63,8 @@ public final class KvTable {
     void deleted(KeyValue record, boolean expired);
   }
 
-  /** The number of keys per multi-get. RocksDB keeps their values in memory at the same time. */
-  private static final int FETCH_KEYS = 32;
+  /** The number of headers that are read together, between two checks of the work limit. */
+  private static final int FETCH_KEYS = 64;
 
   private final Batch batch;
   private final HeaderTable headers;

@@ -79,6 +79,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
    */
   private boolean hasPartialEntry;
 
+  private final ParallelReader parallelReader = new ParallelReader();
   private final ReadOptions readLatest = new ReadOptions();
   private final ReadOptions readFlushed = new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER);
   private final WriteOptions withoutWal = new WriteOptions().setDisableWAL(true);
@@ -284,8 +285,8 @@ public final class RocksStore implements StateReader, AutoCloseable {
   }
 
   /**
-   * Reads up to {@code length} leading bytes of several records from the latest state, with one
-   * multi-get. Only the thread that writes batches may rely on the result.
+   * Reads up to {@code length} leading bytes of several records from the latest state, in parallel.
+   * Only the thread that writes batches may rely on the result.
    *
    * @param columnFamily a column family that is covered by the digest
    * @return the results in the order of the keys, with null for each missing key
@@ -303,7 +304,9 @@ public final class RocksStore implements StateReader, AutoCloseable {
           synchronized (writeBuffer) {
             keys.forEach(key -> buffered.add(writeBuffer.find(columnFamily, key)));
           }
-          List<@Nullable RecordHead> heads = multiGetHeads(database, columnFamily, keys, length);
+          List<@Nullable RecordHead> heads =
+              parallelReader.<@Nullable RecordHead>read(
+                  keys, slice -> multiGetHeads(database, columnFamily, slice, length));
           for (int i = 0; i < keys.size(); i++) {
             WriteBuffer.Found found = buffered.get(i);
             if (found != null) {
@@ -319,8 +322,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
    * Uses direct buffers, because only that form of multiGet truncates values and reports errors.
    */
   private List<@Nullable RecordHead> multiGetHeads(
-      RocksDB database, ColumnFamily columnFamily, List<Bytes> keys, int length)
-      throws RocksDBException {
+      RocksDB database, ColumnFamily columnFamily, List<Bytes> keys, int length) {
     try (Arena arena = Arena.ofConfined()) {
       long bytes = keys.stream().mapToLong(key -> (long) key.size() + length).sum();
       var memory = SegmentAllocator.slicingAllocator(arena.allocate(bytes));
@@ -345,6 +347,8 @@ public final class RocksStore implements StateReader, AutoCloseable {
         }
       }
       return heads;
+    } catch (RocksDBException e) {
+      throw StorageErrors.of("reading", e);
     }
   }
 
@@ -817,6 +821,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
         return;
       }
       closed = true;
+      parallelReader.close();
       synchronized (snapshots) {
         for (Snapshot snapshot : snapshots) {
           snapshot.free(db);

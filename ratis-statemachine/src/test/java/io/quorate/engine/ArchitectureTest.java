@@ -35,6 +35,9 @@ class ArchitectureTest {
     noClasses()
         .that()
         .resideOutsideOfPackage("io.quorate.ratis..")
+        // Its threads only read, while the apply thread waits for them.
+        .and()
+        .doNotHaveSimpleName("ParallelReader")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage(
