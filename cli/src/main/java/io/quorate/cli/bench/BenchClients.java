@@ -7,6 +7,7 @@ import io.quorate.harness.load.QuorateLoadTarget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executors;
+import java.util.function.BooleanSupplier;
 
 /** The set of clients over which a benchmark spreads its load. */
 final class BenchClients implements AutoCloseable {
@@ -60,6 +61,16 @@ final class BenchClients implements AutoCloseable {
         .maxInFlightBytes(Math.max(MIN_IN_FLIGHT_BYTES, bytes))
         .callbackExecutor(Runnable::run)
         .build();
+  }
+
+  /**
+   * Connects the clients after the first, one at a time. Hundreds of connections that are opened at
+   * once can take more CPU time than the timeout of their first requests allows.
+   */
+  void connect(BooleanSupplier stopped) {
+    for (var i = 1; i < all.size() && !stopped.getAsBoolean(); i++) {
+      var _ = all.get(i).kv().multiGet(List.of());
+    }
   }
 
   QuorateClient first() {

@@ -39,6 +39,7 @@ final class BenchRun {
     try (var shutdown = new ShutdownHandler();
         var clients = BenchClients.open(config, builder);
         var keys = new BenchKeys(clients.first().kv(), config, shutdown, output::note)) {
+      clients.connect(shutdown::isRequested);
       var targets = clients.targets(config.workload());
       var loaded =
           config.reads() && !keys.areComplete()

@@ -8,7 +8,7 @@
  * workload reads and they are missing. It then warms up, measures and prints the results. Finally
  * it deletes the keys, unless they existed before or {@code --keep} was given.
  *
- * <p>The command's thread takes a sample once a second. Each client has one thread that receives
+ * <p>The command's thread takes a sample once a second. The I/O thread of a client receives
  * responses, records them and sends the next operations. An open loop adds a pacing thread, and
  * Ctrl-C arrives on the JVM shutdown hook ({@code ShutdownHandler}).
  */
