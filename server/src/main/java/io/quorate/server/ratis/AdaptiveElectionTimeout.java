@@ -42,6 +42,7 @@ final class AdaptiveElectionTimeout {
   private final ElectionTimeout configured;
   private final Duration heartbeatInterval;
   private final double maxFactor;
+  private final Peak startup;
   private volatile Peak peak;
 
   @GuardedBy("this")
@@ -59,6 +60,9 @@ final class AdaptiveElectionTimeout {
   @GuardedBy("this")
   private int failedTerms;
 
+  @GuardedBy("this")
+  private boolean hasReplicated;
+
   /**
    * Creates timeouts that are at their limit when the JVM starts.
    *
@@ -71,7 +75,8 @@ final class AdaptiveElectionTimeout {
     this.heartbeatInterval = heartbeatInterval;
     this.configured = configured;
     this.maxFactor = limit.toNanos() * 1.0 / configured.max().toNanos();
-    this.peak = new Peak(maxFactor, Reason.STARTUP, jvmStartNanos);
+    this.startup = new Peak(maxFactor, Reason.STARTUP, jvmStartNanos);
+    this.peak = startup;
   }
 
   /**
@@ -83,6 +88,17 @@ final class AdaptiveElectionTimeout {
     if (ratio <= maxFactor) {
       raise(SAFETY_FACTOR * ratio, reason, nowNanos);
     }
+  }
+
+  /**
+   * Records that this node leads or follows. The first time, a new JVM returns to the limit,
+   * because its slowest work begins now, however long the start has taken.
+   */
+  synchronized void onReplication(long nowNanos) {
+    if (!hasReplicated && startup.factorAt(nowNanos) > 1) {
+      raise(maxFactor, Reason.STARTUP, nowNanos);
+    }
+    hasReplicated = true;
   }
 
   /** Records a time without contact between a leader and its followers that has ended. */

@@ -6,11 +6,9 @@ import io.quorate.server.ratis.log.VoteRestriction;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.impl.ElectionPause;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
@@ -93,32 +91,12 @@ final class DamagedLogVoteGuard implements ServerInterceptor {
         VoteRestriction pending = floor;
         if (pending != null && message instanceof RequestVoteRequestProto request) {
           var last = request.getCandidateLastEntry();
-          replies.deny =
-              pending.isAbove(new TermIndex(last.getTerm(), last.getIndex()), group.get());
+          if (pending.isAbove(new TermIndex(last.getTerm(), last.getIndex()), group.get())) {
+            replies.deny();
+          }
         }
         super.onMessage(message);
       }
     };
-  }
-
-  private static final class VoteFilteringCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
-    private volatile boolean deny;
-
-    VoteFilteringCall(ServerCall<Q, R> call) {
-      super(call);
-    }
-
-    // The cast is safe, because the modified reply has the same type as the original.
-    @Override
-    @SuppressWarnings("unchecked")
-    public void sendMessage(R message) {
-      if (deny && message instanceof RequestVoteReplyProto reply) {
-        var denial = reply.toBuilder();
-        denial.getServerReplyBuilder().setSuccess(false);
-        super.sendMessage((R) denial.build());
-      } else {
-        super.sendMessage(message);
-      }
-    }
   }
 }

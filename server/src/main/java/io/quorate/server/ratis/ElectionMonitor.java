@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.impl.FirstElection;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -34,12 +35,16 @@ public final class ElectionMonitor {
       System.nanoTime()
           - TimeUnit.MILLISECONDS.toNanos(ManagementFactory.getRuntimeMXBean().getUptime());
 
+  /** The ratio of the first leader's grace period to the limit of the election timeouts. */
+  private static final int GRACE_FACTOR = 3;
+
   private final RatisGroup group;
   private final RaftSettings settings;
   private final LeaderHistory history;
   private final CheckQuorum checkQuorum;
   private final VoteRecorder votes = new VoteRecorder();
   private final AdaptiveElectionTimeout timeout;
+  private final FirstLeaderGrace grace;
   private final PauseMonitor pauses;
 
   /** Whether this node should let other nodes start an election first. */
@@ -70,6 +75,11 @@ public final class ElectionMonitor {
             settings.electionTimeoutLimit(),
             settings.heartbeatInterval(),
             JVM_START_NANOS);
+    Duration limit = settings.electionTimeoutLimit();
+    boolean fixed = limit.equals(settings.electionTimeoutMax());
+    this.grace =
+        new FirstLeaderGrace(
+            fixed ? Duration.ZERO : limit.multipliedBy(GRACE_FACTOR), votes::votedFor);
     this.pauses = PauseMonitor.start(settings.electionTimeoutMin().dividedBy(2), this::onPause);
   }
 
@@ -97,6 +107,10 @@ public final class ElectionMonitor {
     }
     Leadership leadership = group.leadership();
     defersToOthers = !leadership.isLeader() && (group.log().isReplaying() || !group.keepsData());
+    if (current.getInfo().isLeaderReady()) {
+      grace.end();
+      timeout.onReplication(nowNanos);
+    }
     timeout.onTerm(leadership.term(), group.commitIndex(), nowNanos);
     // A member starts with the configured timeouts, so that a new cluster or a sole voter has a
     // leader quickly. Once there has been an election, a hasty candidate could depose a leader.
@@ -105,21 +119,43 @@ public final class ElectionMonitor {
     }
   }
 
+  private void onAppend(AppendEntriesRequestProto append, long nowNanos) {
+    timeout.onReplication(nowNanos);
+    timeout.onHeartbeat(append.getLeaderTerm(), nowNanos);
+    var previous = append.getPreviousLog();
+    if (previous.getTerm() == append.getLeaderTerm()
+        && previous.getIndex() <= append.getLeaderCommit()) {
+      grace.end();
+    }
+  }
+
   private void onLateMajority(Duration silence) {
     timeout.onSilence(silence, System.nanoTime());
   }
 
-  /** Returns the interceptor that measures the time between the leader's requests. */
-  ServerInterceptor heartbeats() {
+  /**
+   * Returns the interceptor that measures the time between the leader's requests, and applies the
+   * {@link FirstLeaderGrace}.
+   */
+  ServerInterceptor requests() {
     return new ServerInterceptor() {
       @Override
       public <Q, R> ServerCall.Listener<Q> interceptCall(
           ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-        return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+        VoteFilteringCall<Q, R> replies = new VoteFilteringCall<>(call);
+        return new SimpleForwardingServerCallListener<>(next.startCall(replies, headers)) {
           @Override
           public void onMessage(Q message) {
+            long nowNanos = System.nanoTime();
             if (message instanceof AppendEntriesRequestProto append) {
-              timeout.onHeartbeat(append.getLeaderTerm(), System.nanoTime());
+              onAppend(append, nowNanos);
+            } else if (message instanceof RequestVoteRequestProto vote) {
+              String from = vote.getServerRequest().getRequestorId().toStringUtf8();
+              if (!vote.getPreVote()) {
+                grace.onVoteRequest(from, vote.getCandidateTerm(), nowNanos);
+              } else if (grace.deniesPreVote(from, nowNanos)) {
+                replies.deny();
+              }
             }
             super.onMessage(message);
           }
@@ -149,10 +185,16 @@ public final class ElectionMonitor {
 
   /**
    * Returns the timeouts for Ratis. They are twice as long on a witness and during a log replay, so
-   * that other nodes start an election first.
+   * that other nodes start an election first. The first leader waits for its majority for the grace
+   * period.
    */
   ElectionTimeout ratisTimeout() {
     ElectionTimeout now = timeout();
+    Duration period = grace.period();
+    RaftServer.Division current = period.isZero() ? null : group.currentDivision();
+    if (current != null && current.getInfo().isLeader()) {
+      return new ElectionTimeout(now.min(), period, now.reason());
+    }
     return defersToOthers
         ? new ElectionTimeout(now.min().multipliedBy(2), now.max().multipliedBy(2), now.reason())
         : now;

@@ -177,7 +177,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
                 voteGuard,
                 new PromotedLearner(this::ratisDivision),
                 elections.votes(),
-                elections.heartbeats(),
+                elections.requests(),
                 epochGate)));
     this.pollTask = ticker.newTask(this::poll);
     pollTask.wakeIn(ELECTION_POLL_INTERVAL);

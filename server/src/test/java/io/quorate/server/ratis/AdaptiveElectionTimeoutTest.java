@@ -57,6 +57,22 @@ class AdaptiveElectionTimeoutTest {
   }
 
   @Test
+  void aSlowStartDoesNotUseUpTheTimeAtTheLimit() {
+    nanos = HOLD.plus(HALF_LIFE).toNanos();
+    timeout.onReplication(nanos);
+    assertEquals(extended(1000, Reason.STARTUP), after(HOLD));
+    timeout.onReplication(nanos);
+    assertEquals(extended(500, Reason.STARTUP), after(HALF_LIFE));
+  }
+
+  @Test
+  void aNodeInAnOldJvmDoesNotStartAtTheLimit() {
+    var before = delay(50, Reason.SCHEDULING_DELAY);
+    timeout.onReplication(nanos);
+    assertEquals(before, timeout.at(nanos));
+  }
+
+  @Test
   void aNewJvmStartsAtTheLimit() {
     nanos = 0;
     assertEquals(extended(1000, Reason.STARTUP), after(ofSeconds(3)));
