@@ -17,9 +17,8 @@ final class UnknownFields {
 
   /** Returns whether an operation that {@link OperationValidator} has normalized has any. */
   static boolean existIn(Operation operation) {
-    // Reflection is slow, so visit only the kind that is set, and avoid it entirely for puts. A
-    // test
-    // compares these shortcuts with the descriptors.
+    // Reflection is slow, so visit only the kind that is set, and avoid it entirely for puts.
+    // A test compares these shortcuts with the descriptors.
     if (!operation.getUnknownFields().isEmpty()) {
       return true;
     }

@@ -6,9 +6,9 @@ import java.util.Optional;
 import java.util.function.LongFunction;
 
 /**
- * Gives the first leader after a start time to commit its first entry. New JVMs must load the
- * replication code first, which can take longer than any election timeout on a busy machine.
- * Thread-safe.
+ * Lets the first leader of newly started nodes commit an entry before it can be replaced. New JVMs
+ * must load the replication code first, which can take longer than any election timeout on a busy
+ * machine. Thread-safe.
  *
  * <p>Until this node has seen such a commit, it assumes that the candidate that it voted for in the
  * latest term has won, or else the first that asked. It denies the pre-votes of other nodes for the
