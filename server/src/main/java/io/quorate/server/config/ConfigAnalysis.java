@@ -187,7 +187,8 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
                 : "election.fast_failover is off.",
             config.electionTimeoutLimit().equals(config.get(ElectionSettings.TIMEOUT_MAX))
                 ? "The election timeouts are fixed."
-                : "After a start and on a busy machine, the timeouts grow, and detection takes up to %s."
+                : ("After a start and on a busy machine, the timeouts grow, and detection takes up"
+                       + " to %s, or longer until the first leader has committed an entry.")
                     .formatted(UnitParser.print(config.electionTimeoutLimit().multipliedBy(2))));
   }
 
