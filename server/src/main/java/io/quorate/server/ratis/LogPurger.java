@@ -20,7 +20,7 @@ public final class LogPurger implements AutoCloseable {
   private final RatisGroup replicator;
   private final LocalState state;
   private final LongUnaryOperator purgeableUpTo;
-  private final BackgroundTask thread;
+  private final BackgroundTask task;
   private long purged = -1;
 
   /**
@@ -34,7 +34,7 @@ public final class LogPurger implements AutoCloseable {
     this.replicator = replicator;
     this.state = state;
     this.purgeableUpTo = purgeableUpTo;
-    this.thread = new BackgroundTask("quorate-log-purger", this::poll).every(interval);
+    this.task = new BackgroundTask("quorate-log-purger", this::poll).every(interval);
   }
 
   private void poll() {
@@ -59,6 +59,6 @@ public final class LogPurger implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.close();
+    task.close();
   }
 }

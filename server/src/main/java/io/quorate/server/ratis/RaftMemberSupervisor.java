@@ -61,7 +61,7 @@ public final class RaftMemberSupervisor implements AutoCloseable {
   private final Runnable declareFull;
   private final BooleanSupplier diskAcceptsWrites;
   private final LongSupplier nanoTime;
-  private @Nullable BackgroundTask thread;
+  private @Nullable BackgroundTask supervision;
 
   // The time since which the local Raft member's role has disagreed with the Raft configuration.
   // Accessed only by the supervisor thread.
@@ -101,7 +101,7 @@ public final class RaftMemberSupervisor implements AutoCloseable {
         () -> replicator.fenceReason().isEmpty(),
         System::nanoTime);
     var task = new BackgroundTask("quorate-division-supervisor", this::supervise);
-    thread = task;
+    supervision = task;
     task.every(POLL_INTERVAL);
     replicator.onLeadershipChange(task::wake);
     state.onChange(
@@ -155,11 +155,11 @@ public final class RaftMemberSupervisor implements AutoCloseable {
       poll();
     } finally {
       // A member without a leader may be a candidate whose vote could not be persisted.
-      if (thread != null
+      if (supervision != null
           && (stopReason != null
               || staleSince.isPresent()
               || replicator.leadership().leader().isEmpty())) {
-        thread.wakeIn(RECOVERY_INTERVAL);
+        supervision.wakeIn(RECOVERY_INTERVAL);
       }
     }
   }
@@ -353,8 +353,8 @@ public final class RaftMemberSupervisor implements AutoCloseable {
 
   @Override
   public void close() {
-    if (thread != null) {
-      thread.close();
+    if (supervision != null) {
+      supervision.close();
     }
   }
 

@@ -88,7 +88,7 @@ public final class LeadershipHooks implements AutoCloseable {
   private final Path marker;
   private final Supplier<Observation> role;
   private final AtomicBoolean repeatRequested = new AtomicBoolean();
-  private volatile @Nullable BackgroundTask thread;
+  private volatile @Nullable BackgroundTask task;
 
   /** The observation for which no hook is running or left to start, or null if there is none. */
   private volatile @Nullable Observation handled;
@@ -139,7 +139,7 @@ public final class LeadershipHooks implements AutoCloseable {
    */
   public void start(Ticker ticker) {
     if (!onPromotion.isEmpty() || !onDemotion.isEmpty()) {
-      thread =
+      task =
           ticker.wakeWhen(
               POLL_INTERVAL,
               this::isDue,
@@ -245,7 +245,7 @@ public final class LeadershipHooks implements AutoCloseable {
    */
   @Override
   public void close() {
-    BackgroundTask polling = thread;
+    BackgroundTask polling = task;
     if (polling != null) {
       polling.close();
     }

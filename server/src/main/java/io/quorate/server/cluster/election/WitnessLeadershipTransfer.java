@@ -33,7 +33,7 @@ public final class WitnessLeadershipTransfer implements AutoCloseable {
   private final Replicator replicator;
   private final Predicate<String> isWitness;
   private final StepDownAnnouncer publisher;
-  private final BackgroundTask thread;
+  private final BackgroundTask task;
   // The last term for which the leadership transfer was logged, so that retries are not logged
   // again. Only the polling thread accesses this field.
   private long loggedTerm = -1;
@@ -49,15 +49,15 @@ public final class WitnessLeadershipTransfer implements AutoCloseable {
     this.replicator = replicator;
     this.isWitness = isWitness;
     this.publisher = publisher;
-    this.thread = new BackgroundTask("quorate-witness", this::poll);
-    replicator.onLeadershipChange(thread::wake);
-    thread.wake();
+    this.task = new BackgroundTask("quorate-witness", this::poll);
+    replicator.onLeadershipChange(task::wake);
+    task.wake();
   }
 
   private void poll() {
     transfer();
     if (replicator.leadership().isLeader()) {
-      thread.wakeIn(RETRY_INTERVAL);
+      task.wakeIn(RETRY_INTERVAL);
     }
   }
 
@@ -99,6 +99,6 @@ public final class WitnessLeadershipTransfer implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.close();
+    task.close();
   }
 }

@@ -43,7 +43,7 @@ public final class SettingsPublisher implements AutoCloseable {
   private final StateAccess state;
   private final Proposer proposer;
   private final Supplier<Command.Configure> source;
-  private final BackgroundTask thread;
+  private final BackgroundTask task;
   private volatile long publishedTerm = -1;
   private volatile Command.@Nullable Configure published;
 
@@ -63,13 +63,13 @@ public final class SettingsPublisher implements AutoCloseable {
     this.state = state;
     this.proposer = proposer;
     this.source = desired;
-    this.thread =
+    this.task =
         ticker.wakeWhen(
             POLL_INTERVAL, this::isDue, new BackgroundTask("quorate-settings", this::publish));
     replicator.onLeadershipChange(
         () -> {
           if (isDue()) {
-            thread.wake();
+            task.wake();
           }
         });
   }
@@ -121,6 +121,6 @@ public final class SettingsPublisher implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.close();
+    task.close();
   }
 }

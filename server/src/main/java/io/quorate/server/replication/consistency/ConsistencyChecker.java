@@ -71,7 +71,7 @@ public final class ConsistencyChecker implements AutoCloseable {
   /** Whether a resync has replaced a member's data since the last scrub. */
   private volatile boolean replaced;
 
-  private @Nullable BackgroundTask thread;
+  private @Nullable BackgroundTask task;
 
   /**
    * The latest state digest that a member has reported, and the time at which the leader received
@@ -112,7 +112,7 @@ public final class ConsistencyChecker implements AutoCloseable {
   }
 
   public void start() {
-    thread = new BackgroundTask("quorate-consistency-check", this::poll).every(POLL_INTERVAL);
+    task = new BackgroundTask("quorate-consistency-check", this::poll).every(POLL_INTERVAL);
   }
 
   /**
@@ -335,8 +335,8 @@ public final class ConsistencyChecker implements AutoCloseable {
 
   @Override
   public void close() {
-    if (thread != null) {
-      thread.close();
+    if (task != null) {
+      task.close();
     }
   }
 }

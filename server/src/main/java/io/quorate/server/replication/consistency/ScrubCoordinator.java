@@ -49,7 +49,7 @@ public final class ScrubCoordinator implements AutoCloseable {
   private final long intervalNanos;
   private final ScrubParticipant localSnapshot;
   private final Predicate<String> isWitness;
-  private final BackgroundTask thread;
+  private final BackgroundTask task;
 
   /** The progress of the scrub that this node is coordinating, or null if none is running. */
   private volatile @Nullable ScrubReport progress;
@@ -88,7 +88,7 @@ public final class ScrubCoordinator implements AutoCloseable {
     this.consistencyChecker = consistencyChecker;
     this.intervalNanos = interval.toNanos();
     this.localSnapshot = localSnapshot;
-    this.thread =
+    this.task =
         ticker.wakeWhen(
             POLL_INTERVAL, this::isDue, new BackgroundTask("quorate-scrub", this::poll));
   }
@@ -103,7 +103,7 @@ public final class ScrubCoordinator implements AutoCloseable {
       running = ScrubParticipant.RUNNING;
       progress = running;
       requestedIds = ids;
-      thread.wake();
+      task.wake();
     }
     return running == null ? localSnapshot.report() : running;
   }
@@ -188,6 +188,6 @@ public final class ScrubCoordinator implements AutoCloseable {
   @Override
   public void close() {
     closing = true;
-    thread.close();
+    task.close();
   }
 }

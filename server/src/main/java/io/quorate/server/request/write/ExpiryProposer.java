@@ -36,7 +36,7 @@ public final class ExpiryProposer implements AutoCloseable {
   private final Proposer proposer;
   private final LongSupplier clusterNowMs;
   private final BooleanSupplier disksFull;
-  private final BackgroundTask thread;
+  private final BackgroundTask task;
 
   /**
    * Creates the proposer, whose thread starts when this node is the leader and has something to
@@ -56,7 +56,7 @@ public final class ExpiryProposer implements AutoCloseable {
     this.proposer = proposer;
     this.clusterNowMs = clusterNowMs;
     this.disksFull = disksFull;
-    this.thread = new BackgroundTask("quorate-expiry", this::poll);
+    this.task = new BackgroundTask("quorate-expiry", this::poll);
     replicator.onLeadershipChange(this::schedule);
     state.onChange(this::schedule);
   }
@@ -64,7 +64,7 @@ public final class ExpiryProposer implements AutoCloseable {
   private void schedule() {
     long dueMs = state.query(ExpiryProposer::dueMs).orElse(Long.MAX_VALUE);
     if (dueMs != Long.MAX_VALUE && replicator.leadership().isLeader()) {
-      thread.wakeIn(
+      task.wakeIn(
           Duration.ofMillis(
               Math.clamp(dueMs - clusterNowMs.getAsLong(), MIN_DELAY_MS, MAX_DELAY_MS)));
     }
@@ -137,6 +137,6 @@ public final class ExpiryProposer implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.close();
+    task.close();
   }
 }

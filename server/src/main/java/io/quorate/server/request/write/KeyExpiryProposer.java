@@ -39,13 +39,13 @@ public final class KeyExpiryProposer implements AutoCloseable {
   private final Consensus consensus;
   private final LocalState state;
   private final Proposer proposer;
-  private final BackgroundTask thread;
+  private final BackgroundTask task;
 
   public KeyExpiryProposer(Consensus consensus, LocalState state, Proposer proposer) {
     this.consensus = consensus;
     this.state = state;
     this.proposer = proposer;
-    this.thread = new BackgroundTask("quorate-key-expiry", this::poll);
+    this.task = new BackgroundTask("quorate-key-expiry", this::poll);
     consensus.onLeadershipChange(this::schedule);
     state.onChange(this::schedule);
   }
@@ -61,7 +61,7 @@ public final class KeyExpiryProposer implements AutoCloseable {
           leadership.ready()
               ? Math.clamp(dueMs - proposer.clusterTimeMs(), 1, MAX_IDLE_MS)
               : RETRY_MS;
-      thread.wakeIn(Duration.ofMillis(delayMs));
+      task.wakeIn(Duration.ofMillis(delayMs));
     }
   }
 
@@ -91,12 +91,12 @@ public final class KeyExpiryProposer implements AutoCloseable {
       schedule();
     } catch (ExecutionException | TimeoutException e) {
       LOG.debug("cannot delete expired keys; retrying", e);
-      thread.wakeIn(Duration.ofMillis(RETRY_MS));
+      task.wakeIn(Duration.ofMillis(RETRY_MS));
     }
   }
 
   @Override
   public void close() {
-    thread.close();
+    task.close();
   }
 }

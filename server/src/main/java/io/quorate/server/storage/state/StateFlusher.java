@@ -20,7 +20,7 @@ public final class StateFlusher implements AutoCloseable {
   private final long flushBytes;
   private final long intervalNanos;
   private final LongSupplier spareBytes;
-  private final BackgroundTask thread;
+  private final BackgroundTask task;
   private long lastFlushNanos = System.nanoTime();
 
   /**
@@ -36,17 +36,17 @@ public final class StateFlusher implements AutoCloseable {
     this.state = state;
     this.flushBytes = flushBytes;
     this.intervalNanos = interval.toNanos();
-    this.thread = new BackgroundTask("quorate-flusher", this::poll);
+    this.task = new BackgroundTask("quorate-flusher", this::poll);
     // The periodic run compacts a disk that has filled up without any writes.
-    thread.every(interval);
-    state.onChange(() -> thread.wakeIn(CHECK_DELAY));
+    task.every(interval);
+    state.onChange(() -> task.wakeIn(CHECK_DELAY));
   }
 
   private void poll() {
     if (state.query(this::flushIfDue).orElse(false)) {
       lastFlushNanos = System.nanoTime();
     } else if (state.query(engine -> !engine.durable().equals(engine.applied())).orElse(false)) {
-      thread.wakeBy(
+      task.wakeBy(
           new Deadline(lastFlushNanos + intervalNanos).orLater(Deadline.after(CHECK_DELAY)));
     }
   }
@@ -78,6 +78,6 @@ public final class StateFlusher implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.close();
+    task.close();
   }
 }
