@@ -41,6 +41,9 @@ public final class FailoverJitWarmup implements AutoCloseable {
   /** Spreads out the warm-ups of nodes on one machine, which often start at the same time. */
   private static final Duration MAX_JITTER = Duration.ofSeconds(10);
 
+  /** How long a node that is the leader, overloaded or catching up keeps trying. */
+  private static final Duration MAX_POSTPONEMENT = Duration.ofMinutes(10);
+
   /** The utilization of all CPUs, from 0 to 1, at which the warm-up is postponed. */
   private static final double BUSY_LOAD = 0.8;
 
@@ -48,7 +51,7 @@ public final class FailoverJitWarmup implements AutoCloseable {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
   private static final Duration STEP_TIMEOUT = Duration.ofSeconds(20);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
-  private static final int ELECTIONS = 6;
+  static final int ELECTIONS = 6;
   private static final int PUTS_PER_LEADER = 120;
   private static final int PUTS_PER_BURST = 10;
 
@@ -63,7 +66,7 @@ public final class FailoverJitWarmup implements AutoCloseable {
    *
    * @param directory the directory for the temporary Raft group, which is deleted afterward
    * @param useful whether the node would benefit from a warm-up and has the capacity for one;
-   *     checked again before each election
+   *     checked before each election, which is postponed while this is false
    */
   public static FailoverJitWarmup start(
       Path directory, TransportSecurity security, BooleanSupplier useful) {
@@ -84,22 +87,22 @@ public final class FailoverJitWarmup implements AutoCloseable {
 
   private void run(Duration delay, BooleanSupplier useful) {
     try {
-      sleep(delay);
-      // The node may still be catching up, or be overloaded by its own start.
-      Deadline deadline = Deadline.after(delay.multipliedBy(10));
-      while (!useful.getAsBoolean() && !deadline.isPast()) {
-        sleep(delay);
+      Deadline deadline = Deadline.after(MAX_POSTPONEMENT);
+      Duration interval = delay;
+      int elections = 0;
+      while (elections < ELECTIONS && !deadline.isPast()) {
+        sleep(interval);
+        if (useful.getAsBoolean()) {
+          awaitIdleCpus(Deadline.after(delay));
+        }
+        if (useful.getAsBoolean()) {
+          elections += runFailovers(ELECTIONS - elections, useful);
+          // The warm-up itself may be what overloads the node.
+          interval = interval.plus(delay);
+        }
       }
-      if (useful.getAsBoolean()) {
-        awaitIdleCpus(Deadline.after(delay));
-      }
-      if (useful.getAsBoolean()) {
-        long begin = System.nanoTime();
-        int elections = runFailovers(PeerVerifier.withoutMembers(security.forLoopback()), useful);
-        long ms = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin);
-        LOG.info("failover warm-up completed: {} elections in {} ms", elections, ms);
-        completed = true;
-      }
+      LOG.info("failover warm-up ended after {} of {} elections", elections, ELECTIONS);
+      completed = true;
     } catch (IOException | InterruptedException | TimeoutException | RuntimeException e) {
       if (stopping.getCount() > 0) {
         LOG.info("failover warm-up failed; the first failover will be slower: {}", e.toString());
@@ -120,16 +123,17 @@ public final class FailoverJitWarmup implements AutoCloseable {
     } while (system.getCpuLoad() >= BUSY_LOAD && !deadline.isPast());
   }
 
-  /** Returns the number of elections that were held. */
-  private int runFailovers(PeerVerifier verifier, BooleanSupplier useful)
+  /** Holds up to {@code count} elections, and returns how many were held. */
+  private int runFailovers(int count, BooleanSupplier useful)
       throws IOException, InterruptedException, TimeoutException {
+    PeerVerifier verifier = PeerVerifier.withoutMembers(security.forLoopback());
     Map<WarmupMember, WarmupNode> nodes = new HashMap<>();
     try (var group = new WarmupGroup(directory, verifier);
         var started = new CloseableStack()) {
       group.members().forEach(it -> nodes.put(it, started.add(new WarmupNode(it, verifier))));
       WarmupMember leader = awaitLeader(group, 0);
       int elections = 0;
-      for (; elections < ELECTIONS && useful.getAsBoolean(); elections++) {
+      for (; elections < count && useful.getAsBoolean(); elections++) {
         WarmupNode node = Objects.requireNonNull(nodes.get(leader));
         write(node);
         long term = leader.leadership().term();

@@ -8,6 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
@@ -19,13 +21,16 @@ class FailoverJitWarmupTest {
   @TempDir Path directory;
 
   @Test
-  void completesWithoutLeavingFilesOrThreads() {
+  void resumesAfterAnOverloadAndLeavesNoFilesOrThreads() {
     var before = threads();
     var warmupDirectory = directory.resolve("warm-up");
+    // The second check while the group exists reports an overload.
+    var checks = new AtomicInteger();
+    BooleanSupplier useful = () -> !Files.exists(warmupDirectory) || checks.incrementAndGet() != 2;
     try (var warmup =
-        new FailoverJitWarmup(
-            warmupDirectory, TransportSecurity.DISABLED, Duration.ZERO, () -> true)) {
+        new FailoverJitWarmup(warmupDirectory, TransportSecurity.DISABLED, Duration.ZERO, useful)) {
       Awaitility.await().atMost(Duration.ofMinutes(3)).until(warmup::isCompleted);
+      assertEquals(FailoverJitWarmup.ELECTIONS + 1, checks.get());
       assertFalse(Files.exists(warmupDirectory));
     }
     Awaitility.await()
