@@ -90,18 +90,21 @@ public final class FailoverJitWarmup implements AutoCloseable {
       Deadline deadline = Deadline.after(MAX_POSTPONEMENT);
       Duration interval = delay;
       int elections = 0;
-      while (elections < ELECTIONS && !deadline.isPast()) {
+      while (elections < ELECTIONS) {
         sleep(interval);
+        if (deadline.isPast()) {
+          return;
+        }
         if (useful.getAsBoolean()) {
           awaitIdleCpus(Deadline.after(delay));
         }
         if (useful.getAsBoolean()) {
           elections += runFailovers(ELECTIONS - elections, useful);
+          LOG.info("failover warm-up has held {} of {} elections", elections, ELECTIONS);
           // The warm-up itself may be what overloads the node.
           interval = interval.plus(delay);
         }
       }
-      LOG.info("failover warm-up ended after {} of {} elections", elections, ELECTIONS);
       completed = true;
     } catch (IOException | InterruptedException | TimeoutException | RuntimeException e) {
       if (stopping.getCount() > 0) {
