@@ -51,6 +51,7 @@ final class HttpRequestGenerator {
        "id ids": ["a", "b", "7"], "lease": ["7", "8"], "node": ["n1"], "user": ["app2"],
        "role roles": ["app2", "admin", "master", "replica"], "mode": ["async", "semi-sync"],
        "vector": [[1, 0], [0.5, -1]], "dimension": [2], "text query": ["word"],
+       "vector_base64": ["AACAPwAAAAA=", "AADAfwAAgD8="],
        "indexes add_indexes drop_indexes order_by unset remove": ["n", "o.p"],
        "text_fields texts field": ["t"], "url": ["%s"], "is": ["=", "!=", "<", ">"],
        "metadata set": [{"n": 2, "t": "word"}, {"n": [2.5, true], "o": {"p": null}}],

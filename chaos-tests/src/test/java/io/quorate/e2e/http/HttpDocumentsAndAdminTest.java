@@ -133,6 +133,44 @@ class HttpDocumentsAndAdminTest {
   }
 
   @Test
+  void acceptsAndReturnsVectorsInBase64() throws Exception {
+    String path = " /v1/collections/packed";
+    String vector = "'vector_base64':'AACAPwAAIMA='"; // [1, -2.5]
+    call(201, "PUT" + path + " {'dimension':2}");
+    call(200, "PUT" + path + "/documents/a {" + vector + "}");
+    call(200, "POST" + path + "/documents {'documents':[{'id':'b'," + vector + "},{'id':'none'}]}");
+    String put = "{'collection':'packed','documents':[{'id':'c'," + vector + "}]}";
+    call(200, "POST /v1/transactions {'then':[{'put_documents':" + put + "}]}");
+    for (String id : List.of("a", "b", "c")) {
+      assertJson("[1.0,-2.5]", call(200, "GET" + path + "/documents/" + id).get("vector"));
+    }
+
+    String options = "'vectors':true,'vector_encoding':'base64'}";
+    for (String read :
+        List.of(
+            "GET" + path + "/documents/a?vector_encoding=base64",
+            "POST" + path + "/get {'ids':['a','none']," + options,
+            "POST" + path + "/query {'limit':1," + options,
+            "POST" + path + "/search {'limit':1," + vector + "," + options)) {
+      JsonNode found = call(200, read);
+      assertEquals(List.of("AACAPwAAIMA="), found.findValuesAsText("vector_base64"), read);
+      assertEquals(List.of(), found.findValues("vector"), read);
+    }
+
+    for (String invalid :
+        List.of(
+            vector + ",'vector':[1,0]",
+            "'vector_base64':'not base64'",
+            "'vector_base64':'AACAPwAAIMAA'", // Nine bytes
+            "'vector_base64':'AACAPw=='", // [1]
+            "'vector_base64':'AADAfwAAgD8='")) { // [NaN, 1]
+      call(400, "PUT" + path + "/documents/d {" + invalid + "}");
+      call(400, "POST" + path + "/search {" + invalid + "}");
+    }
+    call(400, "POST" + path + "/query {'vector_encoding':'hex'}");
+  }
+
+  @Test
   void deletesByFilterOneChunkPerRequest() throws Exception {
     String many = " /v1/collections/many";
     call(201, "PUT" + many);

@@ -136,6 +136,10 @@ public final class ApiJson {
       for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
         if (token.isNumeric() && isInVector(parser.getParsingContext())) {
           components++;
+        } else if (token == JsonToken.VALUE_STRING
+            && isField(parser.getParsingContext(), "vector_base64")) {
+          // Sixteen characters encode three floats.
+          components += parser.getTextLength() * 3L / 16;
         } else if (!token.isStructEnd()) {
           tokens++;
         }
@@ -152,18 +156,22 @@ public final class ApiJson {
     return tokens * TOKEN_BYTES + components * VECTOR_COMPONENT_BYTES;
   }
 
-  /**
-   * Returns whether the parser is inside {@code vector} or {@code documents[].vector}. A metadata
-   * field named "vector" does not count.
-   */
   private static boolean isInVector(JsonStreamContext list) {
-    if (!list.inArray() || !"vector".equals(list.getParent().getCurrentName())) {
+    return list.inArray() && isField(list.getParent(), "vector");
+  }
+
+  /**
+   * Returns whether the parser is at the named field of the body or of an element of {@code
+   * documents}. A metadata field with that name does not count.
+   */
+  private static boolean isField(JsonStreamContext object, String name) {
+    if (!name.equals(object.getCurrentName())) {
       return false;
     }
-    JsonStreamContext owner = list.getParent().getParent();
+    JsonStreamContext owner = object.getParent();
     return owner.inRoot()
         || (owner.inArray()
-            && list.getNestingDepth() == 4
+            && object.getNestingDepth() == 3
             && "documents".equals(owner.getParent().getCurrentName()));
   }
 

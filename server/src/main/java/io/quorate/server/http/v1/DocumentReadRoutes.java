@@ -35,24 +35,34 @@ public final class DocumentReadRoutes {
       "a filter on metadata, for example {\"lang\": \"en\", \"year\": {\"$gte\": 2020}}; default:"
           + " all documents";
   private static final String VECTORS = "whether to include the documents' vectors; default: false";
+  private static final String ENCODING =
+      "float (default) returns vectors in \"vector\", and base64 in \"vector_base64\"";
   private static final String IDS_ONLY = "if true, the results contain no metadata or vectors";
 
   private DocumentReadRoutes() {}
+
+  enum VectorEncoding {
+    FLOAT,
+    BASE64
+  }
 
   record GetOne(
       String collection,
       String id,
       @JsonPropertyDescription("whether to include the document's vector; default: true")
-          @Nullable Boolean vectors) {
+          @Nullable Boolean vectors,
+      @JsonPropertyDescription(ENCODING) @Nullable VectorEncoding vectorEncoding) {
     ReadRequest.Builder toRead() {
-      return new GetMany(collection, List.of(id), !Boolean.FALSE.equals(vectors)).toRead();
+      return new GetMany(collection, List.of(id), !Boolean.FALSE.equals(vectors), vectorEncoding)
+          .toRead();
     }
   }
 
   record GetMany(
       String collection,
       @JsonDeserialize(contentUsing = JsonFields.StringOrInteger.class) List<String> ids,
-      @JsonPropertyDescription(VECTORS) @Nullable Boolean vectors) {
+      @JsonPropertyDescription(VECTORS) @Nullable Boolean vectors,
+      @JsonPropertyDescription(ENCODING) @Nullable VectorEncoding vectorEncoding) {
     ReadRequest.Builder toRead() {
       return ReadRequest.newBuilder()
           .setGetDocuments(
@@ -73,6 +83,7 @@ public final class DocumentReadRoutes {
           @Nullable Integer limit,
       @JsonPropertyDescription(DocumentFields.PAGE) @Nullable String page,
       @JsonPropertyDescription(VECTORS) @Nullable Boolean vectors,
+      @JsonPropertyDescription(ENCODING) @Nullable VectorEncoding vectorEncoding,
       @JsonPropertyDescription(IDS_ONLY) @Nullable Boolean idsOnly) {
     ReadRequest.Builder toRead() {
       checkContent(idsOnly, vectors);
@@ -96,6 +107,7 @@ public final class DocumentReadRoutes {
       String collection,
       @JsonPropertyDescription("the query vector for nearest-neighbor search")
           @Nullable List<Double> vector,
+      @JsonPropertyDescription(DocumentFields.VECTOR_BASE64) @Nullable String vectorBase64,
       @JsonPropertyDescription("a text that the collection's embedder turns into the query vector")
           @Nullable String query,
       @JsonPropertyDescription(
@@ -114,6 +126,7 @@ public final class DocumentReadRoutes {
           @Nullable Integer limit,
       @JsonPropertyDescription(FILTER) @Nullable ObjectNode filter,
       @JsonPropertyDescription(VECTORS) @Nullable Boolean vectors,
+      @JsonPropertyDescription(ENCODING) @Nullable VectorEncoding vectorEncoding,
       @JsonPropertyDescription(IDS_ONLY) @Nullable Boolean idsOnly,
       @JsonPropertyDescription(
               "if true, the search compares all vectors instead of using an approximate index")
@@ -127,7 +140,7 @@ public final class DocumentReadRoutes {
           .setSearchDocuments(
               SearchDocuments.newBuilder()
                   .setCollection(collection)
-                  .addAllVector(DocumentFields.vector(vector))
+                  .addAllVector(DocumentFields.vector(vector, vectorBase64))
                   .setEmbedText(orEmpty(query))
                   .setK(limit == null ? 10 : limit)
                   .setFilter(fields(filter))
@@ -151,16 +164,24 @@ public final class DocumentReadRoutes {
       String id,
       @Nullable ObjectNode metadata,
       @Nullable List<Float> vector,
+      @JsonPropertyDescription(DocumentFields.VECTOR_BASE64) @Nullable String vectorBase64,
       @JsonPropertyDescription("true if the document has a vector that was not requested")
           @Nullable Boolean vectorOmitted,
       @JsonPropertyDescription("the revision of the last write") String revision,
       String createRevision,
       long version) {
     public static StoredDocument of(Document document) {
+      return of(document, VectorEncoding.FLOAT);
+    }
+
+    static StoredDocument of(Document document, @Nullable VectorEncoding encoding) {
+      boolean hasVector = document.getVectorCount() > 0;
+      boolean base64 = encoding == VectorEncoding.BASE64;
       return new StoredDocument(
           document.getId(),
           document.getMetadataOmitted() ? null : DocumentJson.of(document.getMetadata()),
-          document.getVectorCount() == 0 ? null : document.getVectorList(),
+          hasVector && !base64 ? document.getVectorList() : null,
+          hasVector && base64 ? DocumentFields.vectorBase64(document) : null,
           document.getVectorOmitted() ? true : null,
           JsonFields.unsigned(document.getRevision()),
           JsonFields.unsigned(document.getCreateRevision()),
@@ -174,9 +195,11 @@ public final class DocumentReadRoutes {
       List<StoredDocument> documents,
       @JsonPropertyDescription(DocumentFields.NEXT_PAGE) @Nullable String nextPage,
       ReadHeader header) {
-    static DocumentPage of(ReadReply reply) {
+    static DocumentPage of(ReadReply reply, @Nullable VectorEncoding encoding) {
       return new DocumentPage(
-          reply.getDocuments().getDocumentsList().stream().map(StoredDocument::of).toList(),
+          reply.getDocuments().getDocumentsList().stream()
+              .map(document -> StoredDocument.of(document, encoding))
+              .toList(),
           JsonFields.pageToken(reply.getDocuments().getNextPage()),
           ReadHeader.of(reply));
     }
@@ -190,9 +213,9 @@ public final class DocumentReadRoutes {
       double distance,
       @JsonPropertyDescription("passages that contain the search terms, at most one per field")
           List<Highlight> highlights) {
-    static SearchHit of(Hit hit) {
+    static SearchHit of(Hit hit, @Nullable VectorEncoding encoding) {
       return new SearchHit(
-          StoredDocument.of(hit.getDocument()),
+          StoredDocument.of(hit.getDocument(), encoding),
           hit.getScore(),
           hit.getDistance(),
           hit.getHighlightsList());
@@ -203,9 +226,9 @@ public final class DocumentReadRoutes {
       @JsonPropertyDescription("the hits, best match first") List<SearchHit> hits,
       @JsonPropertyDescription("whether the hits are guaranteed to be the best") boolean exact,
       ReadHeader header) {
-    static SearchHits of(ReadReply reply) {
+    static SearchHits of(ReadReply reply, @Nullable VectorEncoding encoding) {
       return new SearchHits(
-          reply.getSearch().getHitsList().stream().map(SearchHit::of).toList(),
+          reply.getSearch().getHitsList().stream().map(hit -> SearchHit.of(hit, encoding)).toList(),
           reply.getSearch().getExact(),
           ReadHeader.of(reply));
     }
@@ -221,19 +244,25 @@ public final class DocumentReadRoutes {
             .read(
                 GetMany.class,
                 DocumentPage.class,
-                (request, call) -> call.read(request.toRead()).thenApply(DocumentPage::of)),
+                (request, call) ->
+                    call.read(request.toRead())
+                        .thenApply(reply -> DocumentPage.of(reply, request.vectorEncoding))),
         Route.v1("POST", COLLECTION + "/query", "queryDocuments", "finds documents by metadata")
             .read(
                 Query.class,
                 DocumentPage.class,
-                (request, call) -> call.read(request.toRead()).thenApply(DocumentPage::of)),
+                (request, call) ->
+                    call.read(request.toRead())
+                        .thenApply(reply -> DocumentPage.of(reply, request.vectorEncoding))),
         Route.v1("POST", COLLECTION + "/count", "countDocuments", "counts matching documents")
             .read(Count.class, DocumentCount.class, DocumentReadRoutes::count),
         Route.v1("POST", COLLECTION + "/search", "searchDocuments", "searches by vector or text")
             .read(
                 Search.class,
                 SearchHits.class,
-                (request, call) -> call.read(request.toRead()).thenApply(SearchHits::of)));
+                (request, call) ->
+                    call.read(request.toRead())
+                        .thenApply(reply -> SearchHits.of(reply, request.vectorEncoding))));
   }
 
   private static CompletableFuture<DocumentResponse> get(GetOne request, ApiCall call) {
@@ -248,7 +277,8 @@ public final class DocumentReadRoutes {
                         + request.collection);
               }
               return new DocumentResponse(
-                  StoredDocument.of(reply.getDocuments().getDocuments(0)), ReadHeader.of(reply));
+                  StoredDocument.of(reply.getDocuments().getDocuments(0), request.vectorEncoding),
+                  ReadHeader.of(reply));
             });
   }
 

@@ -41,7 +41,7 @@ public final class DocumentWriteRoutes {
   private static final String DOCUMENT = COLLECTION + "/documents/{id}";
 
   private static final String TEXT =
-      "a text that is stored in the embedder's field, and embedded unless \"vector\" is given";
+      "a text that is stored in the embedder's field, and embedded unless a vector is given";
   private static final String EMBED =
       "if true, a document without a vector gets one from the text in the embedder's field;"
           + " implied by \"text\"";
@@ -56,6 +56,7 @@ public final class DocumentWriteRoutes {
       @JsonDeserialize(using = StringOrInteger.class) String id,
       @Nullable ObjectNode metadata,
       @Nullable List<Double> vector,
+      @JsonPropertyDescription(DocumentFields.VECTOR_BASE64) @Nullable String vectorBase64,
       @JsonPropertyDescription(TEXT) @Nullable String text) {}
 
   record PutOne(
@@ -63,6 +64,7 @@ public final class DocumentWriteRoutes {
       @InQuery @JsonDeserialize(using = StringOrInteger.class) String id,
       @Nullable ObjectNode metadata,
       @Nullable List<Double> vector,
+      @JsonPropertyDescription(DocumentFields.VECTOR_BASE64) @Nullable String vectorBase64,
       @JsonPropertyDescription(TEXT) @Nullable String text,
       @JsonPropertyDescription(EMBED) @Nullable Boolean embed,
       @JsonPropertyDescription(IF_REVISION) @Nullable String ifRevision,
@@ -168,7 +170,9 @@ public final class DocumentWriteRoutes {
   }
 
   private static CompletableFuture<DocumentWritten> putOne(PutOne request, ApiCall call) {
-    var document = new NewDocument(request.id, request.metadata, request.vector, request.text);
+    var document =
+        new NewDocument(
+            request.id, request.metadata, request.vector, request.vectorBase64, request.text);
     return put(
             new PutMany(request.collection, List.of(document), request.embed, null),
             precondition(request.ifRevision, request.ifVersion, request.ifAbsent),
@@ -191,7 +195,7 @@ public final class DocumentWriteRoutes {
                 put.addDocumentsBuilder()
                     .setId(document.id)
                     .setMetadata(fields(metadata(document, textField)))
-                    .addAllVector(DocumentFields.vector(document.vector));
+                    .addAllVector(DocumentFields.vector(document.vector, document.vectorBase64));
               }
               return call.write(Operation.newBuilder().setPutDocuments(put));
             })

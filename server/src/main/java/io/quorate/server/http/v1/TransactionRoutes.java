@@ -99,7 +99,8 @@ public final class TransactionRoutes {
   record TransactionDocument(
       @JsonDeserialize(using = StringOrInteger.class) String id,
       @Nullable ObjectNode metadata,
-      @Nullable List<Double> vector) {}
+      @Nullable List<Double> vector,
+      @JsonPropertyDescription(DocumentFields.VECTOR_BASE64) @Nullable String vectorBase64) {}
 
   record PutDocumentsStep(String collection, List<TransactionDocument> documents) {}
 
@@ -315,7 +316,7 @@ public final class TransactionRoutes {
     return Document.newBuilder()
         .setId(json.id)
         .setMetadata(DocumentFields.fields(json.metadata))
-        .addAllVector(DocumentFields.vector(json.vector))
+        .addAllVector(DocumentFields.vector(json.vector, json.vectorBase64))
         .build();
   }
 }
