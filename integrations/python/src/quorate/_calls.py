@@ -4,6 +4,7 @@ import uuid
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
 
+from ._json import options
 from ._transport import Json, Kind, Request, Transport
 from .errors import Outcome, QuorateError
 
@@ -43,7 +44,8 @@ class Calls:
     ) -> Json:
         """Sends a read, as a POST if it has a body."""
         method = "GET" if body is None else "POST"
-        query = self.read_options | (query or {})
+        query = options(self.read_options | (query or {}))
+        body = body and options(body)
         return await self.send(
             Request(Kind.READ, method, path, self.timeout, query, body, slow=slow)
         )
@@ -64,8 +66,8 @@ class Calls:
                 method,
                 path,
                 self.timeout,
-                {"concern": self.concern} | (query or {}),
-                body,
+                options({"concern": self.concern} | (query or {})),
+                body and options(body),
                 idempotency_key=self.idempotency_key or new_key or str(uuid.uuid4()),
                 sent_before=self.idempotency_key is not None,
                 slow=slow,

@@ -1,14 +1,25 @@
 """The operations on collections and documents."""
 
 import uuid
-from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
+from collections.abc import AsyncIterator, Iterable, Mapping
 from dataclasses import asdict
 from typing import Any, Literal
 from urllib.parse import quote
 
 from ._calls import Calls
-from ._json import decimal, strings
+from ._json import decimal
 from ._transport import Json
+from ._values import (
+    DocumentId,
+    check_iterable,
+    document_id,
+    document_ids,
+    encode_vector,
+    integer,
+    json_object,
+    string,
+    strings,
+)
 from .errors import NotFoundError
 from .models import CollectionInfo, Document, Embedder, Hit, InsertTextResult, WriteResult
 
@@ -44,8 +55,8 @@ class DocumentMethods:
         body = {
             "dimension": dimension or None,
             "metric": metric,
-            "indexes": strings(indexes),
-            "text_fields": strings(text_fields),
+            "indexes": strings("indexes", indexes),
+            "text_fields": strings("text_fields", text_fields),
             "embedder": embedder and asdict(embedder),
         }
         return CollectionInfo._from_json(await self._calls.write("PUT", _path(name), body=body))
@@ -63,8 +74,8 @@ class DocumentMethods:
         if embedder and remove_embedder:
             raise ValueError("embedder and remove_embedder cannot be combined")
         body = {
-            "add_indexes": strings(add_indexes),
-            "drop_indexes": strings(drop_indexes),
+            "add_indexes": strings("add_indexes", add_indexes),
+            "drop_indexes": strings("drop_indexes", drop_indexes),
             "embedder": {} if remove_embedder else embedder and asdict(embedder),
         }
         return CollectionInfo._from_json(await self._calls.write("PATCH", _path(name), body=body))
@@ -96,33 +107,33 @@ class DocumentMethods:
             PreconditionFailedError: One of the IDs exists. Nothing was written.
             EmbedderFailedError: A document has a `text`, and the embedder failed.
         """
-        return await self._put_documents(collection, documents, {"if_absent": True})
+        return await self._put_documents(_path(collection), _encode(documents), if_absent=True)
 
     async def upsert(self, collection: str, documents: Iterable[Document]) -> WriteResult:
-        """Atomically creates or replaces up to 1,000 entire documents."""
-        return await self._put_documents(collection, documents, {})
+        """Atomically creates or replaces up to 1,000 entire documents and 2 MiB."""
+        return await self._put_documents(_path(collection), _encode(documents))
 
     async def replace(self, collection: str, document: Document, if_revision: int) -> WriteResult:
         """Replaces a document that has the given revision, or raises `PreconditionFailedError`."""
-        body = document._to_json() | {"id": None, "if_revision": decimal(if_revision)}
-        path, query = f"{_path(collection)}/document", {"id": document.id}
+        body = Document._to_json(document) | {"if_revision": decimal(if_revision)}
+        path, query = f"{_path(collection)}/document", {"id": body.pop("id")}
         return _written(await self._calls.write("PUT", path, query, body, slow="text" in body))
 
     async def _put_documents(
-        self, collection: str, documents: Iterable[Document], options: Json
+        self, path: str, documents: list[Json], if_absent: bool | None = None
     ) -> WriteResult:
-        encoded = [document._to_json() for document in documents]
-        embeds = any("text" in document for document in encoded)
-        body = {"documents": encoded, **options}
-        path = f"{_path(collection)}/documents"
-        return _written(await self._calls.write("POST", path, body=body, slow=embeds))
+        embeds = any("text" in document for document in documents)
+        body = {"documents": documents, "if_absent": if_absent}
+        return _written(
+            await self._calls.write("POST", f"{path}/documents", body=body, slow=embeds)
+        )
 
     async def insert_text(
         self,
         collection: str,
         text: str,
         *,
-        id: str | None = None,
+        id: DocumentId | None = None,
         metadata: Mapping[str, Any] | None = None,
     ) -> InsertTextResult:
         """Inserts a text as a new document, whose vector the collection's embedder computes.
@@ -131,29 +142,32 @@ class DocumentMethods:
         """
         # A repeated call with the same idempotency key must send the same ID.
         key = self._calls.idempotency_key or str(uuid.uuid4())
-        id = str(uuid.uuid5(uuid.NAMESPACE_URL, key)) if id is None else id
+        id = str(uuid.uuid5(uuid.NAMESPACE_URL, key)) if id is None else document_id(id)
         body = {
-            "documents": [Document(id, metadata or {}, text=text)._to_json()],
+            "documents": _encode([Document(id, {} if metadata is None else metadata, text=text)]),
             "if_absent": True,
         }
         path = f"{_path(collection)}/documents"
         result = await self._calls.write("POST", path, body=body, slow=True, new_key=key)
         return InsertTextResult(int(result["revision"]), result["token"], id)
 
-    async def get_document(self, collection: str, id: str) -> Document | None:
+    async def get_document(self, collection: str, id: DocumentId) -> Document | None:
         """Returns a document with its vector, or None if the collection does not contain it."""
         return next(iter(await self.get_documents(collection, [id])), None)
 
-    async def get_documents(self, collection: str, ids: Iterable[str]) -> list[Document]:
-        """Returns those of up to 1,000 documents that exist, with their vectors."""
-        body = {"ids": strings(ids), "vectors": True}
+    async def get_documents(self, collection: str, ids: Iterable[DocumentId]) -> list[Document]:
+        """Reads up to 1,000 documents and 3 MiB from one snapshot, with their vectors.
+
+        Absent documents are left out.
+        """
+        body = {"ids": document_ids(ids), **_vectors(True)}
         found = await self._calls.read(f"{_path(collection)}/get", body=body)
         return [Document._from_json(each) for each in found["documents"]]
 
     async def update_document(
         self,
         collection: str,
-        id: str,
+        id: DocumentId,
         *,
         set: Mapping[str, Any] | None = None,
         unset: Iterable[str] = (),
@@ -166,20 +180,21 @@ class DocumentMethods:
             PreconditionFailedError: The document does not have the revision `if_revision`.
         """
         body = {
-            "set": dict(set or {}),
-            "unset": strings(unset),
+            "set": json_object("set", {} if set is None else set),
+            "unset": strings("unset", unset),
             "if_revision": decimal(if_revision),
         }
         path = f"{_path(collection)}/document"
-        return _written(await self._calls.write("PATCH", path, {"id": id}, body))
+        return _written(await self._calls.write("PATCH", path, {"id": document_id(id)}, body))
 
-    async def delete_documents(self, collection: str, ids: Iterable[str]) -> int:
+    async def delete_documents(self, collection: str, ids: Iterable[DocumentId]) -> int:
         """Deletes up to 1,000 documents by ID, and returns how many existed."""
-        return await self._delete(collection, {"ids": strings(ids)})
+        # The server counts the IDs that remain after a chunk without repetitions.
+        return await self._delete(collection, {"ids": list(dict.fromkeys(document_ids(ids)))})
 
     async def delete_where(self, collection: str, filter: Filter) -> int:
         """Deletes the documents that match a non-empty filter, in chunks. Returns their number."""
-        return await self._delete(collection, {"filter": dict(filter)})
+        return await self._delete(collection, {"filter": json_object("filter", filter)})
 
     async def _delete(self, collection: str, body: Json) -> int:
         path = f"{_path(collection)}/delete"
@@ -221,8 +236,9 @@ class DocumentMethods:
         body = _filter(filter) | {
             "order_by": order_by,
             "descending": descending,
-            "vectors": vectors,
+            **_vectors(vectors),
         }
+        limit = None if limit is None else integer("limit", limit)
         while limit is None or limit > 0:
             body["limit"] = min(limit or _PAGE_SIZE, _PAGE_SIZE)
             page = await self._calls.read(path, body=body, slow=True)
@@ -239,7 +255,7 @@ class DocumentMethods:
         collection: str,
         query: str | None = None,
         *,
-        vector: Sequence[float] | None = None,
+        vector: Iterable[float] | None = None,
         text: str | None = None,
         limit: int = 10,
         filter: Filter | None = None,
@@ -262,11 +278,11 @@ class DocumentMethods:
         """
         body = _filter(filter) | {
             "query": query,
-            "vector": None if vector is None else [float(number) for number in vector],
+            "vector_base64": None if vector is None else encode_vector("vector", vector),
             "text": text,
             "limit": limit,
             "exact": exact,
-            "vectors": vectors,
+            **_vectors(vectors),
         }
         path = f"{_path(collection)}/search"
         found = await self._calls.read(path, body=body, slow=True)
@@ -274,14 +290,24 @@ class DocumentMethods:
 
 
 def _path(collection: str) -> str:
+    collection = string("collection", collection)
     # A proxy that normalizes the path would turn these into a request for something else.
     if collection in ("", ".", "..") or "/" in collection:
         raise ValueError(f"invalid collection name {collection!r}")
     return f"/v1/collections/{quote(collection)}"
 
 
+def _encode(documents: Iterable[Document]) -> list[Json]:
+    check_iterable("documents", documents)
+    return [Document._to_json(document) for document in documents]
+
+
+def _vectors(wanted: bool) -> Json:
+    return {"vectors": wanted, "vector_encoding": "base64"}
+
+
 def _filter(filter: Filter | None) -> Json:
-    return {} if filter is None else {"filter": dict(filter)}
+    return {} if filter is None else {"filter": json_object("filter", filter)}
 
 
 def _written(result: Json) -> WriteResult:

@@ -1,16 +1,17 @@
-"""Converts keys, values, durations and names to the forms that the HTTP API uses."""
+"""Converts keys, values and durations to the forms that the HTTP API uses."""
 
 import base64
 import math
-from collections.abc import Iterable
+from numbers import Real
 from typing import Any
 
 from ._transport import Json
+from ._values import json_value, wrong_type
 
 
 def to_bytes(name: str, data: str | bytes) -> bytes:
     if not isinstance(data, str | bytes):
-        raise TypeError(f"{name} must be str or bytes; found {type(data).__name__}")
+        raise wrong_type(name, "str or bytes", data)
     return data.encode(errors="surrogateescape") if isinstance(data, str) else data
 
 
@@ -37,7 +38,11 @@ def decode_key(fields: Json) -> str:
 
 def millis(seconds: float | None) -> int | None:
     """Converts a duration, rounding up so that a positive one never becomes zero."""
-    return None if seconds is None else math.ceil(round(seconds * 1000, 6))
+    if seconds is None:
+        return None
+    if not isinstance(seconds, Real | float):
+        raise wrong_type("ttl", "a number of seconds", seconds)
+    return math.ceil(round(float(seconds) * 1000, 6))
 
 
 def decimal(number: int | None) -> str | None:
@@ -49,8 +54,9 @@ def optional_int(value: Any) -> int | None:
     return None if value is None else int(value)
 
 
-def strings(values: Iterable[str]) -> list[str]:
-    """Returns the strings as a list. A single string is rejected, not split into characters."""
-    if isinstance(values, str):
-        raise TypeError(f"expected a list of strings; found the string {values!r}")
-    return list(values)
+def options(fields: Json) -> Json:
+    """Converts the single values of a request, such as a limit that NumPy has computed."""
+    return {
+        name: value if type(value) in (list, dict) else json_value(name, value)
+        for name, value in fields.items()
+    }

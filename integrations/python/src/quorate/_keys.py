@@ -6,6 +6,7 @@ from collections.abc import AsyncIterator, Iterable
 from ._calls import Calls
 from ._json import decimal, decode, encode, millis, to_bytes
 from ._transport import Json
+from ._values import integer
 from .errors import NotFoundError
 from .models import DeleteResult, KeyValue, OpResult, PutResult, TransactionResult
 from .transactions import Compare, Op
@@ -130,6 +131,7 @@ class KeyMethods:
         """
         query = encode("prefix", prefix) | encode("start", start) | encode("end", end)
         query |= {"keys_only": keys_only or None, "snapshot": snapshot or None}
+        limit = None if limit is None else integer("limit", limit)
         while limit is None or limit > 0:
             query["limit"] = min(limit or _PAGE_SIZE, _PAGE_SIZE)
             page = await self._calls.read("/v1/keys", query)

@@ -15,6 +15,7 @@ from ._documents import DocumentMethods
 from ._json import encode
 from ._keys import KeyMethods
 from ._transport import Kind, Request, Transport, without_none
+from ._values import json_object
 from .errors import NotFoundError
 from .leases import AsyncLease, LossCallback
 from .locks import AsyncElection, AsyncLock
@@ -229,9 +230,9 @@ class AsyncClient(KeyMethods, DocumentMethods):
 
     async def configure_replication(self, settings: Mapping[str, Any]) -> dict[str, Any]:
         """Saves replication settings on the first endpoint. They take effect at its next start."""
-        path = "/replication/configure"
+        path, body = "/replication/configure", json_object("settings", settings)
         return await self._calls.send(
-            Request(Kind.LOCAL_WRITE, "POST", path, self._calls.timeout, body=dict(settings))
+            Request(Kind.LOCAL_WRITE, "POST", path, self._calls.timeout, body=body)
         )
 
     async def _report(self, path: str) -> dict[str, Any]:

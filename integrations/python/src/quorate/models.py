@@ -6,6 +6,7 @@ from typing import Any, Literal, Self
 
 from ._json import decode, decode_key, optional_int
 from ._transport import Json, without_none
+from ._values import decode_vector, document_id, encode_vector, json_object, string, wrong_type
 
 
 @dataclass(frozen=True)
@@ -185,9 +186,11 @@ class Document:
     """A document, as it is written or read.
 
     Attributes:
-        id: The ID, 1 to 512 bytes in UTF-8.
-        metadata: The JSON fields, which may be nested.
-        vector: The vector, or None if the document has none or it was not requested.
+        id: The ID, 1 to 512 bytes in UTF-8. A write converts an integer or a UUID to a string.
+        metadata: The JSON fields, which may be nested. A write also converts NumPy and pandas
+            values, dates, times with a date, UUIDs, decimals and enums.
+        vector: The vector, or None if the document has none or it was not requested. A write also
+            accepts an array of the shape (dimension,), and rounds to 32-bit floats.
         text: For a write, a text to store in the embedder's field and to compute the vector from.
         revision: The revision of the last write, for a document that was read.
         vector_omitted: Whether the stored vector was left out of a read. Writing such a document
@@ -206,21 +209,32 @@ class Document:
         return cls(
             fields["id"],
             fields.get("metadata", {}),
-            fields.get("vector") or None,
+            decode_vector(fields["vector_base64"]) if "vector_base64" in fields else None,
             revision=int(fields.get("revision", 0)),
             vector_omitted=fields.get("vector_omitted", False),
         )
 
-    def _to_json(self) -> Json:
-        if self.vector_omitted and self.vector is None and self.text is None:
+    @staticmethod
+    def _to_json(document: "Document") -> Json:
+        if not isinstance(document, Document):
+            raise wrong_type("each of documents", "a Document", document)
+        id, vector, text = document_id(document.id), document.vector, document.text
+        if document.vector_omitted and vector is None and text is None:
             raise ValueError(
-                f'document "{self.id}" was read without its vector, which writing it back would'
+                f'document "{id}" was read without its vector, which writing it back would'
                 " erase; use update_document, or read it with get_document"
             )
-        vector = None if self.vector is None else [float(number) for number in self.vector]
-        return without_none(
-            {"id": self.id, "metadata": dict(self.metadata), "vector": vector, "text": self.text}
-        )
+        try:
+            fields = {
+                "id": id,
+                "metadata": json_object("metadata", document.metadata),
+                "vector_base64": None if vector is None else encode_vector("vector", vector),
+                "text": None if text is None else string("text", text),
+            }
+        except (TypeError, ValueError) as error:
+            error.add_note(f'in document "{id}"')
+            raise
+        return without_none(fields)
 
 
 @dataclass(frozen=True)

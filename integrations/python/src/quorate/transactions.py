@@ -4,8 +4,9 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any, Literal, Self
 
-from ._json import decimal, encode, millis, strings
+from ._json import decimal, encode, millis, options
 from ._transport import Json, without_none
+from ._values import DocumentId, document_ids, json_object, string, strings
 from .models import Document
 
 Relation = Literal["=", "!=", "<", ">"]
@@ -19,7 +20,7 @@ class Compare:
 
     @classmethod
     def _of(cls, key: str | bytes, relation: Relation, operand: Json) -> Self:
-        return cls({**encode("key", key), "is": relation, **operand})
+        return cls(options({**encode("key", key), "is": relation, **operand}))
 
     @classmethod
     def revision(cls, key: str | bytes, revision: int, relation: Relation = "=") -> Self:
@@ -48,7 +49,7 @@ class Compare:
 
     def in_collection(self, collection: str) -> "Compare":
         """Returns the same comparison for the document whose ID is this comparison's key."""
-        return Compare({**self._json, "collection": collection})
+        return Compare({**self._json, "collection": string("collection", collection)})
 
 
 @dataclass(frozen=True)
@@ -68,8 +69,10 @@ class Op:
         return_previous: bool = False,
     ) -> Self:
         """Stores a value under a key."""
-        options = {"ttl_ms": millis(ttl), "lease": decimal(lease), "previous": return_previous}
-        return cls({"put": encode("key", key) | encode("value", value) | without_none(options)})
+        rest = options(
+            {"ttl_ms": millis(ttl), "lease": decimal(lease), "previous": return_previous}
+        )
+        return cls({"put": encode("key", key) | encode("value", value) | without_none(rest)})
 
     @classmethod
     def get(cls, key: str | bytes) -> Self:
@@ -79,7 +82,7 @@ class Op:
     @classmethod
     def delete(cls, key: str | bytes, *, return_previous: bool = False) -> Self:
         """Deletes a key."""
-        return cls({"delete": {**encode("key", key), "previous": return_previous}})
+        return cls({"delete": options({**encode("key", key), "previous": return_previous})})
 
     @classmethod
     def delete_prefix(cls, prefix: str | bytes) -> Self:
@@ -89,25 +92,45 @@ class Op:
     @classmethod
     def upsert_documents(cls, collection: str, documents: Iterable[Document]) -> Self:
         """Creates or replaces documents, which cannot have a `text` to embed."""
-        encoded = [document._to_json() for document in documents]
+        encoded = [Document._to_json(document) for document in documents]
         if any("text" in document for document in encoded):
             raise ValueError("a transaction cannot embed text; pass a vector instead")
-        return cls({"put_documents": {"collection": collection, "documents": encoded}})
+        return cls(
+            {
+                "put_documents": {
+                    "collection": string("collection", collection),
+                    "documents": encoded,
+                }
+            }
+        )
 
     @classmethod
     def update_documents(
         cls,
         collection: str,
-        ids: Iterable[str],
+        ids: Iterable[DocumentId],
         *,
         set: Mapping[str, Any] | None = None,
         unset: Iterable[str] = (),
     ) -> Self:
         """Sets and removes metadata fields of existing documents."""
-        changes = {"set": dict(set or {}), "unset": strings(unset)}
-        return cls({"update_documents": {"collection": collection, "ids": strings(ids), **changes}})
+        changes = {
+            "ids": document_ids(ids),
+            "set": json_object("set", {} if set is None else set),
+            "unset": strings("unset", unset),
+        }
+        return cls(
+            {"update_documents": {"collection": string("collection", collection), **changes}}
+        )
 
     @classmethod
-    def delete_documents(cls, collection: str, ids: Iterable[str]) -> Self:
+    def delete_documents(cls, collection: str, ids: Iterable[DocumentId]) -> Self:
         """Deletes documents by ID."""
-        return cls({"delete_documents": {"collection": collection, "ids": strings(ids)}})
+        return cls(
+            {
+                "delete_documents": {
+                    "collection": string("collection", collection),
+                    "ids": document_ids(ids),
+                }
+            }
+        )

@@ -1,0 +1,208 @@
+"""Tests how arguments are converted, and on which thread."""
+
+import array
+import base64
+import enum
+import json
+import struct
+import subprocess
+import sys
+from collections.abc import Callable, Iterator
+from datetime import date, datetime, timedelta, timezone
+from decimal import Decimal
+from typing import Any
+from uuid import UUID
+
+import httpx
+import numpy
+import pandas
+import pytest
+
+from quorate import Client, Compare, Document, Op
+
+ID = "12345678-1234-5678-1234-567812345678"
+Color = enum.Enum("Color", ["RED"])
+CYCLE: list[Any] = []
+CYCLE.append(CYCLE)
+
+
+class Recorder(httpx.MockTransport):
+    """Answers every request with a response that fits all calls."""
+
+    def __init__(self) -> None:
+        super().__init__(self.answer)
+        self.requests: list[httpx.Request] = []
+
+    def answer(self, request: httpx.Request) -> httpx.Response:
+        self.requests.append(request)
+        numbers = dict.fromkeys(["revision", "version", "count", "deleted", "id"], 1)
+        lists = dict.fromkeys(["documents", "hits", "items", "results"], ())
+        rest = {"token": "t", "name": "c", "succeeded": True, "ttl_ms": 9000, "remaining_ms": 9000}
+        return httpx.Response(200, json={**numbers, **lists, **rest})
+
+    @property
+    def body(self) -> Any:
+        return json.loads(self.requests[-1].content)
+
+
+@pytest.fixture
+def sent() -> Recorder:
+    return Recorder()
+
+
+@pytest.fixture
+def client(sent: Recorder) -> Iterator[Client]:
+    with Client(transport=sent) as connected:
+        yield connected
+
+
+@pytest.mark.parametrize(
+    ("value", "expected"),
+    [
+        (numpy.int64(2**62 + 1), 2**62 + 1),
+        (numpy.float32(0.1), 0.1),
+        (numpy.bool_(True), True),
+        (numpy.array([[0.1], [2]], "f4"), [[0.1], [2.0]]),
+        (numpy.array(["a"]), ["a"]),
+        (numpy.array(7), 7),
+        (numpy.datetime64("2024-02-29"), "2024-02-29"),
+        (numpy.datetime64("2024-02-29T01:02:03.000000004"), "2024-02-29T01:02:03.000000004"),
+        (numpy.datetime64("NaT", "s"), None),
+        (pandas.Series([0.1], dtype="float32"), [0.1]),
+        (pandas.Timestamp("2024-02-29T01:02:03.000000004+01:00"), "2024-02-29T00:02:03.000000004Z"),
+        ([pandas.NA, pandas.NaT], [None, None]),
+        (datetime(2024, 2, 29, 1), "2024-02-29T01:00:00.000000000"),
+        (
+            datetime(2024, 3, 1, 1, 0, 0, 5, timezone(timedelta(hours=2))),
+            "2024-02-29T23:00:00.000005000Z",
+        ),
+        (date(987, 6, 5), "0987-06-05"),
+        (UUID(ID), ID),
+        (Decimal("19.990"), 19.99),
+        (Decimal("9007199254740993.0"), 9007199254740993),
+        (Color.RED, "RED"),
+        ({"a": {(1,)}}, {"a": [[1]]}),
+    ],
+    ids=repr,
+)
+def test_converts_values(client: Client, sent: Recorder, value: Any, expected: Any) -> None:
+    client.upsert("c", [Document("d", {"f": value})])
+    found = [sent.body["documents"][0]["metadata"]]
+    client.update_document("c", "d", set={"f": value})
+    found.append(sent.body["set"])
+    client.count("c", {"f": value})
+    found.append(sent.body["filter"])
+    client.transaction(then=[Op.update_documents("c", ["d"], set={"f": value})])
+    found.append(sent.body["then"][0]["update_documents"]["set"])
+    assert json.dumps(found) == json.dumps([{"f": expected}] * 4)
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        b"bytes",
+        1j,
+        2**63,
+        numpy.uint64(2**63),
+        float("nan"),
+        numpy.float32("inf"),
+        Decimal("0.12345678901234567890"),
+        Decimal("1e-999"),
+        Decimal("NaN"),
+        timedelta(1),
+        numpy.timedelta64(1, "ns"),
+        numpy.datetime64("12024-01-01"),
+        {1: "a"},
+        CYCLE,
+    ],
+    ids=repr,
+)
+def test_rejects_a_value_by_its_name(client: Client, sent: Recorder, value: Any) -> None:
+    with pytest.raises((TypeError, ValueError), match=r'(?s)field "a\.b".*document "d"'):
+        client.upsert("c", [Document("d", {"a": {"b": value}})])
+    assert not sent.requests
+
+
+@pytest.mark.parametrize(
+    "vector",
+    [
+        [1, numpy.float32(2)],
+        array.array("d", [1, 2]),
+        numpy.array([1, 2], ">f8"),
+        numpy.array([1, 2], "i1"),
+        numpy.array([1, 2], object),
+        numpy.array([[1, 0], [2, 0]], "f4")[:, 0],
+        pandas.Series([1, 2], index=[5, 3]),
+    ],
+)
+def test_sends_vectors_in_base64(client: Client, sent: Recorder, vector: Any) -> None:
+    expected = base64.b64encode(struct.pack("<2f", 1, 2)).decode()
+    client.upsert("c", [Document("d", {}, vector)])
+    assert sent.body["documents"][0]["vector_base64"] == expected
+    client.search("c", vector=vector)
+    assert sent.body["vector_base64"] == expected
+
+
+@pytest.mark.parametrize(
+    ("call", "message"),
+    [
+        (lambda c: c.search("c", vector={1: 0.5, 2: 0.5}), "vector must be .* found dict"),
+        (lambda c: c.search("c", vector={1, 2}), "vector must be .* found set"),
+        (lambda c: c.search("c", vector=b"ab"), "vector must be .* found bytes"),
+        (lambda c: c.search("c", vector=["1"]), "vector must be .* str"),
+        (lambda c: c.search("c", vector=[[1, 2]]), "vector must be .* list"),
+        (lambda c: c.search("c", vector=[1e39]), "vector has .* 32-bit"),
+        (lambda c: c.search("c", vector=numpy.ones(2, complex)), "vector must be .* complex"),
+        (lambda c: c.search("c", vector=numpy.ones((1, 2))), r"\(dimension,\); found \(1, 2\)"),
+        (lambda c: c.search("c", text="a", limit=object()), '"limit" must be'),
+        (lambda c: list(c.query("c", limit="5")), "limit must be an integer"),
+        (lambda c: c.count("c", ["ab"]), "filter must be a mapping"),
+        (lambda c: c.count(None), "collection must be a string"),
+        (lambda c: c.put("k", "v", ttl=timedelta(1)), "ttl must be a number of seconds"),
+        (lambda c: c.upsert("c", [{"id": "d"}]), "documents must be a Document; found dict"),
+        (lambda c: c.get_document("c", 1.0), "document ID must be .* found float"),
+        (lambda c: c.delete_documents("c", [True]), "document ID must be .* found bool"),
+        (lambda c: c.delete_documents("c", b"ab"), "ids must be .* found bytes"),
+    ],
+)
+def test_rejects_an_argument_by_its_name(
+    client: Client, sent: Recorder, call: Callable[[Any], object], message: str
+) -> None:
+    with pytest.raises((TypeError, ValueError), match=message):
+        call(client)
+    assert not sent.requests
+
+
+def test_converts_options(client: Any, sent: Recorder) -> None:
+    client.search("c", text="a", limit=numpy.int64(3), exact=numpy.True_)
+    assert sent.body["limit"] == 3 and sent.body["exact"] is True
+    list(client.query("c", limit=numpy.int64(3)))
+    assert sent.body["limit"] == 3
+    version: Any = numpy.int64(3)
+    client.transaction([Compare.version("k", version)])
+    assert sent.body["compare"][0]["version"] == 3
+
+
+@pytest.mark.parametrize("id", [7, numpy.int64(7), UUID(ID)])
+def test_every_method_converts_an_id(client: Client, sent: Recorder, id: Any) -> None:
+    client.upsert("c", [Document(id)])
+    found = [sent.body["documents"][0]["id"], client.insert_text("c", "text", id=id).id]
+    client.update_document("c", id)
+    client.replace("c", Document(id), 1)
+    found += [request.url.params["id"] for request in sent.requests[-2:]]
+    client.get_document("c", id)
+    found += sent.body["ids"]
+    client.delete_documents("c", [id])
+    found += sent.body["ids"]
+    client.transaction(then=[Op.delete_documents("c", [id])])
+    found += sent.body["then"][0]["delete_documents"]["ids"]
+    assert found == [str(id)] * 7
+
+
+def test_numpy_and_pandas_are_optional() -> None:
+    program = """
+import datetime, sys, quorate
+quorate.Op.upsert_documents("c", [quorate.Document("d", {"f": datetime.date.today()}, [1])])
+assert not {"numpy", "pandas"} & sys.modules.keys()
+"""
+    subprocess.run([sys.executable, "-c", program], check=True)
