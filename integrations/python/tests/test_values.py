@@ -4,9 +4,13 @@ import array
 import base64
 import enum
 import json
+import logging
+import queue
 import struct
 import subprocess
 import sys
+import threading
+from collections import UserDict, UserList
 from collections.abc import Callable, Iterator
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
@@ -163,6 +167,7 @@ def test_sends_vectors_in_base64(client: Client, sent: Recorder, vector: Any) ->
         (lambda c: c.get_document("c", 1.0), "document ID must be .* found float"),
         (lambda c: c.delete_documents("c", [True]), "document ID must be .* found bool"),
         (lambda c: c.delete_documents("c", b"ab"), "ids must be .* found bytes"),
+        (lambda c: c.lock("l", on_lost=httpx.AsyncClient.aclose), "on_lost must not be"),
     ],
 )
 def test_rejects_an_argument_by_its_name(
@@ -206,3 +211,68 @@ quorate.Op.upsert_documents("c", [quorate.Document("d", {"f": datetime.date.toda
 assert not {"numpy", "pandas"} & sys.modules.keys()
 """
     subprocess.run([sys.executable, "-c", program], check=True)
+
+
+@pytest.mark.parametrize(
+    "call",
+    [
+        lambda c, items, fields: c.get_many(items("k")),
+        lambda c, items, fields: c.transaction(then=items(Op.get("k"))),
+        lambda c, items, fields: c.create_collection("c", indexes=items("f")),
+        lambda c, items, fields: c.alter_collection("c", add_indexes=items("f")),
+        lambda c, items, fields: c.insert("c", items(Document("d"))),
+        lambda c, items, fields: c.upsert("c", [Document("d", fields(), items(1))]),
+        lambda c, items, fields: c.replace("c", Document("d", fields()), 1),
+        lambda c, items, fields: c.insert_text("c", "text", metadata=fields()),
+        lambda c, items, fields: c.get_documents("c", items("d")),
+        lambda c, items, fields: c.update_document("c", "d", set=fields(), unset=items("g")),
+        lambda c, items, fields: c.delete_documents("c", items("d")),
+        lambda c, items, fields: c.delete_where("c", fields()),
+        lambda c, items, fields: c.count("c", fields()),
+        lambda c, items, fields: list(c.query("c", fields())),
+        lambda c, items, fields: c.search("c", vector=items(1), filter=fields()),
+        lambda c, items, fields: c.configure_replication(fields()),
+    ],
+)
+def test_user_code_runs_on_the_callers_thread(client: Client, call: Callable[..., object]) -> None:
+    caller = threading.current_thread()
+    uses = []
+
+    def use_client() -> None:
+        assert threading.current_thread() is caller
+        uses.append(client.count("c"))
+
+    class Items(UserList[object]):
+        def __iter__(self) -> Iterator[object]:
+            use_client()
+            return iter(self.data)
+
+    class Fields(UserDict[str, int]):
+        def __getitem__(self, key: str) -> int:
+            use_client()
+            return self.data[key]
+
+    call(client, lambda *items: Items(items), lambda: Fields(f=1))
+    assert uses
+
+
+@pytest.mark.parametrize("method", ["status", "close"])
+def test_a_blocking_call_on_the_clients_own_thread_raises(sent: Recorder, method: str) -> None:
+    errors = queue.Queue[str]()
+    client = Client(transport=sent)
+
+    def on_log(record: logging.LogRecord) -> bool:
+        try:
+            getattr(client, method)()
+        except RuntimeError as error:
+            errors.put(str(error))
+        return False
+
+    # The client logs the loss of a lease on its own thread.
+    logging.getLogger("quorate").addFilter(on_log)
+    try:
+        client.grant_lease(9)
+        threading.Thread(target=client.close, daemon=True).start()
+        assert "own thread" in errors.get(timeout=5)
+    finally:
+        logging.getLogger("quorate").removeFilter(on_log)

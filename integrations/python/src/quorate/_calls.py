@@ -1,12 +1,17 @@
 """Applies the options of a client to the requests that it sends."""
 
+import inspect
 import uuid
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
+from typing import ClassVar, TypeVar
 
 from ._json import options
 from ._transport import Json, Kind, Request, Transport
+from ._values import wrong_type
 from .errors import Outcome, QuorateError
+
+T = TypeVar("T")
 
 # Half of the time for which the cluster keeps an idempotency key, so no retry can outlive its key.
 _MAX_TIMEOUT = 1800
@@ -23,6 +28,9 @@ class Calls:
     after: str | None = None
     idempotency_key: str | None = None
 
+    blocking: ClassVar[bool] = False
+    """Whether the caller is a thread of the blocking client instead of a task."""
+
     def __post_init__(self) -> None:
         if not 0 < self.timeout <= _MAX_TIMEOUT:
             raise ValueError(f"timeout must be above 0 and at most {_MAX_TIMEOUT} seconds")
@@ -30,6 +38,16 @@ class Calls:
     @property
     def read_options(self) -> Json:
         return {"consistency": self.consistency, "token": self.after}
+
+    async def on_loop(self, start: Callable[[], Awaitable[T]]) -> T:
+        """Runs work that needs the event loop."""
+        return await start()
+
+    def check_callback(self, name: str, callback: object) -> None:
+        if callback is not None and not callable(callback):
+            raise wrong_type(name, "a function", callback)
+        if self.blocking and inspect.iscoroutinefunction(callback):
+            raise TypeError(f"{name} must not be a coroutine function; use AsyncClient for that")
 
     async def send(self, request: Request) -> Json:
         response = await self.transport.send(request)

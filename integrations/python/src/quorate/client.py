@@ -1,4 +1,9 @@
-"""The blocking client, which runs the asyncio client on a background thread."""
+"""The blocking client, which runs the asyncio client with an event loop on a background thread.
+
+That loop also renews leases, so it must never run the user's code. A method that takes iterables,
+mappings or callbacks therefore runs on the caller's thread, and passes only its finished requests
+to the loop. The methods of watches, leases and locks run on the loop, and take only single values.
+"""
 
 import asyncio
 import copy
@@ -8,10 +13,13 @@ import ssl
 import threading
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Iterator, Sequence
 from concurrent.futures import CancelledError
-from typing import Any, Concatenate, Generic, ParamSpec, Self, TypeVar
+from dataclasses import dataclass, field
+from typing import Any, Concatenate, Generic, ParamSpec, Self, TypeVar, cast
 
 import httpx
 
+from ._calls import Calls
+from ._transport import Json, Request
 from .async_client import AsyncClient, FilePath
 from .leases import AsyncLease, LossCallback
 from .locks import AsyncElection, AsyncLock
@@ -36,10 +44,19 @@ class _EventLoopThread:
         self._thread = threading.Thread(target=self._loop.run_forever, name="quorate", daemon=True)
         self._thread.start()
 
+    @property
+    def is_current(self) -> bool:
+        return threading.current_thread() is self._thread
+
+    def _check_thread(self) -> None:
+        if self.is_current:
+            raise RuntimeError("a blocking call on the client's own thread would never return")
+
     def run(self, start: Callable[[], Awaitable[T]]) -> T:
         """Runs a call and waits for it. If the caller is interrupted, the call is canceled."""
         if os.getpid() != self._pid:
             raise RuntimeError("a client cannot be used after fork; create one in each process")
+        self._check_thread()
 
         async def call() -> T:
             return await start()
@@ -53,6 +70,15 @@ class _EventLoopThread:
         finally:
             future.cancel()
 
+    def run_here(self, start: Callable[[], Awaitable[T]]) -> T:
+        """Runs a call that awaits only the methods of `_BlockingCalls` on the caller's thread."""
+        self._check_thread()
+        try:
+            next(start().__await__())
+        except StopIteration as end:
+            return cast(T, end.value)
+        raise RuntimeError("the blocking client cannot await; use AsyncClient")
+
     def close(self, client: AsyncClient) -> None:
         async def finish() -> None:
             await client.close()
@@ -62,6 +88,7 @@ class _EventLoopThread:
                 await asyncio.wait(calls)
             await self._loop.shutdown_asyncgens()
 
+        self._check_thread()
         with self._lock:
             if self.closed or os.getpid() != self._pid:
                 return
@@ -72,6 +99,20 @@ class _EventLoopThread:
         self._loop.close()
 
 
+@dataclass(frozen=True)
+class _BlockingCalls(Calls):
+    """Blocks instead of suspending, so that a coroutine can run without an event loop."""
+
+    loop: _EventLoopThread = field(kw_only=True)
+    blocking = True
+
+    async def on_loop(self, start: Callable[[], Awaitable[T]]) -> T:
+        return await start() if self.loop.is_current else self.loop.run(start)
+
+    async def send(self, request: Request) -> Json:
+        return await self.on_loop(lambda: Calls.send(self, request))
+
+
 class _Blocking(Generic[A]):
     def __init__(self, loop: _EventLoopThread, target: A) -> None:
         self._loop = loop
@@ -80,27 +121,34 @@ class _Blocking(Generic[A]):
 
 def _blocking(
     method: Callable[Concatenate[Any, P], Coroutine[Any, Any, T]],
+    on_loop: bool = False,
 ) -> Callable[Concatenate[_Blocking[Any], P], T]:
-    """Returns a blocking method with the signature and documentation of an asynchronous one."""
+    """Returns a blocking method with the signature and documentation of an asynchronous one.
+
+    It runs on the caller's thread, unless it needs the event loop for more than its requests.
+    """
+    run = _EventLoopThread.run if on_loop else _EventLoopThread.run_here
 
     @functools.wraps(method)
     def call(self: _Blocking[Any], /, *args: P.args, **kwargs: P.kwargs) -> T:
-        return self._loop.run(lambda: method(self._async, *args, **kwargs))
+        return run(self._loop, lambda: method(self._async, *args, **kwargs))
 
     return call
 
 
 def _iterating(
     method: Callable[Concatenate[Any, P], AsyncIterator[T]],
+    on_loop: bool = False,
 ) -> Callable[Concatenate[_Blocking[Any], P], Iterator[T]]:
     """Like `_blocking`, for a method that returns an asynchronous iterator."""
+    run = _EventLoopThread.run if on_loop else _EventLoopThread.run_here
 
     @functools.wraps(method)
     def call(self: _Blocking[Any], /, *args: P.args, **kwargs: P.kwargs) -> Iterator[T]:
         items = method(self._async, *args, **kwargs)
         while True:
             try:
-                yield self._loop.run(items.__anext__)
+                yield run(self._loop, items.__anext__)
             except StopAsyncIteration:
                 return
 
@@ -116,6 +164,7 @@ def _returning(
     def call(self: _Blocking[Any], /, *args: P.args, **kwargs: P.kwargs) -> W:
         options: dict[str, Any] = kwargs
         if options.get("on_lost") is not None:
+            self._async._calls.check_callback("on_lost", options["on_lost"])
             options["on_lost"] = _on_own_thread(options["on_lost"])
         result = method(self._async, *args, **kwargs)
         if asyncio.iscoroutine(result):
@@ -133,7 +182,7 @@ def _on_own_thread(callback: LossCallback) -> LossCallback:
 class Watch(_Blocking[AsyncWatch]):
     """A blocking iterator over changes; see `AsyncWatch`. Another thread may close it."""
 
-    poll = _blocking(AsyncWatch.poll)
+    poll = _blocking(AsyncWatch.poll, on_loop=True)
 
     @property
     def cursor(self) -> str | None:
@@ -170,9 +219,9 @@ class Watch(_Blocking[AsyncWatch]):
 class Lease(_Blocking[AsyncLease]):
     """A lease; see `AsyncLease`. Leaving a `with` block revokes it."""
 
-    renew = _blocking(AsyncLease.renew)
-    revoke = _blocking(AsyncLease.revoke)
-    wait_lost = _blocking(AsyncLease.wait_lost)
+    renew = _blocking(AsyncLease.renew, on_loop=True)
+    revoke = _blocking(AsyncLease.revoke, on_loop=True)
+    wait_lost = _blocking(AsyncLease.wait_lost, on_loop=True)
 
     @property
     def id(self) -> int:
@@ -199,10 +248,10 @@ class Lease(_Blocking[AsyncLease]):
 class Lock(_Blocking[AsyncLock]):
     """A fair distributed lock; see `AsyncLock`. A `with` block acquires and releases it."""
 
-    acquire = _blocking(AsyncLock.acquire)
-    release = _blocking(AsyncLock.release)
-    wait_lost = _blocking(AsyncLock.wait_lost)
-    holder = _blocking(AsyncLock.holder)
+    acquire = _blocking(AsyncLock.acquire, on_loop=True)
+    release = _blocking(AsyncLock.release, on_loop=True)
+    wait_lost = _blocking(AsyncLock.wait_lost, on_loop=True)
+    holder = _blocking(AsyncLock.holder, on_loop=True)
 
     @property
     def held(self) -> bool:
@@ -230,11 +279,11 @@ class Lock(_Blocking[AsyncLock]):
 class Election(Lock):
     """A leader election; see `AsyncElection`. A `with` block campaigns and resigns."""
 
-    campaign = _blocking(AsyncElection.campaign)
-    resign = _blocking(AsyncElection.resign)
-    leader = _blocking(AsyncElection.leader)
-    proclaim = _blocking(AsyncElection.proclaim)
-    observe = _iterating(AsyncElection.observe)
+    campaign = _blocking(AsyncElection.campaign, on_loop=True)
+    resign = _blocking(AsyncElection.resign, on_loop=True)
+    leader = _blocking(AsyncElection.leader, on_loop=True)
+    proclaim = _blocking(AsyncElection.proclaim, on_loop=True)
+    observe = _iterating(AsyncElection.observe, on_loop=True)
 
 
 def _view(
@@ -252,8 +301,9 @@ def _view(
 class Client(_Blocking[AsyncClient]):
     """A blocking client with the arguments and methods of `AsyncClient`.
 
-    It is thread-safe, and owns one background thread until it is closed. Each `on_lost` callback
-    runs on a new thread. A process that forks must create its clients afterward.
+    It is thread-safe, and owns one background thread until it is closed. Iterators and `progress`
+    callbacks run on the caller's thread, and each `on_lost` callback on a new one. All of them may
+    use the client. A process that forks must create its clients afterward.
     """
 
     def __init__(
@@ -284,7 +334,9 @@ class Client(_Blocking[AsyncClient]):
             concern=concern,
             transport=transport,
         )
-        super().__init__(_EventLoopThread(), client)
+        loop = _EventLoopThread()
+        client._calls = _BlockingCalls(**vars(client._calls), loop=loop)
+        super().__init__(loop, client)
 
     with_options = _view(AsyncClient.with_options)
 
