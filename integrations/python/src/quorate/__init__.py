@@ -4,6 +4,7 @@ from .async_client import AsyncClient
 from .client import Client, Election, Lease, Lock, Watch
 from .errors import (
     AlreadyExistsError,
+    BulkWriteError,
     ConcernNotMetError,
     CursorExpiredError,
     DiskFullError,
@@ -60,6 +61,7 @@ __all__ = [
     "AsyncLease",
     "AsyncLock",
     "AsyncWatch",
+    "BulkWriteError",
     "Client",
     "CollectionInfo",
     "Compare",

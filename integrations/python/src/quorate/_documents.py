@@ -1,11 +1,13 @@
 """The operations on collections and documents."""
 
+import json
 import uuid
-from collections.abc import AsyncIterator, Iterable, Mapping
+from collections.abc import AsyncIterable, AsyncIterator, Iterable, Mapping, Sized
 from dataclasses import asdict
 from typing import Any, Literal
 from urllib.parse import quote
 
+from ._bulk import MAX_BYTES, Bulk, Progress
 from ._calls import Calls
 from ._json import decimal
 from ._transport import Json
@@ -27,6 +29,9 @@ Filter = Mapping[str, Any]
 """A filter in the form of the documents guide, such as {"year": {"$gte": 2020}}."""
 
 _PAGE_SIZE = 100
+
+# The embedder must process all texts of a request within its timeout.
+_TEXTS_PER_BATCH = 64
 
 
 class DocumentMethods:
@@ -113,6 +118,82 @@ class DocumentMethods:
         """Atomically creates or replaces up to 1,000 entire documents and 2 MiB."""
         return await self._put_documents(_path(collection), _encode(documents))
 
+    async def upsert_all(
+        self,
+        collection: str,
+        documents: Iterable[Document] | AsyncIterable[Document],
+        *,
+        progress: Progress | None = None,
+    ) -> int:
+        """Creates or replaces any number of documents, and returns that number.
+
+        The documents are read as needed, and sent in batches of up to 1,000 documents and 1 MiB.
+        Up to four batches are in flight, so they may be applied in any order, but the last
+        document with a given ID wins. The timeout applies to each request.
+
+        Args:
+            collection: The name of the collection.
+            documents: The documents. Only `AsyncClient` accepts an asynchronous iterable.
+            progress: Called on the caller's thread or task with the number of documents, counted
+                from the first, that have been written.
+
+        Raises:
+            BulkWriteError: A request failed, a document is invalid, or `documents` or `progress`
+                raised an exception. The error says which documents were written.
+        """
+        path = _path(collection)
+
+        def encode(document: Document) -> tuple[str, Json, int]:
+            fields = Document._to_json(document)
+            size = len(json.dumps(fields | {"vector_base64": ""}))
+            size += len(fields.get("vector_base64", ""))
+            if "text" in fields:
+                size = max(size, MAX_BYTES // _TEXTS_PER_BATCH)
+            return fields["id"], fields, size
+
+        async def send(batch: list[Json]) -> int:
+            await self._put_documents(path, batch)
+            return len(batch)
+
+        return sum(await Bulk(self._calls, encode, send).write("documents", documents, progress))
+
+    async def upsert_vectors(
+        self,
+        collection: str,
+        ids: Iterable[DocumentId],
+        vectors: Iterable[Iterable[float]],
+        metadata: Iterable[Mapping[str, Any]] | None = None,
+        *,
+        progress: Progress | None = None,
+    ) -> int:
+        """Writes one document for each row of a matrix, as `upsert_all` does.
+
+        Args:
+            collection: The name of the collection.
+            ids: The ID of each row.
+            vectors: An array of the shape (rows, dimension), or any iterable of vectors.
+            metadata: The metadata of each row, such as `frame.to_dict("records")`.
+            progress: Called with the number of rows that have been written.
+
+        Raises:
+            ValueError: The arguments have different lengths. Nothing was written. For iterators,
+                this is found only at their end, and is the cause of a `BulkWriteError`.
+        """
+        columns: dict[str, Any] = {"ids": ids, "vectors": vectors}
+        if metadata is not None:
+            columns["metadata"] = metadata
+        for name, column in columns.items():
+            check_iterable(name, column)
+        lengths = {name: len(each) for name, each in columns.items() if isinstance(each, Sized)}
+        if len(set(lengths.values())) > 1:
+            raise ValueError(f"the arguments must have the same length; found {lengths}")
+        if hasattr(vectors, "to_numpy"):
+            # Iterating over a data frame would yield its columns.
+            columns["vectors"] = vectors.to_numpy()
+        rows = zip(*columns.values(), strict=True)
+        documents = (Document(id, rest[0] if rest else {}, vector) for id, vector, *rest in rows)
+        return await self.upsert_all(collection, documents, progress=progress)
+
     async def replace(self, collection: str, document: Document, if_revision: int) -> WriteResult:
         """Replaces a document that has the given revision, or raises `PreconditionFailedError`."""
         body = Document._to_json(document) | {"if_revision": decimal(if_revision)}
@@ -164,6 +245,16 @@ class DocumentMethods:
         found = await self._calls.read(f"{_path(collection)}/get", body=body)
         return [Document._from_json(each) for each in found["documents"]]
 
+    async def get_all(
+        self, collection: str, ids: Iterable[DocumentId] | AsyncIterable[DocumentId]
+    ) -> list[Document]:
+        """Reads any number of documents with their vectors, in the order of the IDs.
+
+        Absent documents are left out. Each request has its own timeout and its own snapshot.
+        """
+        bulk = Bulk(self._calls, _encode_id, lambda batch: self.get_documents(collection, batch))
+        return [document for page in await bulk.read("ids", ids) for document in page]
+
     async def update_document(
         self,
         collection: str,
@@ -191,6 +282,21 @@ class DocumentMethods:
         """Deletes up to 1,000 documents by ID, and returns how many existed."""
         # The server counts the IDs that remain after a chunk without repetitions.
         return await self._delete(collection, {"ids": list(dict.fromkeys(document_ids(ids)))})
+
+    async def delete_all(
+        self,
+        collection: str,
+        ids: Iterable[DocumentId] | AsyncIterable[DocumentId],
+        *,
+        progress: Progress | None = None,
+    ) -> int:
+        """Deletes any number of documents by ID, and returns how many existed.
+
+        Batches, progress and errors are those of `upsert_all`.
+        """
+        _path(collection)
+        bulk = Bulk(self._calls, _encode_id, lambda batch: self.delete_documents(collection, batch))
+        return sum(await bulk.write("ids", ids, progress))
 
     async def delete_where(self, collection: str, filter: Filter) -> int:
         """Deletes the documents that match a non-empty filter, in chunks. Returns their number."""
@@ -300,6 +406,11 @@ def _path(collection: str) -> str:
 def _encode(documents: Iterable[Document]) -> list[Json]:
     check_iterable("documents", documents)
     return [Document._to_json(document) for document in documents]
+
+
+def _encode_id(id: DocumentId) -> tuple[str, str, int]:
+    text = document_id(id)
+    return text, text, len(text)
 
 
 def _vectors(wanted: bool) -> Json:

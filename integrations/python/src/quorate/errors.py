@@ -1,5 +1,6 @@
 """The exceptions of the client. All of them extend `QuorateError`."""
 
+from collections.abc import Sequence
 from enum import StrEnum
 from typing import Any, ClassVar
 
@@ -217,3 +218,38 @@ class LockLostError(QuorateError):
     """A lock or a leadership was lost. Only the client raises this error."""
 
     code = "LOCK_LOST"
+
+
+class BulkWriteError(QuorateError):
+    """A bulk write stopped early. Only the client raises this error.
+
+    `__cause__` is the error of the request, the input or the progress callback. `outcome` is
+    `NOT_APPLIED` if nothing was applied, and otherwise `UNKNOWN`. The call is safe to repeat.
+
+    Attributes:
+        completed: How many items, counted from the first, were applied and acknowledged. To
+            resume, skip that many.
+        outcomes: The document IDs and outcomes of the items that follow those, in the order of the
+            input. Items beyond this list were not sent.
+    """
+
+    code = "BULK_WRITE_FAILED"
+    completed: int = 0
+    outcomes: Sequence[tuple[str, Outcome]] = ()
+
+    def __str__(self) -> str:
+        return self.message
+
+    @staticmethod
+    def _of(
+        cause: BaseException, completed: int, outcomes: Sequence[tuple[str, Outcome]]
+    ) -> "BulkWriteError":
+        possible = sum(outcome is not Outcome.NOT_APPLIED for _, outcome in outcomes)
+        message = f"the bulk write stopped after the first {completed} items"
+        if possible:
+            message += f", and up to {possible} later ones were applied"
+        reason = cause.message if isinstance(cause, QuorateError) else repr(cause)
+        outcome = Outcome.UNKNOWN if completed or possible else Outcome.NOT_APPLIED
+        error = BulkWriteError(f"{message}: {reason}", outcome)
+        error.completed, error.outcomes = completed, outcomes
+        return error
