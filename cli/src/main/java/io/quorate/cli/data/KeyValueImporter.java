@@ -6,11 +6,14 @@ import io.quorate.cli.data.KeyValueSource.Pair;
 import io.quorate.cli.output.PluralFormatter;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.AsyncKv;
+import io.quorate.client.Bytes;
 import io.quorate.client.PutResult;
 import io.quorate.client.QuorateException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.zip.CRC32C;
@@ -42,6 +45,7 @@ final class KeyValueImporter {
   private final ImportJournal journal;
   private final ProgressLine progress;
   private final ArrayDeque<PendingPut> inFlight = new ArrayDeque<>();
+  private final Set<Bytes> inFlightKeys = new HashSet<>();
   private final KeyValueChecksum checksum = new KeyValueChecksum();
   private Checkpoint checkpoint = new Checkpoint(0, 0);
   private boolean putFailed;
@@ -91,8 +95,9 @@ final class KeyValueImporter {
 
   private void send(KeyValueSource.Cursor cursor, String name) throws IOException {
     for (var next = cursor.next(); next.isPresent(); next = cursor.next()) {
-      if (inFlight.size() == window) awaitOldest(name);
       var pair = next.get();
+      // A retry can reorder concurrent puts, so wait for any earlier put of the same key.
+      while (inFlight.size() == window || !inFlightKeys.add(pair.key())) awaitOldest(name);
       checksum.add(pair);
       var checkpointAfter = new Checkpoint(sentCount() + 1, checksum.value());
       var put = kv.put(pair.key(), pair.value(), pair.options());
@@ -107,6 +112,7 @@ final class KeyValueImporter {
   /** Waits for the oldest in-flight put to complete. */
   private void awaitOldest(String name) throws IOException {
     var oldest = inFlight.remove();
+    inFlightKeys.remove(oldest.pair().key());
     try {
       oldest.put().join();
     } catch (CompletionException e) {

@@ -164,6 +164,24 @@ class ImportExportTest {
   }
 
   @Test
+  void theLastLineOfAKeyWinsEvenIfAnEarlierOneIsRetried() throws Exception {
+    var file = Files.writeString(directory.resolve("twice.tsv"), "a\told\nb\t1\na\tnew\n");
+    var attempts = new AtomicInteger();
+    cluster.failWith(
+        request ->
+            request.getWrite().getOperation().getPut().getValue().toStringUtf8().equals("old")
+                    && attempts.incrementAndGet() <= 3
+                ? Optional.of(
+                    Error.newBuilder()
+                        .setCode(ErrorCode.OVERLOADED)
+                        .setOutcome(Outcome.NOT_APPLIED)
+                        .build())
+                : Optional.empty());
+    runOk("kv", "import", file.toString());
+    assertEquals("new", runOk("kv", "get", "a").out().strip());
+  }
+
+  @Test
   void reportsAFailedPutAndResumesFromIt() throws Exception {
     var file = write("many.tsv", LineFormat.TSV, 500);
     cluster.failWith(
