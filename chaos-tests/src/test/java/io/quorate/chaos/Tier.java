@@ -18,10 +18,10 @@ public final class Tier {
   public static final String CONSENSUS = "consensus";
 
   /**
-   * The tag of tests of promotions and of former primaries that rejoin. They run with {@code
-   * -Pchaos}.
+   * The tag of tests of promotions, of former primaries that rejoin, and of the migration guide.
+   * They run with {@code -Pchaos}.
    */
-  static final String PRIMARY = "primary";
+  public static final String PRIMARY = "primary";
 
   /**
    * The tag of tests of power loss, disk faults, snapshot transfers and memory limits. They run
