@@ -1,0 +1,87 @@
+package io.quorate.e2e.clients;
+
+import static java.util.stream.Collectors.joining;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.chaos.Privileged;
+import io.quorate.chaos.TestScale;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.client.CollectionOptions;
+import io.quorate.client.DistanceMetric;
+import io.quorate.harness.os.Shell;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Kills the leader during bulk calls of the Python clients, with {@code kill_leader.py}. */
+class PythonBulkIT {
+  private static final Path PYTHON = Path.of("target", "python", "bin", "python").toAbsolutePath();
+  private static final Path CLIENT = Path.of("..", "integrations", "python").toAbsolutePath();
+
+  private static final int DIMENSION = 8;
+
+  /** The script writes ID 0 again after this many other documents. */
+  private static final int REPEAT_INTERVAL = 3000;
+
+  private static final int REPEATS = TestScale.of(3, 30);
+  private static final int ROWS = REPEATS * REPEAT_INTERVAL;
+
+  @Test
+  void killingTheLeaderLosesAndDuplicatesNothing() throws Exception {
+    Privileged.require(
+        "the Python client",
+        Files.isExecutable(PYTHON) ? Optional.empty() : Optional.of("Python is not installed"));
+    Cluster.named("python-bulk")
+        .run(
+            cluster -> {
+              var collection = cluster.client().collection("bulk");
+              collection.create(CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN));
+              var ids = IntStream.range(0, ROWS).mapToObj(Integer::toString).toList();
+
+              assertEquals(ROWS + REPEATS, runAndKillLeader(cluster, "upsert"));
+              var documents = collection.getAll(ids).documents();
+              assertEquals(ROWS, documents.size());
+              for (var document : documents) {
+                int id = Integer.parseInt(document.id());
+                long position = id == 0 ? ROWS + REPEATS - 1 : id + id / REPEAT_INTERVAL;
+                var vector = new float[DIMENSION];
+                Arrays.fill(vector, (float) position);
+                assertEquals(id == 0 ? 1 + REPEATS : 1, document.version(), "writes of " + id);
+                assertEquals(position, document.get("position"));
+                assertArrayEquals(vector, document.vector());
+              }
+
+              // A batch that was applied twice would have found nothing to delete the second time.
+              assertEquals(ROWS, runAndKillLeader(cluster, "delete"));
+              assertEquals(0, collection.getAll(ids).documents().size());
+            });
+  }
+
+  /** Returns the result of the bulk call, after restarting the node that it killed. */
+  private static int runAndKillLeader(Cluster cluster, String operation) {
+    var leader = cluster.leader();
+    var result =
+        Shell.run(
+            "env",
+            "PYTHONPATH=" + CLIENT.resolve("src"),
+            PYTHON.toString(),
+            "-B",
+            CLIENT.resolve("tests/kill_leader.py").toString(),
+            operation,
+            Integer.toString(ROWS),
+            Long.toString(leader.pid()),
+            Stream.concat(Stream.of(leader), cluster.followers().stream())
+                .map(ClusterNode::http)
+                .collect(joining(",")));
+    leader.awaitExit(Cluster.TIMEOUT);
+    leader.start();
+    cluster.awaitAllServing();
+    return Integer.parseInt(result);
+  }
+}
