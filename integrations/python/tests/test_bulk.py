@@ -176,7 +176,11 @@ def test_canceling_the_call_cancels_its_requests() -> None:
             await arrived.wait()
             call.cancel()
             others = asyncio.all_tasks() - {asyncio.current_task()}
-            assert not (await asyncio.wait(others, timeout=20))[1] and call.cancelled()
+            assert not (await asyncio.wait(others, timeout=20))[1]
+            with pytest.raises(asyncio.CancelledError) as cancellation:
+                await call
+            error = quorate.QuorateError.find(cancellation.value)
+            assert isinstance(error, quorate.BulkWriteError) and error.outcome is Outcome.UNKNOWN
 
     asyncio.run(main())
 

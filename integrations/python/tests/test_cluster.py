@@ -5,12 +5,8 @@ import itertools
 import os
 import queue
 import ssl
-from collections.abc import AsyncIterator
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
-from typing import Any
 
-import httpx
 import pytest
 from conftest import EmbeddingServer
 
@@ -18,12 +14,6 @@ import quorate
 from quorate import AsyncClient, Client, Compare, Document, Op, Outcome, Watch, WatchEvent
 
 WAIT = 20
-
-
-def tls() -> ssl.SSLContext:
-    context = ssl.create_default_context(cafile=os.environ["QUORATE_CACERT"])
-    context.verify_flags |= ssl.VERIFY_X509_STRICT  # The default since Python 3.13.
-    return context
 
 
 def next_event(watch: Watch) -> WatchEvent:
@@ -34,42 +24,6 @@ def next_event(watch: Watch) -> WatchEvent:
 
 def summary(event: WatchEvent) -> tuple[str, str | None]:
     return event.type, event.document.id if event.document else event.kv.key if event.kv else None
-
-
-class CutStream(httpx.AsyncByteStream):
-    def __init__(self, response: httpx.Response, limit: int) -> None:
-        self.response, self.limit = response, limit
-
-    async def __aiter__(self) -> AsyncIterator[bytes]:
-        async for chunk in self.response.aiter_raw():
-            yield chunk[: self.limit]
-            self.limit -= len(chunk)
-            if self.limit <= 0:
-                raise httpx.ReadError("connection reset")
-
-    async def aclose(self) -> None:
-        await self.response.aclose()
-
-
-class LossyNetwork(httpx.AsyncHTTPTransport):
-    """Loses the first successful response to each write, and cuts watches within an event."""
-
-    def __init__(self) -> None:
-        super().__init__(verify=tls())
-        self.lost: set[str] = set()
-        self.watches = 0
-
-    async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
-        response = await super().handle_async_request(request)
-        key = request.headers.get("Idempotency-Key")
-        if response.is_success and key and key not in self.lost:
-            self.lost.add(key)
-            await response.aclose()
-            raise httpx.ReadError("connection reset")
-        if response.is_success and request.url.path == "/v1/watch":
-            self.watches += 1
-            return httpx.Response(200, stream=CutStream(response, 3000))
-        return response
 
 
 def test_keys_and_conditions(client: Client, name: str) -> None:
@@ -284,36 +238,11 @@ def test_credentials(endpoints: list[str], name: str) -> None:
     assert endpoints[0] in str(failure.value) and failure.value.outcome is Outcome.NOT_APPLIED
     with Client(endpoints, token="wrong") as client, pytest.raises(quorate.UnauthenticatedError):
         client.get(name)
-    untrusting = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    with Client(endpoints[0], ssl_context=untrusting, timeout=1) as client:
-        with pytest.raises(quorate.UnavailableError, match="CERTIFICATE_VERIFY_FAILED"):
+    strict = ssl.create_default_context(cafile=os.environ["QUORATE_CACERT"])
+    strict.verify_flags |= ssl.VERIFY_X509_STRICT  # The default since Python 3.13.
+    strict.load_cert_chain(cert, key)
+    with Client(endpoints, ssl_context=strict) as client:
+        assert client.get(name)
+    with Client(endpoints[0], ssl_context=ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)) as client:
+        with pytest.raises(quorate.UnauthenticatedError, match="CERTIFICATE_VERIFY_FAILED"):
             client.get(name)
-
-
-def test_writes_and_watches_survive_lost_responses_and_a_switchover(
-    endpoints: list[str], name: str
-) -> None:
-    async def switch_over() -> None:
-        token = Path(os.environ["QUORATE_TOKEN_FILE"]).read_text().strip()
-        headers = {"Authorization": f"Bearer {token}"}
-        async with httpx.AsyncClient(verify=tls(), headers=headers, trust_env=False) as http:
-            reply = await http.post(f"{endpoints[1]}/replication/promote", json={}, timeout=WAIT)
-            assert reply.is_success, reply.text
-
-    async def main() -> None:
-        network = LossyNetwork()
-        options: dict[str, Any] = {"transport": network, "timeout": WAIT}
-        async with AsyncClient(["https://127.0.0.1:1", *endpoints], **options) as client:
-            async with client.watch(name) as watch, client.lock(name) as lock:
-                switchover = asyncio.create_task(switch_over())
-                count = 0
-                while count < 30 or not switchover.done():
-                    count += 1
-                    assert (await client.put(name, str(count))).version == count
-                await switchover
-                for version in range(1, count + 1):
-                    event = await watch.poll(WAIT)
-                    assert event and event.kv and event.kv.version == version
-                assert lock.held and network.watches > 3
-
-    asyncio.run(main())

@@ -4,6 +4,7 @@ import asyncio
 import inspect
 import json
 import queue
+import ssl
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
@@ -18,6 +19,7 @@ A, B = "https://a:1", "https://b:1"
 WRITTEN = httpx.Response(200, json={"revision": "7", "token": "t", "version": 1})
 REFUSED = httpx.ConnectError("refused")
 RESET = httpx.ReadError("reset")
+UNTRUSTED = httpx.ConnectError("[SSL: CERTIFICATE_VERIFY_FAILED] certificate verify failed")
 FROZEN = None
 
 Step = httpx.Response | Exception | None
@@ -60,7 +62,17 @@ class Script(httpx.MockTransport):
 
 
 @pytest.mark.parametrize(
-    "failure", [REFUSED, RESET, FROZEN, error("TIMEOUT", "UNKNOWN"), httpx.Response(502)]
+    "failure",
+    [
+        REFUSED,
+        RESET,
+        FROZEN,
+        UNTRUSTED,
+        ssl.SSLError("bad record"),
+        error("TIMEOUT", "UNKNOWN"),
+        error("UNAUTHENTICATED", status=401),
+        httpx.Response(502),
+    ],
 )
 def test_a_write_fails_over_with_the_same_key(failure: Step) -> None:
     script = Script(failure, WRITTEN)
@@ -83,6 +95,9 @@ def test_a_write_fails_over_with_the_same_key(failure: Step) -> None:
         ([error("LEADERSHIP_LOST", "UNKNOWN"), error("PERMISSION_DENIED")], Outcome.UNKNOWN),
         ([httpx.Response(504), error("UNAVAILABLE")], Outcome.UNKNOWN),
         ([httpx.Response(200, text="<html>")], Outcome.UNKNOWN),
+        ([httpx.Response(200, json={})], Outcome.UNKNOWN),
+        ([httpx.Response(200, json={"revision": "?"})], Outcome.UNKNOWN),
+        ([RuntimeError("a bug in a library")], Outcome.UNKNOWN),
         ([error("FROM_THE_FUTURE", "PERHAPS")], Outcome.UNKNOWN),
         ([RESET, error("PRECONDITION_FAILED")], Outcome.NOT_APPLIED),
         ([error("CONCERN_NOT_MET", "APPLIED"), REFUSED], Outcome.APPLIED),
@@ -92,7 +107,17 @@ def test_the_outcome_covers_all_attempts(steps: list[Step], outcome: Outcome) ->
     with Client([A, B], transport=Script(*steps), timeout=0.4) as client:
         with pytest.raises(quorate.QuorateError) as failure:
             client.put("k", "v")
-    assert failure.value.outcome is outcome
+    assert failure.value.outcome is outcome and failure.value.idempotency_key
+
+
+def test_a_rejected_certificate_is_reported() -> None:
+    with Client([A, B], transport=Script(UNTRUSTED)) as client:
+        with pytest.raises(quorate.UnauthenticatedError, match="CERTIFICATE_VERIFY") as failure:
+            client.put("k", "v")
+    assert failure.value.outcome is Outcome.NOT_APPLIED
+    with Client([A, B], transport=Script(UNTRUSTED, FROZEN), timeout=0.5) as client:
+        with pytest.raises(quorate.RequestTimeoutError, match="CERTIFICATE_VERIFY"):
+            client.put("k", "v")
 
 
 def test_a_repeated_write_may_have_been_applied_before() -> None:
@@ -170,6 +195,19 @@ def test_a_watch_resumes_after_the_last_complete_event() -> None:
         assert watch.cursor == "3"
     starts = [(r.url.params.get("snapshot"), r.url.params.get("cursor")) for r in script.requests]
     assert starts == [("true", None), (None, "1"), (None, "1"), (None, "3")]
+
+
+def test_a_watch_fails_only_if_its_current_token_is_rejected() -> None:
+    revoked = 'event: error\ndata: {"code": "UNAUTHENTICATED", "error": "revoked"}\n\n'
+    script = Script(
+        events(("put", "1"), rest=revoked),
+        events(("put", "2"), rest=revoked),
+        error("UNAUTHENTICATED", status=401),
+    )
+    with Client(A, transport=script) as client, client.watch("k") as watch:
+        assert [next(watch).cursor, next(watch).cursor] == ["1", "2"]
+        with pytest.raises(quorate.UnauthenticatedError):
+            next(watch)
 
 
 @pytest.mark.parametrize(

@@ -5,6 +5,7 @@ from .client import Client, Election, Lease, Lock, Watch
 from .errors import (
     AlreadyExistsError,
     BulkWriteError,
+    CallCanceledError,
     ConcernNotMetError,
     CursorExpiredError,
     DiskFullError,
@@ -62,6 +63,7 @@ __all__ = [
     "AsyncLock",
     "AsyncWatch",
     "BulkWriteError",
+    "CallCanceledError",
     "Client",
     "CollectionInfo",
     "Compare",

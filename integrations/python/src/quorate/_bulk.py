@@ -9,7 +9,7 @@ from typing import Any, Generic, TypeVar
 
 from ._calls import Calls
 from ._values import check_iterable
-from .errors import BulkWriteError, Outcome, QuorateError, TooLargeError
+from .errors import BulkWriteError, CallCanceledError, Outcome, QuorateError, TooLargeError
 
 T = TypeVar("T")
 R = TypeVar("R")
@@ -76,16 +76,22 @@ class Bulk(Generic[T, R]):
         if self._calls.idempotency_key is not None:
             raise ValueError("a bulk call sends several writes, and cannot use one idempotency key")
         self._calls.check_callback("progress", progress)
-        await self._run(name, items, progress)
+        try:
+            await self._run(name, items, progress)
+        except BaseException as interruption:
+            if isinstance(interruption, Exception):
+                raise
+            raise interruption from self._report(interruption)
         if self._error is None:
             return self._results
+        raise self._report(self._error) from self._error
+
+    def _report(self, cause: BaseException) -> BulkWriteError:
         outcomes = [
             pair for batch in self._pending for pair in zip(batch.ids, batch.outcomes, strict=True)
         ]
         acknowledged = self._pending[0].acknowledged if self._pending else 0
-        raise BulkWriteError._of(
-            self._error, self._completed + acknowledged, outcomes[acknowledged:]
-        ) from self._error
+        return BulkWriteError._of(cause, self._completed + acknowledged, outcomes[acknowledged:])
 
     async def _run(self, name: str, items: Any, progress: Progress | None) -> None:
         """Sends the items, and leaves the first failure in `_error`."""
@@ -181,7 +187,7 @@ class Bulk(Generic[T, R]):
         while True:
             tasks = [batch.task for batch in self._pending if batch.task]
             if any(task.cancelled() for task in tasks):
-                self._fail(RuntimeError("the client is closed"))
+                self._fail(CallCanceledError("the client is closed"))
             while self._pending and (first := self._pending[0]).results:
                 if first.acknowledged < len(first.ids):
                     break

@@ -54,8 +54,7 @@ class Calls:
         try:
             return dict(response.json())
         except (ValueError, TypeError) as e:
-            outcome = Outcome.NOT_APPLIED if request.kind is Kind.READ else Outcome.UNKNOWN
-            raise QuorateError(f"{response.url.host} did not return a JSON object", outcome) from e
+            raise _malformed(request, e) from e
 
     async def read(
         self, path: str, query: Json | None = None, body: Json | None = None, slow: bool = False
@@ -70,27 +69,34 @@ class Calls:
 
     async def write(
         self,
+        parse: Callable[[Json], T],
         method: str,
         path: str,
         query: Json | None = None,
         body: Json | None = None,
         slow: bool = False,
         new_key: str | None = None,
-    ) -> Json:
-        """Sends a write with an idempotency key, so that it is applied at most once."""
-        return await self.send(
-            Request(
-                Kind.WRITE,
-                method,
-                path,
-                self.timeout,
-                options({"concern": self.concern} | (query or {})),
-                body and options(body),
-                idempotency_key=self.idempotency_key or new_key or str(uuid.uuid4()),
-                sent_before=self.idempotency_key is not None,
-                slow=slow,
-            )
+    ) -> T:
+        """Sends a write with an idempotency key, so that it is applied at most once.
+
+        If `parse` cannot convert the response, the error reports the outcome as unknown.
+        """
+        request = Request(
+            Kind.WRITE,
+            method,
+            path,
+            self.timeout,
+            options({"concern": self.concern} | (query or {})),
+            body and options(body),
+            idempotency_key=self.idempotency_key or new_key or str(uuid.uuid4()),
+            outcome=Outcome.NOT_APPLIED if self.idempotency_key is None else Outcome.UNKNOWN,
+            slow=slow,
         )
+        result = await self.send(request)
+        try:
+            return parse(result)
+        except Exception as e:
+            raise _malformed(request, e) from e
 
     async def delete_in_chunks(self, chunk: Callable[["Calls"], Awaitable[Json]]) -> int:
         """Repeats a delete while it reports more work, and returns the total that it deleted."""
@@ -100,11 +106,22 @@ class Calls:
         while True:
             try:
                 result = await chunk(calls)
-            except QuorateError as error:
-                if deleted > 0 or error.outcome is Outcome.APPLIED:
+            except BaseException as failure:
+                error = QuorateError.find(failure)
+                if error and (deleted > 0 or error.outcome is Outcome.APPLIED):
                     error.message += f" (the delete is incomplete; {deleted} or more were deleted)"
                     error.outcome = Outcome.UNKNOWN
                 raise
             deleted += int(result["deleted"])
             if not result.get("more"):
                 return deleted
+
+
+def deletion(result: Json) -> Json:
+    """Checks the response to one chunk of a delete."""
+    return result | {"deleted": int(result["deleted"])}
+
+
+def _malformed(request: Request, cause: Exception) -> QuorateError:
+    request.record(Outcome.UNKNOWN)
+    return request.describe(QuorateError(f"the response to {request.path} is malformed: {cause!r}"))

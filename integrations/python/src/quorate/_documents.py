@@ -8,7 +8,7 @@ from typing import Any, Literal
 from urllib.parse import quote
 
 from ._bulk import MAX_BYTES, Bulk, Progress
-from ._calls import Calls
+from ._calls import Calls, deletion
 from ._json import decimal
 from ._transport import Json
 from ._values import (
@@ -64,7 +64,7 @@ class DocumentMethods:
             "text_fields": strings("text_fields", text_fields),
             "embedder": embedder and asdict(embedder),
         }
-        return CollectionInfo._from_json(await self._calls.write("PUT", _path(name), body=body))
+        return await self._calls.write(CollectionInfo._from_json, "PUT", _path(name), body=body)
 
     async def alter_collection(
         self,
@@ -83,7 +83,7 @@ class DocumentMethods:
             "drop_indexes": strings("drop_indexes", drop_indexes),
             "embedder": {} if remove_embedder else embedder and asdict(embedder),
         }
-        return CollectionInfo._from_json(await self._calls.write("PATCH", _path(name), body=body))
+        return await self._calls.write(CollectionInfo._from_json, "PATCH", _path(name), body=body)
 
     async def get_collection(self, name: str) -> CollectionInfo | None:
         """Returns the definition of a collection, or None if it does not exist."""
@@ -103,7 +103,7 @@ class DocumentMethods:
 
     async def drop_collection(self, name: str) -> WriteResult:
         """Deletes a collection and its documents. Raises `NotFoundError` if it does not exist."""
-        return _written(await self._calls.write("DELETE", _path(name)))
+        return await self._calls.write(_written, "DELETE", _path(name))
 
     async def insert(self, collection: str, documents: Iterable[Document]) -> WriteResult:
         """Atomically writes up to 1,000 new documents.
@@ -198,15 +198,15 @@ class DocumentMethods:
         """Replaces a document that has the given revision, or raises `PreconditionFailedError`."""
         body = Document._to_json(document) | {"if_revision": decimal(if_revision)}
         path, query = f"{_path(collection)}/document", {"id": body.pop("id")}
-        return _written(await self._calls.write("PUT", path, query, body, slow="text" in body))
+        return await self._calls.write(_written, "PUT", path, query, body, slow="text" in body)
 
     async def _put_documents(
         self, path: str, documents: list[Json], if_absent: bool | None = None
     ) -> WriteResult:
         embeds = any("text" in document for document in documents)
         body = {"documents": documents, "if_absent": if_absent}
-        return _written(
-            await self._calls.write("POST", f"{path}/documents", body=body, slow=embeds)
+        return await self._calls.write(
+            _written, "POST", f"{path}/documents", body=body, slow=embeds
         )
 
     async def insert_text(
@@ -229,8 +229,8 @@ class DocumentMethods:
             "if_absent": True,
         }
         path = f"{_path(collection)}/documents"
-        result = await self._calls.write("POST", path, body=body, slow=True, new_key=key)
-        return InsertTextResult(int(result["revision"]), result["token"], id)
+        result = await self._calls.write(_written, "POST", path, body=body, slow=True, new_key=key)
+        return InsertTextResult(result.revision, result.token, id)
 
     async def get_document(self, collection: str, id: DocumentId) -> Document | None:
         """Returns a document with its vector, or None if the collection does not contain it."""
@@ -276,7 +276,7 @@ class DocumentMethods:
             "if_revision": decimal(if_revision),
         }
         path = f"{_path(collection)}/document"
-        return _written(await self._calls.write("PATCH", path, {"id": document_id(id)}, body))
+        return await self._calls.write(_written, "PATCH", path, {"id": document_id(id)}, body)
 
     async def delete_documents(self, collection: str, ids: Iterable[DocumentId]) -> int:
         """Deletes up to 1,000 documents by ID, and returns how many existed."""
@@ -306,7 +306,7 @@ class DocumentMethods:
         path = f"{_path(collection)}/delete"
 
         async def chunk(calls: Calls) -> Json:
-            result = await calls.write("POST", path, body=body, slow=True)
+            result = await calls.write(deletion, "POST", path, body=body, slow=True)
             if result.get("remaining"):
                 body["ids"] = body["ids"][-result["remaining"] :]
             return result

@@ -3,7 +3,7 @@
 import base64
 from collections.abc import AsyncIterator, Iterable
 
-from ._calls import Calls
+from ._calls import Calls, deletion
 from ._json import decimal, decode, encode, millis, to_bytes
 from ._transport import Json
 from ._values import integer
@@ -74,9 +74,7 @@ class KeyMethods:
             "if_absent": if_absent or None,
             "return_previous": return_previous or None,
         }
-        result = await self._calls.write("PUT", "/v1/key", encode("key", key), body)
-        previous = KeyValue._optional(result.get("previous"))
-        return PutResult(int(result["revision"]), result["token"], result["version"], previous)
+        return await self._calls.write(_put_result, "PUT", "/v1/key", encode("key", key), body)
 
     async def delete(
         self,
@@ -93,9 +91,7 @@ class KeyMethods:
             "if_version": if_version,
             "return_previous": return_previous or None,
         }
-        result = await self._calls.write("DELETE", "/v1/key", query)
-        previous = KeyValue._optional(result.get("previous"))
-        return DeleteResult(int(result["revision"]), result["token"], result["deleted"], previous)
+        return await self._calls.write(_delete_result, "DELETE", "/v1/key", query)
 
     async def delete_prefix(self, prefix: str | bytes) -> int:
         """Deletes the keys that start with a non-empty prefix, and returns their number.
@@ -105,7 +101,7 @@ class KeyMethods:
         if not prefix:
             raise ValueError("prefix must not be empty, because it would match every key")
         return await self._calls.delete_in_chunks(
-            lambda calls: calls.write("DELETE", "/v1/keys", encode("prefix", prefix))
+            lambda calls: calls.write(deletion, "DELETE", "/v1/keys", encode("prefix", prefix))
         )
 
     async def scan(
@@ -159,11 +155,22 @@ class KeyMethods:
             "then": [each._json for each in then],
             "else": [each._json for each in otherwise],
         }
-        result = await self._calls.write("POST", "/v1/transactions", body=body)
-        results = [_op_result(each) for each in result["results"]]
-        return TransactionResult(
-            int(result["revision"]), result["token"], result["succeeded"], results
-        )
+        return await self._calls.write(_transaction_result, "POST", "/v1/transactions", body=body)
+
+
+def _put_result(result: Json) -> PutResult:
+    previous = KeyValue._optional(result.get("previous"))
+    return PutResult(int(result["revision"]), result["token"], result["version"], previous)
+
+
+def _delete_result(result: Json) -> DeleteResult:
+    previous = KeyValue._optional(result.get("previous"))
+    return DeleteResult(int(result["revision"]), result["token"], result["deleted"], previous)
+
+
+def _transaction_result(result: Json) -> TransactionResult:
+    results = [_op_result(each) for each in result["results"]]
+    return TransactionResult(int(result["revision"]), result["token"], result["succeeded"], results)
 
 
 def _op_result(result: Json) -> OpResult:

@@ -3,23 +3,29 @@
 import asyncio
 import json
 import random
+import re
 import ssl
 import time
-from collections.abc import Callable, Coroutine, Mapping, Sequence
+from collections.abc import Coroutine, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum, auto
 from typing import Any
 
 import httpx
 
+from ._credentials import Reloading
+from ._pool import Pool, origin
 from .errors import (
+    CallCanceledError,
     ConcernNotMetError,
     NotLeaderError,
     Outcome,
+    OverloadedError,
     PreconditionFailedError,
     QuorateError,
     RequestTimeoutError,
     TooLargeError,
+    UnauthenticatedError,
     UnavailableError,
 )
 
@@ -28,6 +34,11 @@ Json = dict[str, Any]
 _CONNECT_TIMEOUT = 2.0
 _MIN_ATTEMPT = 0.5
 _LOOPBACK = ("localhost", "127.0.0.1", "::1")
+
+# How often in a row each endpoint must reject the credentials, or be rejected, before a call fails.
+# The retries cover a rotation during the call, and a node that has not applied a new token yet.
+_MAX_REFUSALS = 3
+_CERTIFICATE_ERROR = re.compile(r"\[SSL: \w*(CERTIFICATE|UNKNOWN_CA)")
 
 
 class Kind(Enum):
@@ -51,72 +62,112 @@ class Request:
     query: Mapping[str, Any] = field(default_factory=dict)
     body: Json | None = None
     idempotency_key: str | None = None
-    sent_before: bool = False
-    """Whether an earlier call may have sent the same write."""
+    outcome: Outcome = Outcome.NOT_APPLIED
+    """The outcome of the attempts so far, including those of earlier calls with the same key."""
     slow: bool = False
     """Whether a healthy node may need all of the time, so that one attempt may use it."""
     stream: bool = False
     wait: float = 0
     """How long the server waits on purpose, in seconds. This is added to the timeouts."""
 
+    def record(self, outcome: Outcome) -> None:
+        """Adds the outcome of an attempt. An earlier attempt may be applied although it failed."""
+        if self.kind is not Kind.READ:
+            self.outcome = max(self.outcome, outcome, key=_CERTAINTY.index)
+
+    def describe(self, error: QuorateError) -> QuorateError:
+        """Adds the outcome and the idempotency key to an error, and returns it."""
+        error.outcome = self.outcome
+        error.idempotency_key = self.idempotency_key
+        return error
+
 
 class Transport:
-    """The connections to one cluster. It belongs to one event loop."""
+    """The connections to one cluster. Each event loop that uses it gets its own."""
 
     def __init__(
         self,
         endpoints: Sequence[str],
-        token: Callable[[], str] | None,
-        tls: ssl.SSLContext | None,
+        token: Reloading[str] | None,
+        tls: Reloading[ssl.SSLContext] | None,
         http_transport: httpx.AsyncBaseTransport | None,
     ) -> None:
         self._endpoints = [_endpoint(text, tls is not None, bool(token)) for text in endpoints]
         if not self._endpoints:
             raise ValueError("at least one endpoint is required")
         self._token = token
-        self._tasks: set[asyncio.Task[None]] = set()
         # Reads stay on a replica although writes are redirected to the primary.
         self._preferred = dict.fromkeys(Kind, self._endpoints[0])
         if tls is None and any(endpoint.scheme == "https" for endpoint in self._endpoints):
-            tls = ssl.create_default_context()
-        self._http = httpx.AsyncClient(
-            # Without an HTTPS endpoint, use an empty trust store, which costs nothing to load.
-            verify=tls or ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT),
-            transport=http_transport,
-            # Watches and lock waiters must not use up the connections that keep-alives need.
-            limits=httpx.Limits(max_connections=None, max_keepalive_connections=32),
-            timeout=httpx.Timeout(None, connect=_CONNECT_TIMEOUT),
-            trust_env=False,
-        )
+            tls = Reloading(ssl.create_default_context)
+        # Without an HTTPS endpoint, use an empty trust store, which costs nothing to load.
+        self._tls = tls or Reloading(lambda: ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT))
+        self._http_transport = http_transport
+        self._pools: dict[asyncio.AbstractEventLoop, Pool] = {}
+        self.closed = False
 
     def spawn(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
-        """Runs background work until it ends or the transport is closed."""
-        task = asyncio.create_task(work)
-        self._tasks.add(task)
-        task.add_done_callback(self._tasks.discard)
-        return task
+        """Runs background work until it ends, or the transport or the event loop is closed."""
+        return self._pool().spawn(work)
 
     async def close(self) -> None:
-        while tasks := [task for task in self._tasks if not task.done()]:
-            for task in tasks:
-                task.cancel()
-            await asyncio.wait(tasks)
-        await self._http.aclose()
+        self.closed = True
+        for loop, pool in self._pools.copy().items():
+            if loop is asyncio.get_running_loop():
+                await pool.close()
+            elif loop.is_running():
+                asyncio.run_coroutine_threadsafe(pool.close(), loop)
+        if self._http_transport is not None:
+            await self._http_transport.aclose()
 
     async def send(self, request: Request) -> httpx.Response:
-        """Returns the first successful response, retrying until the request's timeout."""
+        """Returns the first successful response, retrying until the request's timeout.
+
+        Once the request has been encoded, every failure is a `QuorateError` with the outcome of all
+        attempts. If a write is canceled, that error is the cause of the `CancelledError`.
+        """
         content = None
         if request.body is not None:
             content = json.dumps(without_none(request.body), allow_nan=False).encode()
+        try:
+            return await self._retry(request, content)
+        except QuorateError as error:
+            request.describe(error)
+            raise
+        except asyncio.CancelledError as cancellation:
+            if request.kind is Kind.READ:
+                raise
+            request.record(Outcome.UNKNOWN)
+            reason = "the client is closed" if self.closed else "the call was canceled"
+            raise cancellation from request.describe(CallCanceledError(reason))
+        except Exception as e:
+            request.record(Outcome.UNKNOWN)
+            raise request.describe(QuorateError(f"the request failed unexpectedly: {e!r}")) from e
+
+    async def avoid(self, url: httpx.URL, kind: Kind) -> None:
+        """Makes later requests start at another node than the one that served the URL."""
+        self._skip(origin(url), kind)
+        # If the endpoint is a load balancer, only a new connection can reach another node.
+        await self._pool().discard(origin(url))
+
+    def _pool(self) -> Pool:
+        loop = asyncio.get_running_loop()
+        if loop not in self._pools:
+            for ended in [other for other in self._pools.copy() if other.is_closed()]:
+                self._pools.pop(ended, None)
+            self._pools[loop] = Pool(self._http_transport)
+        return self._pools[loop]
+
+    async def _retry(self, request: Request, content: bytes | None) -> httpx.Response:
         deadline = time.monotonic() + request.timeout + request.wait
-        outcome = Outcome.UNKNOWN if request.sent_before else Outcome.NOT_APPLIED
         endpoint = self._preferred[request.kind]
-        attempts = 0
-        while True:
+        attempts = refusals = 0
+        earlier = ""
+        while not self.closed:
             attempts += 1
             limit = deadline - time.monotonic()
-            if not request.slow and len(self._endpoints) > 1:
-                # Leave time to try other endpoints if this one is frozen.
+            if not request.slow:
+                # Leave time to try another node if this one is frozen.
                 limit = min(limit, max(_MIN_ATTEMPT, request.timeout / 3) + request.wait)
             response = None
             try:
@@ -127,25 +178,33 @@ class Transport:
                 error = _error(response)
             except QuorateError as failure:
                 error = failure
-            if request.kind is not Kind.READ:
-                outcome = _combine(outcome, error, response)
+            _record(request, error, response)
             target = self._redirect(endpoint, response, error)
+            refusals = refusals + 1 if isinstance(error, UnauthenticatedError) else 0
             retry = isinstance(error, UnavailableError | ConcernNotMetError)
+            retry |= 0 < refusals < _MAX_REFUSALS * len(self._endpoints)
             if retry and request.kind is not Kind.LOCAL_WRITE:
-                self.avoid(endpoint, request.kind)
+                if isinstance(error, OverloadedError):
+                    # New connections would add to the load.
+                    self._skip(endpoint, request.kind)
+                else:
+                    await self.avoid(endpoint, request.kind)
                 endpoint = target or self._after(endpoint)
+            if isinstance(error, RequestTimeoutError):
+                error.message += earlier
+            else:
+                earlier = f" (an earlier attempt failed with: {error.message})"
             delay = self._delay(attempts, response)
             # An attempt without a realistic chance would replace the error with a timeout.
-            if not retry or time.monotonic() + delay + min(0.1, request.timeout / 4) >= deadline:
-                error.outcome = outcome
-                error.idempotency_key = request.idempotency_key
+            expired = time.monotonic() + delay + min(0.1, request.timeout / 4) >= deadline
+            if not retry or (expired and not self.closed):
                 raise error
             await asyncio.sleep(delay)
+        raise CallCanceledError("the client is closed")
 
-    def avoid(self, url: httpx.URL, kind: Kind) -> None:
-        """Makes later requests start at another endpoint than the one that served the URL."""
-        if self._preferred[kind] == _origin(url):
-            self._preferred[kind] = self._after(_origin(url))
+    def _skip(self, endpoint: httpx.URL, kind: Kind) -> None:
+        if self._preferred[kind] == endpoint:
+            self._preferred[kind] = self._after(endpoint)
 
     def _after(self, endpoint: httpx.URL) -> httpx.URL:
         index = self._endpoints.index(endpoint) if endpoint in self._endpoints else -1
@@ -169,7 +228,7 @@ class Transport:
         if response is None or response.status_code != 307:
             return None
         try:
-            target = _origin(endpoint.join(response.headers["Location"]))
+            target = origin(endpoint.join(response.headers["Location"]))
         except (KeyError, httpx.InvalidURL):
             return None
         if target in self._endpoints or (self._token is None and target.scheme == endpoint.scheme):
@@ -188,42 +247,47 @@ class Transport:
         if request.idempotency_key is not None:
             headers["Idempotency-Key"] = request.idempotency_key
         if self._token is not None:
-            headers["Authorization"] = f"Bearer {self._token()}"
-        message = self._http.build_request(
+            headers["Authorization"] = f"Bearer {self._token.current()}"
+        message = httpx.Request(
             request.method,
             f"{endpoint}{request.path}",
             params=query,
             headers=headers,
             content=content,
+            extensions={"timeout": {"connect": _CONNECT_TIMEOUT}},
         )
         try:
-            async with asyncio.timeout(limit):
-                response = await self._http.send(message, stream=request.stream)
-                if not response.is_success:
-                    await response.aread()
-                return response
-        except (httpx.ConnectError, httpx.ConnectTimeout) as e:
-            raise UnavailableError(f"cannot connect to {endpoint}: {str(e) or 'timed out'}") from e
+            return await self._pool().send(message, self._tls.current(), limit, request.stream)
         except TimeoutError as e:
             text = f"{endpoint} did not respond within {limit:.3g} s"
             raise RequestTimeoutError(text, Outcome.UNKNOWN) from e
-        except httpx.RequestError as e:
-            text = f"the connection to {endpoint} failed: {e!r}"
-            raise UnavailableError(text, Outcome.UNKNOWN) from e
+        except (httpx.RequestError, OSError) as e:
+            raise _connection_error(endpoint, e) from e
 
 
-def _combine(earlier: Outcome, error: QuorateError, response: httpx.Response | None) -> Outcome:
-    """Returns the outcome of a write after another failed attempt.
+def _connection_error(endpoint: httpx.URL, cause: Exception) -> QuorateError:
+    # httpx lets some TLS errors through, and keeps only the text of the others.
+    unsent = httpx.ConnectError | httpx.ConnectTimeout | ssl.SSLCertVerificationError
+    outcome = Outcome.NOT_APPLIED if isinstance(cause, unsent) else Outcome.UNKNOWN
+    if _CERTIFICATE_ERROR.search(str(cause)):
+        text = f"the TLS handshake with {endpoint} failed: {cause}; check ca_cert, cert and key"
+        return UnauthenticatedError(text, outcome)
+    if outcome is Outcome.NOT_APPLIED:
+        return UnavailableError(f"cannot connect to {endpoint}: {str(cause) or 'timed out'}")
+    return UnavailableError(f"the connection to {endpoint} failed: {cause!r}", outcome)
 
-    An error describes one attempt, so an earlier attempt may still be applied. The exception is a
-    rejection that the cluster has recorded as the result of the write.
+
+def _record(request: Request, error: QuorateError, response: httpx.Response | None) -> None:
+    """Updates the outcome of a write after a failed attempt.
+
+    An error describes one attempt, unless the cluster has recorded it as the result of the write.
     """
     replayed = response is not None and "Idempotency-Replayed" in response.headers
     if replayed or isinstance(error, PreconditionFailedError):
-        return error.outcome
-    if response is not None and _may_follow_another_attempt(response):
-        earlier = max(earlier, Outcome.UNKNOWN, key=_CERTAINTY.index)
-    return max(earlier, error.outcome, key=_CERTAINTY.index)
+        request.outcome = Outcome.NOT_APPLIED
+    elif response is not None and _may_follow_another_attempt(response):
+        request.record(Outcome.UNKNOWN)
+    request.record(error.outcome)
 
 
 def _may_follow_another_attempt(response: httpx.Response) -> bool:
@@ -248,17 +312,13 @@ def _error(response: httpx.Response) -> QuorateError:
     except (ValueError, KeyError, TypeError):
         # The response comes from a proxy or another service, which may have forwarded the request.
         status = response.status_code
-        text = f"{_origin(response.url)} returned status {status} without a Quorate error"
+        text = f"{origin(response.url)} returned status {status} without a Quorate error"
         if status in (413, 414, 431):
             return TooLargeError(f"{text}; the request exceeds a size limit of a proxy")
         if status == 307:
             return NotLeaderError(text, Outcome.UNKNOWN)
         retry = status >= 500 or status == 429
         return (UnavailableError if retry else QuorateError)(text, Outcome.UNKNOWN)
-
-
-def _origin(url: httpx.URL) -> httpx.URL:
-    return httpx.URL(scheme=url.scheme, host=url.host, port=url.port)
 
 
 def _endpoint(text: str, tls: bool, has_token: bool) -> httpx.URL:
@@ -270,7 +330,7 @@ def _endpoint(text: str, tls: bool, has_token: bool) -> httpx.URL:
         raise ValueError("an endpoint must have the form http(s)://HOST:PORT")
     if url.scheme == "http" and (tls or (has_token and url.host not in _LOOPBACK)):
         raise ValueError(f"endpoint {text} must use https, because TLS or a token is configured")
-    return _origin(url)
+    return origin(url)
 
 
 def without_none(fields: Mapping[str, Any]) -> Json:

@@ -3,14 +3,14 @@
 import copy
 import os
 import ssl
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from pathlib import Path
 from typing import Any, Self
 
 import httpx
 
 from ._calls import Calls
+from ._credentials import FilePath, load_tls, load_token
 from ._documents import DocumentMethods
 from ._json import encode
 from ._keys import KeyMethods
@@ -22,26 +22,26 @@ from .locks import AsyncElection, AsyncLock
 from .models import LeaseInfo
 from .watch import AsyncWatch
 
-FilePath = str | os.PathLike[str]
-
 
 class AsyncClient(KeyMethods, DocumentMethods):
-    """A client for asyncio programs. Any number of tasks of one event loop may share it.
+    """A client for asyncio programs. Any number of tasks and event loops may share it.
+
+    A watch, a lease or a lock belongs to the event loop that started it, and ends with that loop.
 
     Every call retries on other endpoints until its timeout, and then raises a `QuorateError`. Each
     write has an idempotency key, so it is applied at most once. If a write fails, the error's
-    `outcome` says whether it may have been applied; a canceled write may always have been.
+    `outcome` says whether it may have been applied. For a canceled write, see `QuorateError.find`.
 
     For HTTPS endpoints, the CA and the credentials default to the variables of the command line:
-    QUORATE_CACERT, QUORATE_TOKEN_FILE, QUORATE_CLIENT_CERT and QUORATE_CLIENT_KEY.
+    QUORATE_CACERT, QUORATE_TOKEN_FILE, QUORATE_CLIENT_CERT and QUORATE_CLIENT_KEY. The files are
+    checked before each request, so they can be replaced while the client runs.
 
     Args:
         endpoints: The HTTP addresses of one or more nodes, such as "https://db1:7402". With a
             token, list every node that can become the primary, because redirects to other
             addresses are not followed.
         token: An access token.
-        token_file: A file that contains the token. It is read for each request, so the token can
-            be replaced while the client runs.
+        token_file: A file that contains the token.
         ca_cert: A PEM file with the trusted CA certificates. The default is the system's.
         cert: A PEM file with a client certificate.
         key: A PEM file with the key of the client certificate.
@@ -78,13 +78,8 @@ class AsyncClient(KeyMethods, DocumentMethods):
                 token_file = os.environ.get("QUORATE_TOKEN_FILE") or None
                 cert = os.environ.get("QUORATE_CLIENT_CERT") or None
                 key = key or os.environ.get("QUORATE_CLIENT_KEY") or None
-        if (key and not cert) or (ssl_context and (ca_cert or cert)):
-            raise ValueError("key requires cert, and ssl_context replaces ca_cert, cert and key")
-        if ca_cert or cert:
-            ssl_context = ssl.create_default_context(cafile=ca_cert)
-            if cert:
-                ssl_context.load_cert_chain(cert, key)
-        connections = Transport(endpoints, _token_source(token, token_file), ssl_context, transport)
+        tls = load_tls(ssl_context, ca_cert, cert, key)
+        connections = Transport(endpoints, load_token(token, token_file), tls, transport)
         super().__init__(Calls(connections, timeout, consistency, concern))
 
     def with_options(
@@ -119,7 +114,8 @@ class AsyncClient(KeyMethods, DocumentMethods):
     async def close(self) -> None:
         """Closes the connections and watches of this client and all of its views.
 
-        Leases and locks are reported lost, and expire after their time to live.
+        Calls in progress raise `CallCanceledError`. Leases and locks are reported lost, and expire
+        after their time to live.
         """
         await self._calls.transport.close()
 
@@ -189,7 +185,7 @@ class AsyncClient(KeyMethods, DocumentMethods):
 
     async def revoke_lease(self, id: int) -> None:
         """Deletes a lease and its keys. Raises `NotFoundError` if it does not exist."""
-        await self._calls.write("DELETE", f"/v1/leases/{id:d}")
+        await self._calls.write(dict, "DELETE", f"/v1/leases/{id:d}")
 
     def lock(self, name: str, *, ttl: float = 10, on_lost: LossCallback | None = None) -> AsyncLock:
         """Returns a lock that has not been acquired yet.
@@ -237,20 +233,3 @@ class AsyncClient(KeyMethods, DocumentMethods):
 
     async def _report(self, path: str) -> dict[str, Any]:
         return await self._calls.send(Request(Kind.READ, "GET", path, self._calls.timeout))
-
-
-def _token_source(token: str | None, file: FilePath | None) -> Callable[[], str] | None:
-    if token is not None and file is not None:
-        raise ValueError("token and token_file cannot be combined")
-    if token is None and file is None:
-        return None
-
-    def read() -> str:
-        text = (token or "" if file is None else Path(file).read_text()).strip()
-        # The HTTP library would reject other characters with a message that quotes the token.
-        if not (text and text.isascii() and text.isprintable()):
-            raise ValueError("the token must be one line of printable ASCII characters")
-        return text
-
-    read()
-    return read

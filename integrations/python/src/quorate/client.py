@@ -12,15 +12,17 @@ import os
 import ssl
 import threading
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Iterator, Sequence
-from concurrent.futures import CancelledError
+from concurrent.futures import CancelledError, Future
 from dataclasses import dataclass, field
 from typing import Any, Concatenate, Generic, ParamSpec, Self, TypeVar, cast
 
 import httpx
 
 from ._calls import Calls
+from ._credentials import FilePath
 from ._transport import Json, Request
-from .async_client import AsyncClient, FilePath
+from .async_client import AsyncClient
+from .errors import CallCanceledError, Outcome, QuorateError
 from .leases import AsyncLease, LossCallback
 from .locks import AsyncElection, AsyncLock
 from .models import WatchEvent
@@ -31,6 +33,9 @@ A = TypeVar("A", covariant=True)
 P = ParamSpec("P")
 T = TypeVar("T")
 W = TypeVar("W", bound="_Blocking[Any]")
+
+# How long an interrupted caller waits for its canceled call to report an outcome, in seconds.
+_CANCEL_WAIT = 1.0
 
 
 class _EventLoopThread:
@@ -57,18 +62,34 @@ class _EventLoopThread:
         if os.getpid() != self._pid:
             raise RuntimeError("a client cannot be used after fork; create one in each process")
         self._check_thread()
+        tasks: list[asyncio.Task[Any] | None] = []
 
         async def call() -> T:
-            return await start()
+            tasks.append(asyncio.current_task())
+            try:
+                return await start()
+            except asyncio.CancelledError as cancellation:
+                # The future would drop the cause, which has the outcome of a write.
+                raise QuorateError.find(cancellation) or cancellation from None
+
+        async def cancel() -> None:
+            for task in filter(None, tasks):
+                task.cancel()
 
         with self._lock:
             if self.closed:
-                raise RuntimeError("the client is closed")
+                raise CallCanceledError("the client is closed")
             future = asyncio.run_coroutine_threadsafe(call(), self._loop)
         try:
-            return future.result()
-        finally:
-            future.cancel()
+            future.exception()
+        except CancelledError:
+            raise CallCanceledError("the client is closed") from None
+        except BaseException as interruption:
+            with self._lock:
+                if not self.closed:
+                    asyncio.run_coroutine_threadsafe(cancel(), self._loop)
+            raise interruption from _interrupted_write(future)
+        return future.result()
 
     def run_here(self, start: Callable[[], Awaitable[T]]) -> T:
         """Runs a call that awaits only the methods of `_BlockingCalls` on the caller's thread."""
@@ -110,7 +131,22 @@ class _BlockingCalls(Calls):
         return await start() if self.loop.is_current else self.loop.run(start)
 
     async def send(self, request: Request) -> Json:
-        return await self.on_loop(lambda: Calls.send(self, request))
+        try:
+            return await self.on_loop(lambda: Calls.send(self, request))
+        except CallCanceledError as error:
+            request.describe(error)
+            raise
+
+
+def _interrupted_write(call: Future[Any]) -> BaseException | None:
+    """Returns the error of a call that is being canceled, or None if it was not writing."""
+    try:
+        error = call.exception(_CANCEL_WAIT)
+    except CancelledError:
+        return None
+    except TimeoutError:
+        error = None
+    return error or CallCanceledError("the call was interrupted", Outcome.UNKNOWN)
 
 
 class _Blocking(Generic[A]):
@@ -189,6 +225,11 @@ class Watch(_Blocking[AsyncWatch]):
         """The position up to which all events have been returned. Save it to resume later."""
         return self._async.cursor
 
+    @property
+    def connected(self) -> bool:
+        """Whether the watch is receiving changes. Noticing a frozen node takes 5 seconds."""
+        return self._async.connected
+
     def close(self) -> None:
         """Ends the watch and any iteration over it."""
         if not self._loop.closed:
@@ -207,7 +248,7 @@ class Watch(_Blocking[AsyncWatch]):
     def __next__(self) -> WatchEvent:
         try:
             event = self.poll()
-        except (RuntimeError, CancelledError):
+        except CallCanceledError:
             if not self._loop.closed:
                 raise
             event = None

@@ -47,6 +47,19 @@ class QuorateError(Exception):
         return self.message
 
     @staticmethod
+    def find(exception: BaseException) -> "QuorateError | None":
+        """Returns the first `QuorateError` among an exception and its causes, if there is one.
+
+        If a cancellation, `asyncio.timeout` or `KeyboardInterrupt` ends a write, this error has the
+        write's outcome and idempotency key. None does not mean that nothing was written, because
+        an interruption can also come just after a call.
+        """
+        cause: BaseException | None = exception
+        while cause is not None and not isinstance(cause, QuorateError):
+            cause = cause.__cause__
+        return cause
+
+    @staticmethod
     def _from_json(body: dict[str, Any]) -> "QuorateError":
         code = str(body["code"])
         outcome = Outcome.__members__.get(body.get("outcome", ""), Outcome.UNKNOWN)
@@ -107,7 +120,7 @@ class RefusedError(QuorateError):
 
 
 class UnauthenticatedError(QuorateError):
-    """The credentials are missing, invalid or expired."""
+    """The credentials are missing, invalid or expired, or a node's certificate is not trusted."""
 
     code = "UNAUTHENTICATED"
 
@@ -212,6 +225,12 @@ class EmbedderFailedError(QuorateError):
     """The collection's embedder is unreachable or returned an invalid response."""
 
     code = "EMBEDDER_FAILED"
+
+
+class CallCanceledError(QuorateError):
+    """The call was canceled or interrupted, or the client is closed."""
+
+    code = "CANCELLED"
 
 
 class LockLostError(QuorateError):

@@ -45,14 +45,16 @@ class AsyncLease:
     @classmethod
     async def _grant(cls, calls: Calls, ttl: float, keep_alive: bool) -> Self:
         sent = time.monotonic()
-        granted = await calls.write("POST", "/v1/leases", body={"ttl_ms": millis(ttl)})
-        lease = cls(calls, LeaseInfo._from_json(granted), sent)
+        info = await calls.write(
+            LeaseInfo._from_json, "POST", "/v1/leases", body={"ttl_ms": millis(ttl)}
+        )
+        lease = cls(calls, info, sent)
         if lease.remaining < ttl / 2 or calls.idempotency_key is not None:
             # The grant was slow or may be a replay, so its time says little about the expiry.
             await lease.renew()
         if keep_alive:
             lease._renewer = calls.transport.spawn(lease._keep_alive())
-            lease._renewer.add_done_callback(lambda _: lease._lose("the client was closed"))
+            lease._renewer.add_done_callback(lease._on_renewer_done)
         return lease
 
     @property
@@ -93,7 +95,7 @@ class AsyncLease:
         """Stops the renewals, and deletes the lease and its keys if it still exists."""
         self._stop()
         with contextlib.suppress(NotFoundError):
-            await self._calls.write("DELETE", f"/v1/leases/{self.id}")
+            await self._calls.write(dict, "DELETE", f"/v1/leases/{self.id}")
 
     async def __aenter__(self) -> Self:
         return self
@@ -120,13 +122,17 @@ class AsyncLease:
                 deadline = await self._renew(min(self.remaining, self._calls.timeout))
             except NotFoundError:
                 return self._lose("the lease has expired or was revoked")
-            except (QuorateError, OSError) as error:
+            except QuorateError as error:
                 problem = f" ({error})"
             else:
                 # A renewal that arrives late must not bring back a lease that counts as lost.
                 if self.remaining > 0:
                     self._deadline, problem = deadline, ""
         self._lose(f"the lease was not renewed in time and may have expired{problem}")
+
+    def _on_renewer_done(self, renewer: asyncio.Task[None]) -> None:
+        closed = self._calls.transport.closed
+        self._lose("the client was closed" if closed else "its event loop has ended")
 
     def _stop(self) -> None:
         self._ended.set()

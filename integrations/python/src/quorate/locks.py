@@ -195,7 +195,7 @@ class AsyncLock:
                 async for holder in holders:
                     if holder is None or holder.fencing_token != token:
                         return lease._lose("the cluster no longer records this holder")
-        except (QuorateError, OSError) as error:
+        except QuorateError as error:
             lease._lose(f"the lock's key cannot be watched: {error}")
 
     async def _holders(self) -> AsyncGenerator[Holder | None, None]:

@@ -3,7 +3,7 @@ package io.quorate.e2e.clients;
 import static io.quorate.harness.local.CertificateDirectory.ADMIN;
 import static java.util.stream.Collectors.joining;
 
-import io.quorate.chaos.Privileged;
+import io.quorate.chaos.PythonEnvironment;
 import io.quorate.chaos.TestLog;
 import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
@@ -13,23 +13,19 @@ import io.quorate.harness.os.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Installs the Python client with pip, and runs its pytest suite against one cluster. */
 class PythonClientIT {
-  private static final Path PYTHON = Path.of("target", "python", "bin", "python").toAbsolutePath();
   private static final Path CLIENT = Path.of("..", "integrations", "python").toAbsolutePath();
 
   @Test
   void testSuitePasses(@TempDir Path temp) throws Exception {
-    Privileged.require(
-        "the Python client",
-        Files.isExecutable(PYTHON) ? Optional.empty() : Optional.of("Python is not installed"));
+    var python = PythonEnvironment.CURRENT.python().toString();
     var packages = temp.resolve("packages");
     Shell.run(
-        PYTHON.toString(),
+        python,
         "-m",
         "pip",
         "install",
@@ -63,7 +59,7 @@ class PythonClientIT {
                           + Files.writeString(temp.resolve("token"), token.secret()),
                       "QUORATE_TEST_CERT=" + files.certificate(ADMIN).toAbsolutePath(),
                       "QUORATE_TEST_KEY=" + files.key(ADMIN).toAbsolutePath(),
-                      PYTHON.toString(),
+                      python,
                       "-m",
                       "pytest",
                       "--quiet",
@@ -71,6 +67,19 @@ class PythonClientIT {
                       "--durations=5",
                       CLIENT.resolve("tests").toString()));
             });
+  }
+
+  @Test
+  void connectionsWorkWithTheOldestLibraries() {
+    Shell.run(
+        "env",
+        "PYTHONPATH=" + CLIENT.resolve("src"),
+        PythonEnvironment.OLDEST.python().toString(),
+        "-m",
+        "pytest",
+        "--quiet",
+        "--tb=short",
+        CLIENT.resolve("tests/test_connections.py").toString());
   }
 
   /** Starts a node that belongs to no cluster, so that its role can still be configured. */
