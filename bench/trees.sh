@@ -119,3 +119,6 @@ down() {
   tree=
   rm -f "$work/data/up"
 }
+
+# Prints the median of a column of $work/data/rows.
+median() { awk "{ print \$$1 }" "$work/data/rows" | sort -n | awk '{ v[NR] = $1 } END { print (v[int((NR + 1) / 2)] + v[int(NR / 2) + 1]) / 2 }'; }
