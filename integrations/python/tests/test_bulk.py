@@ -214,6 +214,19 @@ def test_asynchronous_iterables_and_iterators_that_block_the_loop() -> None:
         client.upsert_all("c", produced())
 
 
+def test_a_delete_that_continues_skips_no_id_although_one_is_repeated() -> None:
+    deleted = []
+
+    def delete_one(request: httpx.Request) -> httpx.Response:
+        first, *rest = dict.fromkeys(json.loads(request.content)["ids"])
+        deleted.append(first)
+        return httpx.Response(200, json={"deleted": 1, "more": bool(rest), "remaining": len(rest)})
+
+    with Client(transport=httpx.MockTransport(delete_one)) as client:
+        client.delete_documents("c", ["a", "b", "c", "c"])
+    assert deleted == ["a", "b", "c"]
+
+
 def test_rejects_invalid_arguments_before_it_writes() -> None:
     server = Server()
     with Client(transport=server) as client:

@@ -187,7 +187,7 @@ class DocumentMethods:
         lengths = {name: len(each) for name, each in columns.items() if isinstance(each, Sized)}
         if len(set(lengths.values())) > 1:
             raise ValueError(f"the arguments must have the same length; found {lengths}")
-        if hasattr(vectors, "to_numpy"):
+        if hasattr(vectors, "columns") and hasattr(vectors, "to_numpy"):
             # Iterating over a data frame would yield its columns.
             columns["vectors"] = vectors.to_numpy()
         rows = zip(*columns.values(), strict=True)
