@@ -358,6 +358,14 @@ public interface DocumentCollection {
   DeleteDocumentsResult deleteWhere(Filter filter);
 
   /**
+   * Starts a scan of all documents, with their vectors. Unlike the pages of a query, the whole scan
+   * reads one snapshot. The timeout applies to the wait for each page.
+   *
+   * @return a cursor, which the caller must close or read to the end
+   */
+  DocumentCursor scan();
+
+  /**
    * Reads one page of the documents that match a query.
    *
    * @return the page, with a token for the next page if there is one

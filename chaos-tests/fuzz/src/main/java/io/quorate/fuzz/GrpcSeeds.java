@@ -66,6 +66,7 @@ final class GrpcSeeds {
       get {key: 'NAME/a'} options {consistency: BOUNDED max_staleness_ms: 1000}
       multi_get {keys: 'app/a' keys: 'NAME/a'} options {consistency: EVENTUAL}
       scan {SCAN}
+      scan {collection: 'NAME' limit: 1 pin: true}
       lease_get {lease_id: 7}
       lease_list {limit: 5}
       list_collections {}

@@ -9,6 +9,7 @@ import io.quorate.client.ConsistencyToken;
 import io.quorate.client.DeleteDocumentsResult;
 import io.quorate.client.Document;
 import io.quorate.client.DocumentCollection;
+import io.quorate.client.DocumentCursor;
 import io.quorate.client.DocumentPage;
 import io.quorate.client.DocumentQuery;
 import io.quorate.client.Filter;
@@ -136,6 +137,11 @@ record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions ca
   @Override
   public DeleteDocumentsResult deleteWhere(Filter filter) {
     return run(0, scope -> calls.delete(callOptions, filter, scope));
+  }
+
+  @Override
+  public DocumentCursor scan() {
+    return new ScanCursorImpl.Documents(context, calls.kv(), callOptions, calls.name());
   }
 
   @Override

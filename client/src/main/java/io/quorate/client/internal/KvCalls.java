@@ -18,6 +18,7 @@ import io.quorate.client.OutcomeUnknownException;
 import io.quorate.client.PutOptions;
 import io.quorate.client.PutResult;
 import io.quorate.client.QuorateException;
+import io.quorate.client.ResponseHeader;
 import io.quorate.client.ScanOptions;
 import io.quorate.client.ScanPage;
 import io.quorate.client.Transaction;
@@ -32,6 +33,7 @@ import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.Resolve;
+import io.quorate.proto.v1.ScanRequest;
 import io.quorate.proto.v1.WriteReply;
 import java.util.List;
 import java.util.Optional;
@@ -307,9 +309,22 @@ class KvCalls {
                     ProtoDecoder.header(reply.getHeader())));
   }
 
+  /** A page of keys or documents that has not been decoded yet. */
+  record RawPage(
+      io.quorate.proto.v1.ScanPage found, Optional<String> next, ResponseHeader header) {}
+
   CompletableFuture<ScanPage> scanPage(
       CallOptions callOptions, ScanOptions options, @Nullable PageToken page, CallScope scope) {
-    var scan = ProtoEncoder.scan(options).toBuilder();
+    return rawPage(callOptions, ProtoEncoder.scan(options), page, scope)
+        .thenApply(
+            raw ->
+                new ScanPage(
+                    ProtoDecoder.keyValues(raw.found().getKvsList()), raw.next(), raw.header()));
+  }
+
+  CompletableFuture<RawPage> rawPage(
+      CallOptions callOptions, ScanRequest range, @Nullable PageToken page, CallScope scope) {
+    var scan = range.toBuilder();
     if (page != null) {
       scan.setPage(page.page());
     }
@@ -326,8 +341,8 @@ class KvCalls {
             response -> {
               var reply = response.reply().getRead();
               var found = reply.getScan();
-              return new ScanPage(
-                  ProtoDecoder.keyValues(found.getKvsList()),
+              return new RawPage(
+                  found,
                   PageToken.next(response.connection().node().idOrAddress(), found.getNextPage()),
                   ProtoDecoder.header(reply.getHeader()));
             })
@@ -341,8 +356,8 @@ class KvCalls {
   }
 
   /** Notifies the node that it can release the scan's snapshot. Does not wait for the response. */
-  void release(CallOptions callOptions, ScanOptions options, PageToken page) {
-    var scan = ProtoEncoder.scan(options).toBuilder().setPage(page.page()).setRelease(true);
+  void release(CallOptions callOptions, ScanRequest range, PageToken page) {
+    var scan = range.toBuilder().setPage(page.page()).setRelease(true);
     var read = withReadOptions(callOptions, null, ReadRequest.newBuilder().setScan(scan));
     var unused =
         context.calls.submit(

@@ -112,7 +112,7 @@ record KvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) implem
 
   @Override
   public ScanCursor scan(ScanOptions options) {
-    return new ScanCursorImpl(context, kv, callOptions, options);
+    return new ScanCursorImpl.Keys(context, kv, callOptions, options);
   }
 
   @Override

@@ -1,5 +1,8 @@
 package io.quorate.client.internal;
 
+import io.quorate.client.CollectionInfo;
+import io.quorate.client.Document;
+import io.quorate.client.DocumentCursor;
 import io.quorate.client.ErrorCode;
 import io.quorate.client.ErrorDetails;
 import io.quorate.client.KeyValue;
@@ -9,11 +12,15 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.ResponseHeader;
 import io.quorate.client.ScanCursor;
 import io.quorate.client.ScanOptions;
-import io.quorate.client.ScanPage;
 import io.quorate.client.UnavailableException;
+import io.quorate.client.internal.KvCalls.RawPage;
+import io.quorate.proto.v1.ScanPage;
+import io.quorate.proto.v1.ScanRequest;
 import java.util.ArrayDeque;
 import java.util.Iterator;
+import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -21,8 +28,10 @@ import org.jspecify.annotations.Nullable;
  * Iterates over a scan page by page. Each page is an ordinary read with the usual retries. The next
  * page is prefetched when the current one is consumed, so at most two pages are in memory. The node
  * that served the first page holds the scan's snapshot. Not thread-safe.
+ *
+ * @param <T> the type of the scanned records
  */
-final class ScanCursorImpl implements ScanCursor {
+abstract class ScanCursorImpl<T> implements Iterable<T>, AutoCloseable {
   private static final int PAGE_BYTES = 1 << 20;
   private static final int MIN_PAGE_BYTES = 32 << 10;
 
@@ -32,9 +41,9 @@ final class ScanCursorImpl implements ScanCursor {
   private final ClientContext context;
   private final KvCalls kv;
   private final CallOptions callOptions;
-  private final ScanOptions options;
-  private final ArrayDeque<KeyValue> pairs = new ArrayDeque<>();
-  private ClientContext.@Nullable Pending<ScanPage> prefetch;
+  private final ScanRequest request;
+  private final ArrayDeque<T> records = new ArrayDeque<>();
+  private ClientContext.@Nullable Pending<RawPage> prefetch;
 
   /**
    * The continuation token of the next page to request, or null for the first page. Used only when
@@ -47,23 +56,24 @@ final class ScanCursorImpl implements ScanCursor {
   private boolean iterated;
   private boolean finished;
 
-  /**
-   * The number of key-value pairs left before the scan's limit is reached; 0 if the scan has no
-   * limit.
-   */
+  /** The number of records left before the scan's limit is reached; 0 if the scan has no limit. */
   private int remaining;
 
-  ScanCursorImpl(ClientContext context, KvCalls kv, CallOptions callOptions, ScanOptions options) {
+  private ScanCursorImpl(
+      ClientContext context, KvCalls kv, CallOptions callOptions, ScanRequest request) {
     this.context = context;
     this.kv = kv;
     this.callOptions = callOptions;
-    this.options = options;
-    remaining = options.limit();
+    this.request = request;
+    remaining = request.getLimit();
     context.openScans.incrementAndGet();
   }
 
+  /** Decodes a page, on the thread that consumes the cursor. */
+  abstract List<T> decode(ScanPage page);
+
   @Override
-  public Iterator<KeyValue> iterator() {
+  public Iterator<T> iterator() {
     if (iterated) {
       throw new IllegalStateException("a scan cursor can be iterated only once; start a new scan");
     }
@@ -71,27 +81,26 @@ final class ScanCursorImpl implements ScanCursor {
     return new Iterator<>() {
       @Override
       public boolean hasNext() {
-        while (pairs.isEmpty() && !finished) {
+        while (records.isEmpty() && !finished) {
           fetch();
         }
-        if (pairs.isEmpty() && failure != null) {
+        if (records.isEmpty() && failure != null) {
           // Throw instead of returning false, so that a failed scan does not appear complete.
           throw failure;
         }
-        return !pairs.isEmpty();
+        return !records.isEmpty();
       }
 
       @Override
-      public KeyValue next() {
+      public T next() {
         if (!hasNext()) {
           throw new NoSuchElementException();
         }
-        return pairs.removeFirst();
+        return records.removeFirst();
       }
     };
   }
 
-  @Override
   public ResponseHeader header() {
     while (header == null && !finished) {
       fetch();
@@ -105,7 +114,7 @@ final class ScanCursorImpl implements ScanCursor {
 
   /** Blocks until the next page has arrived, and prefetches the page after it. */
   private void fetch() {
-    ScanPage page;
+    RawPage page;
     try {
       var pending = prefetch == null ? requestPage(next) : prefetch;
       prefetch = null;
@@ -120,15 +129,16 @@ final class ScanCursorImpl implements ScanCursor {
       header = page.header();
       context.token.observe(page.header().token());
     }
-    pairs.addAll(page.kvs());
-    var limited = options.limit() > 0;
-    remaining -= limited ? page.kvs().size() : 0;
+    var decoded = decode(page.found());
+    records.addAll(decoded);
+    var limited = request.getLimit() > 0;
+    remaining -= limited ? decoded.size() : 0;
     next = page.next().map(PageToken::parse).orElse(null);
     if (next == null) {
       finish();
     } else if (limited && remaining <= 0) {
       finish();
-      kv.release(callOptions, options, next);
+      kv.release(callOptions, request, next);
     } else {
       try {
         prefetch = requestPage(next);
@@ -139,15 +149,17 @@ final class ScanCursorImpl implements ScanCursor {
     }
   }
 
-  private ClientContext.Pending<ScanPage> requestPage(@Nullable PageToken page) {
-    var share = MEMORY_BYTES / 2 / Math.max(1, context.openScans.get());
-    var preferred = options.pageBytes() == 0 ? PAGE_BYTES : options.pageBytes();
-    var bytes = (int) Math.min(preferred, Math.max(MIN_PAGE_BYTES, share));
-    var pageOptions = options.withPageBytes(bytes).withLimit(remaining);
+  private ClientContext.Pending<RawPage> requestPage(@Nullable PageToken page) {
+    var range = request.toBuilder().setLimit(remaining);
+    if (request.getCollection().isEmpty()) {
+      var share = MEMORY_BYTES / 2 / Math.max(1, context.openScans.get());
+      var preferred = request.getPageBytes() == 0 ? PAGE_BYTES : request.getPageBytes();
+      range.setPageBytes((int) Math.min(preferred, Math.max(MIN_PAGE_BYTES, share)));
+    }
     return context.begin(
         callOptions.timeout(),
-        options.start().size(),
-        scope -> kv.scanPage(callOptions, pageOptions, page, scope));
+        request.getStart().size(),
+        scope -> kv.rawPage(callOptions, range.build(), page, scope));
   }
 
   private static QuorateException snapshotLost(QuorateException failed) {
@@ -175,7 +187,7 @@ final class ScanCursorImpl implements ScanCursor {
   @Override
   public void close() {
     finish();
-    pairs.clear();
+    records.clear();
     var pending = prefetch;
     prefetch = null;
     if (pending != null) {
@@ -186,7 +198,48 @@ final class ScanCursorImpl implements ScanCursor {
                   page ->
                       page.next()
                           .map(PageToken::parse)
-                          .ifPresent(next -> kv.release(callOptions, options, next)));
+                          .ifPresent(next -> kv.release(callOptions, request, next)));
+    }
+  }
+
+  /** A scan of a key range. */
+  static final class Keys extends ScanCursorImpl<KeyValue> implements ScanCursor {
+    Keys(ClientContext context, KvCalls kv, CallOptions callOptions, ScanOptions options) {
+      super(context, kv, callOptions, ProtoEncoder.scan(options));
+    }
+
+    @Override
+    List<KeyValue> decode(ScanPage page) {
+      return ProtoDecoder.keyValues(page.getKvsList());
+    }
+  }
+
+  /** A scan of a collection. */
+  static final class Documents extends ScanCursorImpl<Document> implements DocumentCursor {
+    private @Nullable CollectionInfo collection;
+
+    Documents(ClientContext context, KvCalls kv, CallOptions callOptions, String name) {
+      super(context, kv, callOptions, request(name));
+    }
+
+    private static ScanRequest request(String name) {
+      if (name.isEmpty()) {
+        // Such a request would scan all keys.
+        throw new IllegalArgumentException("the collection name must not be empty");
+      }
+      return ScanRequest.newBuilder().setCollection(name).setPin(true).build();
+    }
+
+    @Override
+    List<Document> decode(ScanPage page) {
+      collection = DocumentCodec.collection(page.getCollection());
+      return page.getDocumentsList().stream().map(DocumentCodec::document).toList();
+    }
+
+    @Override
+    public CollectionInfo collection() {
+      var unused = header();
+      return Objects.requireNonNull(collection);
     }
   }
 }

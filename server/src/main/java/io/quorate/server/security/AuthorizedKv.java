@@ -127,6 +127,13 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
               if (reply.hasLease() && !reply.getLease().getFound()) {
                 return auditHiddenLease(request, access).thenApply(_ -> reply);
               }
+              if (reply.getScan().hasCollection()) {
+                ReadReply.Builder hidden = reply.toBuilder();
+                hidden
+                    .getScanBuilder()
+                    .setCollection(EmbedderUrls.hide(reply.getScan().getCollection()));
+                return CompletableFuture.completedFuture(hidden.build());
+              }
               return reply.hasCollections()
                   ? visibleCollections(request, reply, now.permissions(), access)
                   : CompletableFuture.completedFuture(reply);

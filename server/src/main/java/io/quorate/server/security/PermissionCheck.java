@@ -93,7 +93,9 @@ record PermissionCheck(Identity caller) {
    * position is outside the requested range.
    */
   private boolean scan(ScanRequest scan) {
-    return range(READ, scan.getStart(), scan.getEnd());
+    return scan.getCollection().isEmpty()
+        ? range(READ, scan.getStart(), scan.getEnd())
+        : collection(READ, scan.getCollection());
   }
 
   /** Checks a watch. Its cursor needs no check, because a cursor does not select any data. */

@@ -138,6 +138,7 @@ final class AccessCases {
     read("list_collections { name: '$OLD' }", ADMIN_COLLECTIONS);
     read("get_documents { collection: 'docs' ids: 'd' }", READ_DOCUMENTS);
     read("query_documents { collection: 'docs' }", READ_DOCUMENTS);
+    read("scan { collection: 'docs' }", READ_DOCUMENTS);
     read(
         "search_documents { collection: 'docs' k: 1 vector: 1 vector: 0 exact: true }",
         READ_DOCUMENTS);

@@ -422,6 +422,7 @@ class AccessControlTest {
         List.of(
             owner.request("GET /v1/collections/hid"),
             owner.call(KvGrpc.getReadMethod(), "list_collections {}"),
+            owner.call(KvGrpc.getReadMethod(), "scan { collection: 'hid' }"),
             owner.request("PUT /v1/collections/hid/documents/d {'text':'a'}"),
             owner.call(method, "session_id: " + session + " " + alter),
             owner.call(method, "operation { resolve { session_id: " + session + " sequence: 1 } }"),

@@ -1,7 +1,6 @@
 package io.quorate.server.request.read;
 
 import io.quorate.command.Bytes;
-import io.quorate.kv.RangeScanPage;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.proto.v1.ScanPage;
@@ -18,14 +17,14 @@ record FirstPageScan(
     boolean pinned,
     ScanCursorTable cursors,
     RequestMemoryLimiter.Reservation memory)
-    implements ReadOperation<RangeScanPage, ReadReply> {
+    implements ReadOperation<ScanRange.Slice, ReadReply> {
   @Override
   public boolean isLongRunning() {
     return true;
   }
 
   @Override
-  public RangeScanPage read(ReadViewHandle handle) {
+  public ScanRange.Slice read(ReadViewHandle handle) {
     return range.read(handle.view().metered(memory::grow), from);
   }
 
@@ -36,8 +35,8 @@ record FirstPageScan(
   }
 
   @Override
-  public ReadReply finish(RangeScanPage slice, ReadViewHandle handle, ResponseHeader header) {
-    ScanPage.Builder page = ScanRange.page(slice);
+  public ReadReply finish(ScanRange.Slice slice, ReadViewHandle handle, ResponseHeader header) {
+    ScanPage.Builder page = slice.page();
     if (!slice.resume().isEmpty()) {
       PageToken next =
           pinned

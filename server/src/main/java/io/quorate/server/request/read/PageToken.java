@@ -18,7 +18,7 @@ import java.nio.charset.StandardCharsets;
  *     that the snapshot was taken
  * @param node the peer ID of the node that holds the snapshot, or empty if there is no snapshot
  * @param range the hash of the scanned key range
- * @param resume the first key of the next page
+ * @param resume the first key of the next page or, for a collection, a query's page token
  */
 record PageToken(long pin, long generation, String node, long range, Bytes resume) {
   private static final byte VERSION = 1;

@@ -320,7 +320,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
           Outcome.NOT_APPLIED, "the deadline passed while waiting for earlier pages of this scan");
     }
     var slice = pin.read(view -> range.read(view.metered(call.memory()::grow), token.resume()));
-    ScanPage.Builder page = ScanRange.page(slice);
+    ScanPage.Builder page = slice.page();
     Bytes resume = slice.resume();
     if (resume.isEmpty()) {
       pin.markFinished();

@@ -2,9 +2,15 @@ package io.quorate.server.request.read;
 
 import com.google.protobuf.ByteString;
 import io.quorate.command.Bytes;
+import io.quorate.command.InvalidCommandException;
 import io.quorate.command.Limits;
+import io.quorate.document.NoSuchCollectionException;
+import io.quorate.document.SearchIndex;
 import io.quorate.engine.StateView;
 import io.quorate.kv.RangeScanPage;
+import io.quorate.proto.v1.DocumentList;
+import io.quorate.proto.v1.ListCollections;
+import io.quorate.proto.v1.QueryDocuments;
 import io.quorate.proto.v1.ScanPage;
 import io.quorate.proto.v1.ScanRequest;
 import io.quorate.server.api.RequestException;
@@ -17,12 +23,20 @@ import java.security.NoSuchAlgorithmException;
  * The validated parameters of a scan.
  *
  * @param group the UUID of the group whose keys are scanned
+ * @param collection the collection whose documents are scanned; empty for a scan of keys
  * @param end the exclusive upper bound; empty means no upper bound
  * @param limit the maximum number of records per page; 0 means no limit
  * @param pageBytes the target size of a page's keys and values; the record that reaches this size
  *     is still included
  */
-record ScanRange(String group, Bytes start, Bytes end, int limit, int pageBytes, boolean keysOnly) {
+record ScanRange(
+    String group,
+    String collection,
+    Bytes start,
+    Bytes end,
+    int limit,
+    int pageBytes,
+    boolean keysOnly) {
   static final int DEFAULT_PAGE_BYTES = 1 << 20;
   static final int MAX_PAGE_BYTES = 4 << 20;
 
@@ -38,9 +52,14 @@ record ScanRange(String group, Bytes start, Bytes end, int limit, int pageBytes,
       throw RequestException.invalid(
           "page of " + budget + " bytes; at most " + MAX_PAGE_BYTES + " are allowed");
     }
+    if (!request.getCollection().isEmpty()
+        && (!request.getStart().isEmpty() || !request.getEnd().isEmpty() || budget != 0)) {
+      throw RequestException.invalid("a scan of a collection cannot set start, end or page_bytes");
+    }
     long limit = Integer.toUnsignedLong(request.getLimit());
     return new ScanRange(
         group,
+        request.getCollection(),
         bound(request.getStart()),
         bound(request.getEnd()),
         (int) Math.min(limit, Integer.MAX_VALUE),
@@ -61,14 +80,16 @@ record ScanRange(String group, Bytes start, Bytes end, int limit, int pageBytes,
   }
 
   /**
-   * Returns a hash of the start key, the end key and the cluster ID. Page tokens contain this hash,
-   * so that a token cannot be used for another key range or another cluster.
+   * Returns a hash of the start key, the end key, the collection and the cluster ID. Page tokens
+   * contain this hash, so that a token cannot be used for another key range or another cluster.
    */
   long hash() {
     try {
       MessageDigest sha = MessageDigest.getInstance("SHA-256");
       sha.update(group.getBytes(StandardCharsets.UTF_8));
-      sha.update(ByteBuffer.allocate(4).putInt(start.size()).flip());
+      byte[] name = collection.getBytes(StandardCharsets.UTF_8);
+      sha.update(ByteBuffer.allocate(8).putInt(name.length).putInt(start.size()).flip());
+      sha.update(name);
       sha.update(start.array());
       return ByteBuffer.wrap(sha.digest(end.array())).getLong();
     } catch (NoSuchAlgorithmException e) {
@@ -76,17 +97,49 @@ record ScanRange(String group, Bytes start, Bytes end, int limit, int pageBytes,
     }
   }
 
-  RangeScanPage read(StateView view, Bytes from) {
-    if (!end.isEmpty() && from.compareTo(end) >= 0) {
-      return new RangeScanPage(java.util.List.of(), Bytes.EMPTY);
-    }
-    int records = limit == 0 ? MAX_PAGE_RECORDS : Math.min(limit, MAX_PAGE_RECORDS);
-    return view.scan(from, end, records, pageBytes, keysOnly);
+  /**
+   * One page, without its token.
+   *
+   * @param resume the position of the next page; empty on the last page
+   */
+  record Slice(ScanPage.Builder page, Bytes resume) {}
+
+  Slice read(StateView view, Bytes from) {
+    return collection.isEmpty() ? keys(view, from) : documents(view, from);
   }
 
-  static ScanPage.Builder page(RangeScanPage slice) {
+  private Slice keys(StateView view, Bytes from) {
     var page = ScanPage.newBuilder();
-    slice.records().forEach(record -> page.addKvs(record.toProto()));
-    return page;
+    if (!end.isEmpty() && from.compareTo(end) >= 0) {
+      return new Slice(page, Bytes.EMPTY);
+    }
+    int records = limit == 0 ? MAX_PAGE_RECORDS : Math.min(limit, MAX_PAGE_RECORDS);
+    RangeScanPage found = view.scan(from, end, records, pageBytes, keysOnly);
+    found.records().forEach(record -> page.addKvs(record.toProto()));
+    return new Slice(page, found.resume());
+  }
+
+  /** Reads a page of an unfiltered query. The scan's position is that query's page token. */
+  private Slice documents(StateView view, Bytes from) {
+    var query =
+        QueryDocuments.newBuilder()
+            .setCollection(collection)
+            .setLimit(limit == 0 ? Limits.DOCUMENTS : Math.min(limit, Limits.DOCUMENTS))
+            .setPage(from.toByteString())
+            .setVectors(true)
+            .setIdsOnly(keysOnly);
+    try {
+      DocumentList found = view.documents(query.build(), () -> {});
+      var lookup = ListCollections.newBuilder().setName(collection).build();
+      return new Slice(
+          ScanPage.newBuilder()
+              .addAllDocuments(found.getDocumentsList())
+              .setCollection(view.collections(lookup, SearchIndex.NONE).getCollections(0)),
+          Bytes.copyOf(found.getNextPage()));
+    } catch (InvalidCommandException e) {
+      throw RequestException.invalid(String.valueOf(e.getMessage()));
+    } catch (NoSuchCollectionException e) {
+      throw RequestException.notFound(String.valueOf(e.getMessage()));
+    }
   }
 }
