@@ -147,7 +147,11 @@ public final class Json {
       return number;
     }
     try {
-      return new BigDecimal(text);
+      var exact = new BigDecimal(text);
+      // The printed form of a large double, such as 1.0E18, stays a double.
+      return mayBeLong && exact.compareTo(BigDecimal.valueOf(number)) == 0
+          ? Double.valueOf(number)
+          : exact;
     } catch (NumberFormatException e) {
       throw new JsonParseException(parser, "number " + text + " is out of range", e);
     }
