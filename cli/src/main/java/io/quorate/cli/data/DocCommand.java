@@ -51,7 +51,8 @@ import picocli.CommandLine.Parameters;
       DocCommand.DocQueryCommand.class,
       DocCommand.DocCountCommand.class,
       DocCommand.DocSearchCommand.class,
-      DocImportCommand.class
+      DocImportCommand.class,
+      DocExportCommand.class
     })
 public final class DocCommand extends CommandGroup {
   private static final ByteEncodingOptions ENCODING = new ByteEncodingOptions();

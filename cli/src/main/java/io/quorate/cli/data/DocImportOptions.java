@@ -1,5 +1,7 @@
 package io.quorate.cli.data;
 
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -8,14 +10,26 @@ final class DocImportOptions {
   @Option(
       names = "--id-column",
       paramLabel = "NAME",
-      description = "The Parquet column that holds the IDs (default: id).")
+      description = "The column or JSON field that holds the IDs (default: id).")
   @Nullable String idColumn;
 
   @Option(
       names = "--vector-column",
       paramLabel = "NAME",
-      description = "The Parquet column that holds the vectors (default: vector).")
+      description = "The column or JSON field that holds the vectors (default: vector).")
   @Nullable String vectorColumn;
+
+  @Option(
+      names = "--exclude-column",
+      paramLabel = "NAME",
+      description = "A column, JSON field or dotted path to leave out. May be repeated.")
+  List<String> excluded = new ArrayList<>();
+
+  @Option(
+      names = "--id-prefix",
+      paramLabel = "TEXT",
+      description = "Prepends TEXT to every ID, whether it is read or generated.")
+  String idPrefix = "";
 
   @Option(
       names = "--allow-missing-vectors",
@@ -28,4 +42,12 @@ final class DocImportOptions {
       names = "--nan-as-missing",
       description = "Omits metadata fields whose value is NaN instead of failing.")
   boolean nanAsMissing;
+
+  String idColumn() {
+    return idColumn == null ? "id" : idColumn;
+  }
+
+  String vectorColumn() {
+    return vectorColumn == null ? "vector" : vectorColumn;
+  }
 }

@@ -1,17 +1,30 @@
 package io.quorate.cli.data;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadFeature;
 import io.quorate.cli.CommandFailure;
 import io.quorate.client.Document;
 import io.quorate.client.Filter;
 import io.quorate.json.Json;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Parses documents, vectors and filters from user-supplied JSON. */
 final class DocumentParser {
+  private static final JsonFactory ROWS =
+      JsonFactory.builder()
+          .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+          .enable(StreamReadFeature.USE_FAST_DOUBLE_PARSER)
+          .build();
+
   private DocumentParser() {}
 
   /** Parses a JSON object. {@code label} identifies the input in error messages. */
@@ -43,51 +56,70 @@ final class DocumentParser {
   }
 
   static float[] vector(String text) {
-    return vector("the vector", parse("the vector", text));
+    try {
+      return floats("the vector", parse("the vector", text));
+    } catch (IllegalArgumentException e) {
+      throw CommandFailure.usage(String.valueOf(e.getMessage()));
+    }
   }
 
-  private static float[] vector(String label, @Nullable Object json) {
+  /** Converts a list of numbers, or throws {@link IllegalArgumentException}. */
+  static float[] floats(String label, @Nullable Object json) {
     if (!(json instanceof List<?> list)) {
-      throw invalid(label, "must be a list of numbers, such as [0.5, -1]");
+      throw new IllegalArgumentException(label + " must be a list of numbers, such as [0.5, -1]");
     }
     var vector = new float[list.size()];
     for (var i = 0; i < vector.length; i++) {
       if (!(list.get(i) instanceof Number number)) {
-        throw invalid(label, "must be a list of numbers; found " + Json.text(list.get(i)));
+        throw new IllegalArgumentException(
+            label + " must be a list of numbers; found " + Json.text(list.get(i)));
       }
       vector[i] = number.floatValue();
     }
     return vector;
   }
 
-  /** Parses a document of the form {@code {"id", "metadata", "vector"}}. */
-  static Document document(String location, String text) {
+  /**
+   * Parses a line of an import that starts with an object. A list in the vector column is returned
+   * as a {@code float[]}, and excluded columns are omitted.
+   */
+  static Map<String, @Nullable Object> row(String label, String text, DocImportOptions options) {
+    var row = new HashMap<String, @Nullable Object>();
+    try (var parser = ROWS.createParser(text)) {
+      parser.nextToken();
+      for (var name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
+        var isList = parser.nextToken() == JsonToken.START_ARRAY;
+        if (options.excluded.contains(name)) {
+          parser.skipChildren();
+        } else if (isList && name.equals(options.vectorColumn())) {
+          row.put(name, components(label, parser));
+        } else {
+          row.put(name, Json.read(parser));
+        }
+      }
+      if (parser.nextToken() != null) throw invalid(label, "has more than one JSON value");
+      return row;
+    } catch (JsonProcessingException e) {
+      throw invalid(label, "is not valid JSON: " + Json.reason(e));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
 
-    var fields = object(location, text);
-    if (fields.containsKey("vector_omitted")) {
-      throw invalid(
-          location,
-          "comes from a query that omitted the vector, so importing it would erase the stored"
-              + " vector; query with --vectors");
+  /**
+   * Parses floats directly, because narrowing a parsed double changes some, such as 7.038531E-26.
+   */
+  private static float[] components(String label, JsonParser parser) throws IOException {
+    var vector = new float[256];
+    var length = 0;
+    for (var token = parser.nextToken(); token != JsonToken.END_ARRAY; token = parser.nextToken()) {
+      if (!token.isNumeric()) {
+        throw invalid(label, "the vector must be a list of numbers; found " + parser.getText());
+      }
+      if (length == vector.length) vector = Arrays.copyOf(vector, 2 * length);
+      vector[length++] = parser.getFloatValue();
     }
-    var unknown = new TreeSet<>(fields.keySet());
-    // The output of `doc query` also has the fields that the cluster assigns.
-    unknown.removeAll(
-        List.of("id", "metadata", "vector", "revision", "create_revision", "version"));
-    if (!(fields.get("id") instanceof String id) || !unknown.isEmpty()) {
-      throw invalid(
-          location,
-          "must have an \"id\", and may have \"metadata\" and \"vector\""
-              + (unknown.isEmpty() ? "" : "; found " + unknown));
-    }
-    var vector = fields.get("vector");
-    var numbers = vector == null ? new float[0] : vector(location, vector);
-    var metadata = fields.get("metadata");
-    try {
-      return Document.of(id, numbers, metadata == null ? Map.of() : object(location, metadata));
-    } catch (IllegalArgumentException e) {
-      throw invalid(location, String.valueOf(e.getMessage()));
-    }
+    return Arrays.copyOf(vector, length);
   }
 
   private static @Nullable Object parse(String label, String text) {

@@ -3,31 +3,24 @@ package io.quorate.cli.data;
 import io.quorate.cli.CommandFailure;
 import io.quorate.client.Document;
 import java.io.BufferedInputStream;
-import java.io.BufferedReader;
 import java.io.Closeable;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InputStreamReader;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /** Reads documents sequentially from a file or stream. Not thread-safe. */
 interface DocumentSource extends Closeable {
   /**
    * A document read from the input.
    *
-   * @param bytes the approximate size of the document in a write request
+   * @param hasId whether the input provides the document's ID
    */
-  record Item(Document document, int bytes) {
-    static Item of(long id, float[] vector) {
-      return new Item(Document.of(Long.toString(id)).withVector(vector), 4 * vector.length);
+  record Item(Document document, boolean hasId) {
+    static Item of(float[] vector) {
+      return new Item(Document.of("").withVector(vector), false);
     }
   }
 
@@ -38,9 +31,17 @@ interface DocumentSource extends Closeable {
    */
   Optional<Item> next() throws IOException;
 
-  /** Skips the next document in the input. The skipped document does not have to be valid. */
-  default void skip() throws IOException {
-    next();
+  /**
+   * Skips the next document, which does not have to be valid. Returns false at the end of the
+   * input.
+   */
+  default boolean skip() throws IOException {
+    return next().isPresent();
+  }
+
+  /** Returns the header of the file that is being read, if {@code doc export} wrote it. */
+  default Optional<ExportHeader> header() {
+    return Optional.empty();
   }
 
   /**
@@ -51,7 +52,7 @@ interface DocumentSource extends Closeable {
 
   /** The supported input formats. */
   enum Format {
-    /** One JSON document per line: {@code {"id", "metadata", "vector"}}. */
+    /** One JSON object per line. */
     JSONL,
     /**
      * A sequence of vectors. Each vector is stored as its dimension followed by its components, all
@@ -68,30 +69,22 @@ interface DocumentSource extends Closeable {
     /** A two-dimensional NumPy array, with one vector per row. */
     NPY;
 
-    static Format of(String file) {
+    /** Returns the format that a file name indicates, if any. */
+    static Optional<Format> of(String file) {
       var name = file.toLowerCase(Locale.ROOT);
-      if (name.endsWith(".parquet")) return PARQUET;
-      if (name.endsWith(".npy")) return NPY;
-      if (name.endsWith(".fvecs")) return FVECS;
-      return name.endsWith("-ubyte") || name.endsWith(".idx") ? IDX : JSONL;
+      if (name.endsWith(".jsonl") || name.endsWith(".ndjson")) return Optional.of(JSONL);
+      if (name.endsWith(".parquet")) return Optional.of(PARQUET);
+      if (name.endsWith(".npy")) return Optional.of(NPY);
+      if (name.endsWith(".fvecs")) return Optional.of(FVECS);
+      return name.endsWith("-ubyte") || name.endsWith(".idx") ? Optional.of(IDX) : Optional.empty();
     }
   }
 
-  /**
-   * Opens a file of documents in the given format. If the format has no document IDs, the vectors
-   * are given sequential IDs starting at 0.
-   */
-  static DocumentSource open(
-      Path file, Format format, DocImportOptions options, boolean needsVectors) throws IOException {
-    return format == Format.PARQUET
-        ? new ParquetDocumentReader(file, options, needsVectors)
-        : of(file.toString(), Files.newInputStream(file), format);
-  }
-
   /** Returns a source that reads from a stream. Closing the source closes the stream. */
-  static DocumentSource of(String name, InputStream in, Format format) throws IOException {
+  static DocumentSource of(String name, InputStream in, Format format, DocImportOptions options)
+      throws IOException {
     return switch (format) {
-      case JSONL -> new Lines(name, in);
+      case JSONL -> new JsonlDocumentReader(name, in, options);
       case FVECS -> new Fvecs(name, new DataInputStream(new BufferedInputStream(in)));
       case IDX -> Idx.open(name, new DataInputStream(new BufferedInputStream(in)));
       case NPY -> new NpyVectorReader(name, new BufferedInputStream(in));
@@ -103,60 +96,6 @@ interface DocumentSource extends Closeable {
 
   private static CommandFailure malformed(String name, long number, String reason) {
     return CommandFailure.usage("%s:%d: %s".formatted(name, number, reason));
-  }
-
-  /** Reads JSON Lines, skipping blank lines. */
-  final class Lines implements DocumentSource {
-    private static final String FORMATS =
-        "the input is read as JSONL unless its name or --format selects parquet, npy, fvecs or idx";
-
-    private final String name;
-    private final BufferedReader lines;
-    private long number;
-
-    Lines(String name, InputStream in) {
-      this.name = name;
-      // Pass an explicit decoder so that invalid UTF-8 causes an error instead of being replaced.
-      lines = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8.newDecoder()));
-    }
-
-    @Override
-    public Optional<Item> next() throws IOException {
-      var line = nextLine();
-      if (line == null) return Optional.empty();
-      if (number == 1 && !line.stripLeading().startsWith("{")) {
-        throw malformed(name, number, "expected a JSON object; " + FORMATS);
-      }
-      return Optional.of(new Item(DocumentParser.document(position() + ":", line), line.length()));
-    }
-
-    @Override
-    public void skip() throws IOException {
-      nextLine();
-    }
-
-    @Override
-    public String position() {
-      return name + ":" + number;
-    }
-
-    private @Nullable String nextLine() throws IOException {
-      try {
-        for (var line = lines.readLine(); line != null; line = lines.readLine()) {
-          number++;
-          if (!line.isBlank()) return line;
-        }
-        return null;
-      } catch (CharacterCodingException e) {
-        // The reader decodes ahead, so the invalid bytes may be on a later line.
-        throw malformed(name, number + 1, "this line or a later one is not UTF-8; " + FORMATS);
-      }
-    }
-
-    @Override
-    public void close() throws IOException {
-      lines.close();
-    }
   }
 
   /** Reads vectors in the {@link Format#FVECS} format. */
@@ -184,7 +123,8 @@ interface DocumentSource extends Closeable {
         for (var i = 0; i < dimension; i++) {
           vector[i] = Float.intBitsToFloat(Integer.reverseBytes(in.readInt()));
         }
-        return Optional.of(Item.of(number++, vector));
+        number++;
+        return Optional.of(Item.of(vector));
       } catch (EOFException e) {
         throw malformed(name, number, "the file ends within a vector");
       }
@@ -252,7 +192,8 @@ interface DocumentSource extends Closeable {
         for (var i = 0; i < dimension; i++) {
           vector[i] = bytes ? in.readUnsignedByte() : in.readFloat();
         }
-        return Optional.of(Item.of(number++, vector));
+        number++;
+        return Optional.of(Item.of(vector));
       } catch (EOFException e) {
         throw malformed(name, number, "the file ends within a vector");
       }

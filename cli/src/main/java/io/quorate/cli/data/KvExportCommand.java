@@ -3,6 +3,7 @@ package io.quorate.cli.data;
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.EmptyArgumentCheck;
 import io.quorate.cli.ExitCode;
+import io.quorate.cli.Terminal;
 import io.quorate.cli.output.PluralFormatter;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.QuorateClient;
@@ -63,7 +64,7 @@ final class KvExportCommand extends ClientCommand {
     var lines = lineFormat();
     var count = 0L;
     var leased = 0L;
-    try (var out = open();
+    try (var out = open(file, terminal());
         var cursor = read.applyTo(client.kv()).scan(ScanOptions.prefix(prefix));
         var progress =
             new ProgressLine(terminal(), keys -> "exported " + PluralFormatter.of(keys, "key"))) {
@@ -96,10 +97,11 @@ final class KvExportCommand extends ClientCommand {
     return base64 ? LineFormat.TSV_BASE64 : LineFormat.TSV;
   }
 
-  private OutputStream open() throws IOException {
+  /** Opens the output of an export, which is stdout if {@code file} is null. */
+  static OutputStream open(@Nullable Path file, Terminal terminal) throws IOException {
     if (file != null) return new BufferedOutputStream(Files.newOutputStream(file), 1 << 16);
     // Flush stdout instead of closing it, because this command does not own the stream.
-    return new BufferedOutputStream(terminal().out(), 1 << 16) {
+    return new BufferedOutputStream(terminal.out(), 1 << 16) {
       @Override
       public void close() throws IOException {
         flush();

@@ -79,7 +79,8 @@ final class NpyVectorReader implements DocumentSource {
             default -> Byte.toUnsignedInt(bytes.get());
           };
     }
-    return Optional.of(Item.of(row++, vector));
+    row++;
+    return Optional.of(Item.of(vector));
   }
 
   @Override

@@ -5,8 +5,9 @@ import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
 import java.io.IOException;
-import java.util.Collections;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -40,13 +41,13 @@ final class ValidatingDocumentSource implements DocumentSource {
   public Optional<Item> next() throws IOException {
     var item = source.next();
     consumed++;
-    return item.map(each -> new Item(check(each.document()), each.bytes()));
+    return item.map(each -> new Item(check(each.document()), each.hasId()));
   }
 
   @Override
-  public void skip() throws IOException {
-    source.skip();
+  public boolean skip() throws IOException {
     consumed++;
+    return source.skip();
   }
 
   @Override
@@ -55,31 +56,42 @@ final class ValidatingDocumentSource implements DocumentSource {
   }
 
   private Document check(Document read) {
-    var document = options.nanAsMissing ? withoutNan(read) : read;
+    var document =
+        options.nanAsMissing
+            ? Document.of(read.id(), read.vector(), fieldsWithoutNan(read.metadata()))
+            : read;
     var vector = document.vector();
     var lacksVector = vector.length == 0 && collection.dimension() > 0;
     if (vector.length > 0) checkVector(document, vector);
     for (var field : document.metadata().entrySet()) {
-      var values =
-          field.getValue() instanceof List<?> list
-              ? list
-              : Collections.singletonList(field.getValue());
-      for (var value : values) {
-        if (value instanceof Double number && !Double.isFinite(number)) {
-          var advice = isNan(field.getValue()) ? "; --nan-as-missing omits such fields" : "";
-          throw invalid(
-              document, "has %s in field \"%s\"%s".formatted(number, field.getKey(), advice));
-        }
-      }
-      if (lacksVector && !options.allowMissingVectors && looksLikeVector(field.getValue())) {
+      checkNumbers(document, field.getKey(), field.getValue(), true);
+      if (lacksVector
+          && !options.allowMissingVectors
+          && source.header().isEmpty()
+          && looksLikeVector(field.getValue())) {
         throw invalid(
             document,
-            "has no vector, but its metadata field \"%s\" looks like one; --allow-missing-vectors imports it as metadata"
+            "has no vector, but its metadata field \"%s\" looks like one; name it with --vector-column, or import it as metadata with --allow-missing-vectors"
                 .formatted(field.getKey()));
       }
     }
     if (lacksVector) withoutVector++;
     return document;
+  }
+
+  /** Rejects NaN and infinity. {@code isField} is false for an element of a list. */
+  private void checkNumbers(
+      Document document, String path, @Nullable Object value, boolean isField) {
+    switch (value) {
+      case Double number when !Double.isFinite(number) -> {
+        var advice = isField && number.isNaN() ? "; --nan-as-missing omits such fields" : "";
+        throw invalid(document, "has %s in field \"%s\"%s".formatted(number, path, advice));
+      }
+      case List<?> list -> list.forEach(element -> checkNumbers(document, path, element, false));
+      case Map<?, ?> object ->
+          object.forEach((name, field) -> checkNumbers(document, path + "." + name, field, true));
+      case null, default -> {}
+    }
   }
 
   private void checkVector(Document document, float[] vector) {
@@ -109,15 +121,23 @@ final class ValidatingDocumentSource implements DocumentSource {
         && list.stream().allMatch(Number.class::isInstance);
   }
 
-  private static Document withoutNan(Document document) {
-    var fields = new TreeMap<String, @Nullable Object>(document.metadata());
-    return fields.values().removeIf(ValidatingDocumentSource::isNan)
-        ? Document.of(document.id(), document.vector(), fields)
-        : document;
+  private static Map<String, @Nullable Object> fieldsWithoutNan(Map<?, ?> object) {
+    var fields = new TreeMap<String, @Nullable Object>();
+    object.forEach(
+        (name, value) -> {
+          if (!(value instanceof Double number && number.isNaN())) {
+            fields.put(String.valueOf(name), withoutNan(value));
+          }
+        });
+    return fields;
   }
 
-  private static boolean isNan(@Nullable Object value) {
-    return value instanceof Double number && number.isNaN();
+  private static @Nullable Object withoutNan(@Nullable Object value) {
+    if (value instanceof Map<?, ?> object) return fieldsWithoutNan(object);
+    if (!(value instanceof List<?> list)) return value;
+    var elements = new ArrayList<@Nullable Object>();
+    list.forEach(element -> elements.add(withoutNan(element)));
+    return elements;
   }
 
   private CommandFailure invalid(Document document, String problem) {

@@ -32,14 +32,16 @@ final class WriteOptions {
     return kv.withWriteConcern(concern);
   }
 
-  /**
-   * Returns a view of {@code kv} whose puts wait until they are committed, unless the user chose
-   * another write concern. {@code kv import} needs this because a resumed import skips acknowledged
-   * puts, and an uncommitted put can be lost in a failover.
-   */
   Kv applyCommittedTo(Kv kv) {
-    return kv.withWriteConcern(
-        concern.equals(WriteConcern.DEFAULT) ? WriteConcern.COMMITTED : concern);
+    return kv.withWriteConcern(importConcern());
+  }
+
+  /**
+   * Returns a concern that waits until writes are committed, unless the user chose another one. A
+   * resumed import skips acknowledged writes, and an uncommitted write can be lost in a failover.
+   */
+  WriteConcern importConcern() {
+    return concern.equals(WriteConcern.DEFAULT) ? WriteConcern.COMMITTED : concern;
   }
 
   DocumentCollection applyTo(DocumentCollection collection) {

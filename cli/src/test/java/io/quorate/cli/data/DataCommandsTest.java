@@ -315,9 +315,6 @@ class DataCommandsTest {
     runOk("doc", "import", "c", resource("vectors.parquet"));
     var second = runOk("doc", "get", "c", "1");
     assertTrue(second.out().contains("\"vector\":[3.0,4.0]"), second::toString);
-    var nested = cluster.run("doc", "import", "c", resource("nested.parquet"));
-    assertEquals(ExitCode.USAGE, nested.code(), nested::toString);
-    assertTrue(nested.err().contains("in column of.x"), nested::toString);
     var piped = cluster.run(new byte[0], "doc", "import", "c", "-", "--format", "parquet");
     assertEquals(ExitCode.USAGE, piped.code(), piped::toString);
   }
@@ -335,8 +332,7 @@ class DataCommandsTest {
         withoutRevisions(runOk("doc", "query", "c").out()));
     var rejected =
         Map.of(
-            "large", "has 9223372036854775808 in column n",
-            "map", "unsupported type in column m.key_value.key",
+            "large", "field \"n\" is 9223372036854775808",
             "twice", "has two columns with the name n",
             "binary", "has binary data in column id",
             "brotli", "compressed with BROTLI; write it with one of [UNCOMPRESSED, SNAPPY");

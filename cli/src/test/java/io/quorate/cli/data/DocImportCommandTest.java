@@ -8,18 +8,23 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.FakeCluster;
 import io.quorate.cli.JsonDocument;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks that the document commands never silently alter the user's data: they either store the
@@ -57,6 +62,12 @@ class DocImportCommandTest {
 
   private String runOk(String subcommand, String... args) {
     return doc(ExitCode.OK, subcommand, args);
+  }
+
+  /** Switches the test to a collection without vectors. */
+  private void usePlainCollection() {
+    collection += "-plain";
+    cluster.run("collection", "create", collection);
   }
 
   private String importLines(int exitCode, String lines, String... args) {
@@ -100,8 +111,7 @@ class DocImportCommandTest {
 
   @Test
   void float32MetadataKeepsItsDecimalValue() throws Exception {
-    cluster.run("collection", "create", "plain32");
-    collection = "plain32";
+    usePlainCollection();
     runOk("import", file("float32.parquet"));
     assertContains("'price':0.1}", all());
   }
@@ -140,8 +150,7 @@ class DocImportCommandTest {
 
   @Test
   void nanErrorReportsTheRowAndCanBeSkipped() throws Exception {
-    cluster.run("collection", "create", "plainNan");
-    collection = "plainNan";
+    usePlainCollection();
     var file = file("nan.parquet");
     var failure = doc(ExitCode.USAGE, "import", file);
     assertContains("row 250", failure);
@@ -167,8 +176,7 @@ class DocImportCommandTest {
 
   @Test
   void metadataStructIsRead() throws Exception {
-    cluster.run("collection", "create", "plainStruct");
-    collection = "plainStruct";
+    usePlainCollection();
     runOk("import", file("struct.parquet"));
     assertEquals(
         """
@@ -182,11 +190,186 @@ class DocImportCommandTest {
 
   @Test
   void parquetTypesAreNotReinterpreted() throws Exception {
-    cluster.run("collection", "create", "plainTypes");
-    collection = "plainTypes";
+    usePlainCollection();
     doc(ExitCode.USAGE, "import", file("float-id.parquet"));
     runOk("import", file("time.parquet"));
     assertContains("'at':'12:30:00.005000000'", all());
+  }
+
+  @Test
+  void generatedIdsOverwriteOnlyWhenAskedTo() throws Exception {
+    assertContains("numbered from 0", runOk("import", file("float32.npy")));
+    var before = all();
+    assertContains("--id-prefix", doc(ExitCode.FAILED, "import", file("empty-groups.parquet")));
+    assertEquals(before, all());
+    runOk("import", file("vectors.parquet"), "--id-prefix", "b-");
+    assertContains("{'id':'b-1','metadata':{},'vector':[3.0,4.0],'version':1}", all());
+    runOk("import", file("vectors.parquet"), "--overwrite");
+    assertContains("{'id':'1','metadata':{},'vector':[3.0,4.0],'version':2}", all());
+  }
+
+  @Test
+  void aResumedImportKeepsItsNumbersAndOverwritesNothing() throws Exception {
+    var file = file("empty-groups.parquet");
+    // A write that was in flight when the first attempt failed, and another client's document.
+    runOk("insert", "120", "--vector", "[1,120]");
+    runOk("insert", "180", "--vector", "[7,7]");
+    assertContains("\"180\"", doc(ExitCode.FAILED, "import", file, "--skip", "50"));
+    assertContains("{'id':'180','metadata':{},'vector':[7.0,7.0],'version':1}", all());
+    runOk("delete", "180");
+    runOk("import", file, "--skip", "50");
+    assertEquals(150, all().lines().filter(line -> line.endsWith("'version':1}")).count());
+    assertContains("{'id':'199','metadata':{},'vector':[1.0,199.0],", all());
+  }
+
+  @Test
+  void repeatingAnImportWithGeneratedIdsChangesNothing() {
+    var line = "{'vector':[-0.0,1],'by':[{'zero':-0.0,'none':null}]}";
+    importLines(ExitCode.OK, line);
+    importLines(ExitCode.OK, line);
+    assertContains("'version':1}", all());
+    importLines(ExitCode.FAILED, line.replace("null", "1"));
+  }
+
+  @Test
+  void theProgressCoversAllFiles(@TempDir Path directory) throws Exception {
+    var parquet = Files.copy(Path.of(file("empty-groups.parquet")), directory.resolve("a.parquet"));
+    var line = "{\"vector\":[1,2]}";
+    Files.writeString(
+        directory.resolve("b.jsonl"), line + " ".repeat((int) Files.size(parquet) - line.length()));
+    var inputs = DocumentFiles.resolve(List.of(directory.toString()), null, _ -> {});
+    try (var files =
+        new DocumentFiles(inputs, InputStream.nullInputStream(), new DocImportOptions(), true)) {
+      for (var row = 0; row < 100; row++) assertTrue(files.skip());
+      assertEquals(0.25, files.fractionRead());
+      for (var row = 100; row < 201; row++) assertTrue(files.skip());
+      assertEquals(1, files.fractionRead());
+    }
+  }
+
+  @Test
+  void generatedIdsAreWrittenInBatchesThatFitTheWorkLimit() {
+    collection = "indexed";
+    cluster.run("collection", "create", collection, "--index", "tags");
+    var line = "{'tags':" + IntStream.range(0, 256).boxed().toList() + "}\n";
+    importLines(ExitCode.OK, line.repeat(100));
+    assertEquals("100\n", runOk("count"));
+  }
+
+  @Test
+  void filesAndDirectoriesAreNumberedConsecutively(@TempDir Path directory) throws Exception {
+    assertContains("no files", doc(ExitCode.USAGE, "import", directory.toString()));
+    Files.copy(Path.of(file("vectors.parquet")), directory.resolve("a.parquet"));
+    Files.writeString(directory.resolve("b.jsonl"), "{\"vector\":[5,6]}\n");
+    Files.writeString(directory.resolve("README.md"), "text");
+    Files.writeString(directory.resolve("_SUCCESS"), "");
+    assertContains("README.md", runOk("import", directory.toString(), file("float32.npy")));
+    var expected = all();
+    assertEquals(5, expected.lines().count());
+    assertContains("{'id':'2','metadata':{},'vector':[5.0,6.0],", expected);
+    assertContains("{'id':'4','metadata':{},'vector':[3.0,0.5],", expected);
+    runOk("delete", "3", "4");
+    runOk("import", directory.toString(), file("float32.npy"), "--skip", "3");
+    assertEquals(expected, all());
+
+    var mixed = doc(ExitCode.USAGE, "import", directory.toString(), file("float16.parquet"));
+    assertContains("separately", mixed);
+    Files.createDirectory(directory.resolve("lang=en"));
+    assertContains("lang=en", doc(ExitCode.USAGE, "import", directory.toString()));
+  }
+
+  @Test
+  void pandasIndexesBecomeIdsOrAreDropped() throws Exception {
+    usePlainCollection();
+    runOk("import", file("range-index.parquet"));
+    assertContains("{'id':'104','metadata':{'n':3},'version':1}", all());
+    runOk("import", file("unnamed-index.parquet"));
+    assertContains("{'id':'104','metadata':{'n':3},'version':2}", all());
+    runOk("import", file("range-index.parquet"), "--id-column", "n");
+    assertContains("{'id':'2','metadata':{'id':102},'version':1}", all());
+    assertContains("pandas index", doc(ExitCode.USAGE, "import", file("stale-index.parquet")));
+  }
+
+  @Test
+  void nestedColumnsBecomeNestedMetadata() throws Exception {
+    usePlainCollection();
+    var file = file("deep.parquet");
+    assertContains("--exclude-column image.bytes", doc(ExitCode.USAGE, "import", file));
+    assertContains(
+        "no column imag",
+        doc(ExitCode.USAGE, "import", file, "--exclude-column=image", "--exclude-column=imag"));
+    runOk("import", file, "--exclude-column", "image.bytes");
+    assertEquals(
+        """
+        {'id':'a','metadata':{'by':{'name':'Ada'},'grid':[[1,2],[],null,[3]],'id':7,\
+        'image':{'path':'a.png'},'labels':{'k':1,'l':2},\
+        'reviews':[{'stars':3,'tags':['x',null]},null,{'tags':[]}]},'version':1}
+        {'id':'b','metadata':{'labels':{},'reviews':[]},'version':1}
+        {'id':'c','metadata':{'grid':[[4]],'image':{}},'version':1}
+        """,
+        all());
+    runOk("import", file("dotted.parquet"), "--exclude-column", "blob");
+    assertContains("{'id':'a','metadata':{'a.b':1},", all());
+    assertContains("scores.x", doc(ExitCode.USAGE, "import", file("nested-nan.parquet")));
+    runOk("import", file("nested-nan.parquet"), "--nan-as-missing");
+    assertContains("{'id':'a','metadata':{'scores':[{'y':1.0}]},", all());
+  }
+
+  @Test
+  void uuidsDecimalsAndInt96AreConverted() throws Exception {
+    usePlainCollection();
+    runOk("import", file("duckdb.parquet"), file("int96.parquet"));
+    assertEquals(
+        """
+        {'id':'123e4567-e89b-12d3-a456-426614174000',\
+        'metadata':{'large':-3,'medium':-12.25,'small':0.5},'version':1}
+        {'id':'a','metadata':{'at':'1969-02-28T12:00:00.005000000Z'},'version':1}
+        """,
+        all());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"inexact.parquet", "infinite-time.parquet", "infinite-date.parquet"})
+  void valuesThatWouldChangeOrSortWronglyAreRejected(String name) throws Exception {
+    usePlainCollection();
+    assertContains("row 0: field \"n\"", doc(ExitCode.USAGE, "import", file(name)));
+    runOk("import", file(name), "--exclude-column", "n");
+  }
+
+  @Test
+  void emptyRowGroupsAreSkipped() throws Exception {
+    assertContains("imported 0 documents", runOk("import", file("empty.parquet")));
+    assertContains("imported 200 documents", runOk("import", file("empty-groups.parquet")));
+    assertContains("{'id':'70','metadata':{},'vector':[1.0,70.0],", all());
+  }
+
+  @Test
+  void jsonIdsMayBeIntegers() {
+    importLines(ExitCode.OK, "{'id':1,'vector':[1,2]}");
+    assertContains("{'id':'1',", all());
+    for (var line : List.of("{'id':1.5}", "{'id':null}", "{'id':2}\n{}", "{}\n{'id':3}")) {
+      importLines(ExitCode.USAGE, line);
+    }
+  }
+
+  @Test
+  void flatJsonRowsAreMappedLikeParquetRows() {
+    var row =
+        "{'url':'a','e':[1,2],'id':3,'version':4,'none':null,'raw':1,'by':[{'x':1,'y':2}],"
+            + "'metadata':{'kept':null}}";
+    importLines(
+        ExitCode.OK,
+        row,
+        "--id-column=url",
+        "--vector-column=e",
+        "--exclude-column=raw",
+        "--exclude-column=by.x");
+    assertEquals(
+        "{'id':'a','metadata':{'by':[{'y':2}],'id':3,'kept':null,'version':4},"
+            + "'vector':[1.0,2.0],'version':1}\n",
+        all());
+    assertContains("\"n\"", importLines(ExitCode.USAGE, "{'id':'a','n':1,'metadata':{'n':2}}"));
+    assertContains("--vector-column", importLines(ExitCode.USAGE, "{'id':'a','e':[1,2]}"));
   }
 
   @Test

@@ -1,0 +1,91 @@
+package io.quorate.cli.data;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.quorate.cli.ClientCommand;
+import io.quorate.cli.ExitCode;
+import io.quorate.cli.output.PluralFormatter;
+import io.quorate.cli.output.ProgressBar;
+import io.quorate.cli.output.ProgressLine;
+import io.quorate.client.Document;
+import io.quorate.client.QuorateClient;
+import io.quorate.json.Json;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "export",
+    description = {
+      "Exports a consistent snapshot of a collection as JSONL.",
+      "The first line has the collection's definition and the number of documents, with which `doc"
+          + " import` creates the collection and detects a truncated file. Revisions and versions"
+          + " are not exported."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  quorate doc export articles articles.jsonl",
+      "  quorate doc export articles | quorate --endpoints other:7400 doc import articles -"
+    })
+final class DocExportCommand extends ClientCommand {
+  @Parameters(index = "0", paramLabel = "COLLECTION", description = "Collection name.")
+  private String collection = "";
+
+  @Parameters(
+      index = "1",
+      arity = "0..1",
+      paramLabel = "FILE",
+      description = "Output file (default: stdout).")
+  private @Nullable Path file;
+
+  @Mixin private ReadOptions read = new ReadOptions();
+
+  @Override
+  protected int run(QuorateClient client) throws IOException {
+    var count = 0L;
+    try (var cursor = read.applyTo(client.collection(collection)).scan()) {
+      // Read the first page before opening the file, so that a typo does not erase the file.
+      var info = cursor.collection();
+      var header = ExportHeader.of(info, cursor.header().revision());
+      if (header.embedder() == null && info.options().embedder().isPresent()) {
+        output().note("the embedder is not exported: only a cluster administrator can see its URL");
+      }
+      var bar = new ProgressBar();
+      try (var out = Json.FACTORY.createGenerator(KvExportCommand.open(file, terminal()));
+          var progress =
+              new ProgressLine(
+                  terminal(), done -> bar.text((double) done / info.documents()) + summary(done))) {
+        out.setRootValueSeparator(null);
+        out.writeRaw(header.toJson() + "\n");
+        for (var document : cursor) {
+          write(out, document);
+          progress.show(++count);
+        }
+      }
+    }
+    output().note(summary(count));
+    return ExitCode.OK;
+  }
+
+  private static String summary(long count) {
+    return "exported " + PluralFormatter.of(count, "document");
+  }
+
+  private static void write(JsonGenerator out, Document document) throws IOException {
+    out.writeStartObject();
+    out.writeStringField("id", document.id());
+    out.writeFieldName("metadata");
+    Json.write(out, document.metadata());
+    var vector = document.vector();
+    if (vector.length > 0) {
+      out.writeArrayFieldStart("vector");
+      for (var component : vector) out.writeNumber(component);
+      out.writeEndArray();
+    }
+    out.writeEndObject();
+    out.writeRaw('\n');
+  }
+}

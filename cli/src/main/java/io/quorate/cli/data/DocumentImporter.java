@@ -1,0 +1,218 @@
+package io.quorate.cli.data;
+
+import io.quorate.cli.CommandFailure;
+import io.quorate.cli.ExitCode;
+import io.quorate.cli.output.PluralFormatter;
+import io.quorate.client.Consistency;
+import io.quorate.client.Document;
+import io.quorate.client.DocumentCollection;
+import io.quorate.client.NotFoundException;
+import io.quorate.client.PreconditionFailedException;
+import io.quorate.client.QuorateException;
+import io.quorate.client.TooLargeException;
+import io.quorate.server.api.ExceptionMessages;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.LongConsumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the documents of one import in batches, several of which are in flight. Not thread-safe.
+ *
+ * <p>Documents with generated IDs are inserted instead of upserted, so that they cannot replace
+ * other data. An existing document that is identical counts as written, because batches that were
+ * in flight when an earlier attempt failed may have been applied.
+ */
+final class DocumentImporter {
+  private static final int BATCH_SIZE = 100;
+  private static final int BATCH_BYTES = 256 * 1024;
+
+  private record PendingWrite(Map<String, Document> documents, CompletableFuture<?> written) {}
+
+  private final DocumentCollection target;
+  private final int window;
+  private final boolean overwrite;
+  private final LongConsumer progress;
+  private final ArrayDeque<PendingWrite> inFlight = new ArrayDeque<>();
+  private Map<String, Document> batch = new LinkedHashMap<>();
+  private long batchBytes;
+  private boolean generatedIds;
+  private long imported;
+  private boolean writeFailed;
+
+  /** False if the collection was dropped, or if the first batch conflicts with other data. */
+  private boolean resumable = true;
+
+  /**
+   * Creates an importer.
+   *
+   * @param window the maximum number of batches in flight
+   * @param overwrite whether documents with generated IDs may replace existing documents
+   * @param progress receives the number of documents written so far
+   */
+  DocumentImporter(
+      DocumentCollection target, int window, boolean overwrite, LongConsumer progress) {
+    this.target = target;
+    this.window = window;
+    this.overwrite = overwrite;
+    this.progress = progress;
+  }
+
+  boolean generatedIds() {
+    return generatedIds;
+  }
+
+  /**
+   * Writes all but the first {@code skip} documents, and returns their number.
+   *
+   * @throws CommandFailure if reading or writing fails; it says how to resume
+   */
+  long run(DocumentSource source, long skip) throws IOException {
+    var skipped = 0L;
+    while (skipped < skip && source.skip()) skipped++;
+    try {
+      writeAll(source);
+      return imported;
+    } catch (CommandFailure e) {
+      if (!resumable) throw e;
+      throw e.withContext(
+          "",
+          "%s written; use --skip %d to resume."
+              .formatted(PluralFormatter.of(imported, "document", "was", "were"), skip + imported));
+    }
+  }
+
+  private void writeAll(DocumentSource source) {
+    try {
+      for (var item = source.next(); item.isPresent(); item = source.next()) {
+        generatedIds = !item.get().hasId();
+        add(item.get().document());
+      }
+    } catch (IOException e) {
+      throw CommandFailure.failed(ExceptionMessages.of(e));
+    } finally {
+      // After invalid input, write the preceding documents, so that the import can resume there.
+      if (!writeFailed) {
+        send();
+        while (!inFlight.isEmpty()) awaitOldest();
+      }
+    }
+  }
+
+  private void add(Document document) {
+    var bytes = 4L * document.vector().length + document.metadata().toString().length();
+    if (batch.size() == BATCH_SIZE
+        || batchBytes + bytes > BATCH_BYTES
+        || batch.containsKey(document.id())) {
+      send();
+    }
+    // Concurrent writes may be reordered, so wait for any earlier write of the same ID.
+    while (inFlight.stream().anyMatch(write -> write.documents().containsKey(document.id()))) {
+      awaitOldest();
+    }
+    batch.put(document.id(), document);
+    batchBytes += bytes;
+  }
+
+  private boolean inserts() {
+    return generatedIds && !overwrite;
+  }
+
+  private void send() {
+    if (batch.isEmpty()) return;
+    // The first insert goes alone, so that nothing is written if its IDs are already in use.
+    if (inFlight.size() == (inserts() && imported == 0 ? 1 : window)) awaitOldest();
+    var documents = List.copyOf(batch.values());
+    var async = target.async();
+    inFlight.add(
+        new PendingWrite(batch, inserts() ? async.insert(documents) : async.upsertAll(documents)));
+    batch = new LinkedHashMap<>();
+    batchBytes = 0;
+  }
+
+  private void awaitOldest() {
+    var oldest = inFlight.remove();
+    try {
+      await(oldest);
+    } catch (QuorateException e) {
+      writeFailed = true;
+      resumable = !(e instanceof NotFoundException);
+      throw CommandFailure.ofBatch(e, imported > 0, inFlight.stream().map(PendingWrite::written));
+    }
+    imported += oldest.documents().size();
+    progress.accept(imported);
+  }
+
+  private void await(PendingWrite write) {
+    try {
+      write.written().join();
+    } catch (CompletionException e) {
+      if (!(e.getCause() instanceof QuorateException failure)) throw e;
+      var rejected =
+          failure instanceof PreconditionFailedException || failure instanceof TooLargeException;
+      if (!inserts() || !rejected) throw failure;
+      insertMissing(List.copyOf(write.documents().values()));
+    }
+  }
+
+  /** Inserts the documents that do not exist yet, in as many writes as the limits require. */
+  private void insertMissing(List<Document> documents) {
+    var byId = new LinkedHashMap<String, Document>();
+    documents.forEach(document -> byId.put(document.id(), document));
+    var existing =
+        target.withConsistency(Consistency.LINEARIZABLE).getAll(List.copyOf(byId.keySet()));
+    for (var stored : existing.documents()) {
+      var wanted = byId.remove(stored.id());
+      if (wanted == null
+          || !isStoredAs(wanted.metadata(), stored.metadata())
+          || !Arrays.equals(wanted.vector(), stored.vector())) {
+        throw conflict(stored.id());
+      }
+    }
+    var missing = List.copyOf(byId.values());
+    try {
+      if (!missing.isEmpty()) target.insert(missing);
+    } catch (PreconditionFailedException e) {
+      // Another client has inserted one of them since the read.
+      insertMissing(missing);
+    } catch (TooLargeException e) {
+      if (missing.size() == 1) throw e;
+      insertMissing(missing.subList(0, missing.size() / 2));
+      insertMissing(missing.subList(missing.size() / 2, missing.size()));
+    }
+  }
+
+  /** Compares metadata like {@code equals}, except that the cluster stores -0.0 as 0.0. */
+  private static boolean isStoredAs(@Nullable Object value, @Nullable Object stored) {
+    return switch (value) {
+      case Double number -> Objects.equals(number + 0.0, stored);
+      case List<?> list when stored instanceof List<?> other ->
+          list.size() == other.size()
+              && IntStream.range(0, list.size())
+                  .allMatch(i -> isStoredAs(list.get(i), other.get(i)));
+      case Map<?, ?> map when stored instanceof Map<?, ?> other ->
+          map.keySet().equals(other.keySet())
+              && map.entrySet().stream()
+                  .allMatch(it -> isStoredAs(it.getValue(), other.get(it.getKey())));
+      case null, default -> Objects.equals(value, stored);
+    };
+  }
+
+  private CommandFailure conflict(String id) {
+    writeFailed = true;
+    resumable = imported > 0;
+    return CommandFailure.of(
+        ExitCode.FAILED,
+        "PRECONDITION_FAILED",
+        "the input has no IDs, and the generated ID \"%s\" belongs to another document; use --id-column, --id-prefix to generate other IDs, or --overwrite to replace the documents"
+            .formatted(id));
+  }
+}

@@ -1,0 +1,153 @@
+package io.quorate.cli.data;
+
+import io.quorate.cli.CommandFailure;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads one document from each line that is not blank. The first line is either an {@link
+ * ExportHeader} or determines whether the documents have IDs. Not thread-safe.
+ */
+final class JsonlDocumentReader implements DocumentSource {
+  private static final String FORMATS =
+      "the input is read as JSONL unless its name or --format selects parquet, npy, fvecs or idx";
+
+  /** The fields that the cluster assigns, which the output of {@code doc query} contains. */
+  private static final List<String> ASSIGNED = List.of("revision", "create_revision", "version");
+
+  private final String name;
+  private final BufferedReader lines;
+  private final DocImportOptions options;
+  private final @Nullable ExportHeader header;
+  private final boolean hasIds;
+
+  /** The first line, until it has been returned as a document. */
+  private @Nullable String first;
+
+  private long lineNumber;
+  private long documents;
+
+  JsonlDocumentReader(String name, InputStream in, DocImportOptions options) throws IOException {
+    this.name = name;
+    this.options = options;
+    // Pass an explicit decoder so that invalid UTF-8 causes an error instead of being replaced.
+    lines = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8.newDecoder()));
+    var line = readLine();
+    var fields = line == null ? null : tryParse(line);
+    header =
+        line != null && fields != null && fields.containsKey(ExportHeader.MARKER)
+            ? ExportHeader.parse(position(), line, fields)
+            : null;
+    first = header == null ? line : null;
+    hasIds =
+        !options.excluded.contains(options.idColumn())
+            && (header != null
+                || fields == null
+                || options.idColumn != null
+                || fields.containsKey("id"));
+  }
+
+  /** Returns null for an invalid line, which {@link #next} reports unless it is skipped. */
+  private @Nullable Map<String, @Nullable Object> tryParse(String line) {
+    try {
+      return parse(line);
+    } catch (CommandFailure e) {
+      return null;
+    }
+  }
+
+  private Map<String, @Nullable Object> parse(String line) {
+    if (!line.stripLeading().startsWith("{")) throw invalid("expected a JSON object; " + FORMATS);
+    return DocumentParser.row(position() + ":", line, options);
+  }
+
+  @Override
+  public Optional<ExportHeader> header() {
+    return Optional.ofNullable(header);
+  }
+
+  @Override
+  public Optional<Item> next() throws IOException {
+    var line = nextDocumentLine();
+    if (line == null) return Optional.empty();
+    var row = parse(line);
+    if (row.containsKey(ExportHeader.MARKER)) {
+      throw invalid("another export starts here; pass each export as a separate file");
+    }
+    if (row.containsKey("vector_omitted")) {
+      throw invalid(
+          "comes from a query that omitted the vector, so importing it would erase the stored"
+              + " vector; query with --vectors");
+    }
+    var metadata = row.get("metadata");
+    if (metadata != null && !(metadata instanceof Map)) {
+      throw invalid("\"metadata\" must be a JSON object, such as {\"lang\": \"en\"}");
+    }
+    if (metadata != null && row.containsKey("revision") && row.containsKey("version")) {
+      ASSIGNED.forEach(row::remove);
+    }
+    options.excluded.forEach(path -> RowMapper.remove(row, path));
+    if (!hasIds && row.containsKey("id")) {
+      throw invalid("has an \"id\", but the first line has none; give all lines an ID, or none");
+    }
+    return Optional.of(RowMapper.toItem(position(), row, hasIds, options));
+  }
+
+  @Override
+  public boolean skip() throws IOException {
+    return nextDocumentLine() != null;
+  }
+
+  private @Nullable String nextDocumentLine() throws IOException {
+    var line = first == null ? readLine() : first;
+    first = null;
+    if (line != null) documents++;
+    if (header != null && line == null && documents < header.documents()) {
+      throw invalid(
+          "the export is truncated after %d of its %d documents"
+              .formatted(documents, header.documents()));
+    }
+    if (header != null && documents > header.documents()) {
+      throw invalid(
+          "the export has more than its %d documents; remove the first line of an edited export"
+              .formatted(header.documents()));
+    }
+    return line;
+  }
+
+  private @Nullable String readLine() throws IOException {
+    try {
+      for (var line = lines.readLine(); line != null; line = lines.readLine()) {
+        lineNumber++;
+        if (!line.isBlank()) return line;
+      }
+      return null;
+    } catch (CharacterCodingException e) {
+      // The reader decodes ahead, so the invalid bytes may be on a later line.
+      lineNumber++;
+      throw invalid("this line or a later one is not UTF-8; " + FORMATS);
+    }
+  }
+
+  private CommandFailure invalid(String reason) {
+    return CommandFailure.usage(position() + ": " + reason);
+  }
+
+  @Override
+  public String position() {
+    return name + ":" + lineNumber;
+  }
+
+  @Override
+  public void close() throws IOException {
+    lines.close();
+  }
+}
