@@ -200,6 +200,10 @@ def test_documents(client: Client, name: str) -> None:
         client.insert(name, [Document(f"large/{n}", {"raw": "x" * 900_000}, [1, 0])])
     with pytest.raises(quorate.ResultTooLargeError):
         client.search(name, vector=[1, 0])
+    large = {"raw": {"$exists": True}}
+    for vectors in False, True:
+        hits = client.search(name, vector=[1, 0], filter=large, vectors=vectors, atomic=False)
+        assert [hit.document for hit in hits] == list(client.query(name, large, vectors=vectors))
     client.drop_collection(name)
     assert client.get_collection(name) is None
 

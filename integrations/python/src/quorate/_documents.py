@@ -3,7 +3,7 @@
 import json
 import uuid
 from collections.abc import AsyncIterable, AsyncIterator, Iterable, Mapping, Sized
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from typing import Any, Literal
 from urllib.parse import quote
 
@@ -22,7 +22,7 @@ from ._values import (
     string,
     strings,
 )
-from .errors import NotFoundError
+from .errors import NotFoundError, ResultTooLargeError
 from .models import CollectionInfo, Document, Embedder, Hit, InsertTextResult, WriteResult
 
 Filter = Mapping[str, Any]
@@ -363,10 +363,12 @@ class DocumentMethods:
         *,
         vector: Iterable[float] | None = None,
         text: str | None = None,
+        text_weight: float = 1,
         limit: int = 10,
         filter: Filter | None = None,
         exact: bool = False,
         vectors: bool = False,
+        atomic: bool = True,
     ) -> list[Hit]:
         """Returns the best matches, best first.
 
@@ -377,22 +379,45 @@ class DocumentMethods:
             query: A text that the collection's embedder converts to the query vector.
             vector: The query vector, instead of `query`.
             text: The terms and quoted phrases of a full-text search.
+            text_weight: The weight of the text ranking in a hybrid search, above 0 and at most
+                1,000. The vector ranking has the weight 1.
             limit: The maximum number of hits, 1 to 1,000.
             filter: A filter that the documents must match.
             exact: Whether to compare all vectors instead of using the approximate index.
             vectors: Whether to return the vectors of the documents.
+            atomic: Whether hits that exceed one response of 3 MiB raise `ResultTooLargeError`.
+                Otherwise, they are read in batches, and those that change meanwhile are left out.
         """
         body = _filter(filter) | {
             "query": query,
             "vector_base64": None if vector is None else encode_vector("vector", vector),
             "text": text,
+            "text_weight": text_weight,
             "limit": limit,
             "exact": exact,
             **_vectors(vectors),
         }
         path = f"{_path(collection)}/search"
-        found = await self._calls.read(path, body=body, slow=True)
-        return [Hit(Document._from_json(hit), hit["score"]) for hit in found["hits"]]
+
+        async def find(options: Json) -> list[Hit]:
+            found = await self._calls.read(path, body=body | options, slow=True)
+            return [Hit(Document._from_json(hit), hit["score"]) for hit in found["hits"]]
+
+        try:
+            return await find({})
+        except ResultTooLargeError:
+            if atomic:
+                raise
+        hits = await find({"ids_only": True, "vectors": False})
+        found = await self.get_all(collection, [hit.document.id for hit in hits])
+        if not vectors:
+            found = [replace(each, vector=None, vector_omitted=bool(each.vector)) for each in found]
+        current = {(document.id, document.revision): document for document in found}
+        return [
+            Hit(document, hit.score)
+            for hit in hits
+            if (document := current.get((hit.document.id, hit.document.revision)))
+        ]
 
 
 def _path(collection: str) -> str:
