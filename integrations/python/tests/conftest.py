@@ -3,11 +3,13 @@
 PythonClientIT starts a primary with two replicas that require TLS and credentials, and describes
 it in these variables: QUORATE_TEST_ENDPOINTS, QUORATE_CACERT, QUORATE_TOKEN_FILE (of an
 administrator), and QUORATE_TEST_CERT and QUORATE_TEST_KEY (an administrator's certificate).
-QUORATE_TEST_NEW_NODE is the endpoint of a node that has not joined a cluster.
+QUORATE_TEST_NEW_NODE is the endpoint of a node that has not joined a cluster. QUORATE_TEST_SEED
+is the seed of random choices.
 """
 
 import json
 import os
+import random
 import threading
 import uuid
 from collections.abc import Iterator
@@ -79,3 +81,10 @@ def client(endpoints: list[str]) -> Iterator[Client]:
 def name() -> str:
     """A name that no other test uses."""
     return f"t{uuid.uuid4().hex[:12]}"
+
+
+@pytest.fixture
+def rng() -> random.Random:
+    seed = int(os.environ.get("QUORATE_TEST_SEED", "1"))
+    print(f"seed {seed}")
+    return random.Random(seed)

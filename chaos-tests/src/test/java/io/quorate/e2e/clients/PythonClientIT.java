@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.joining;
 
 import io.quorate.chaos.PythonEnvironment;
 import io.quorate.chaos.TestLog;
+import io.quorate.chaos.TestSeed;
 import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.harness.local.NodeProcess;
@@ -16,24 +17,23 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Installs the Python client with pip, and runs its pytest suite against one cluster. */
+/** Installs the Python client and its extras, and runs its pytest suite against one cluster. */
 class PythonClientIT {
   private static final Path CLIENT = Path.of("..", "integrations", "python").toAbsolutePath();
 
   @Test
   void testSuitePasses(@TempDir Path temp) throws Exception {
     var python = PythonEnvironment.CURRENT.python().toString();
-    var packages = temp.resolve("packages");
+    var packages = temp.resolve("lib/python3.11/site-packages");
     Shell.run(
         python,
         "-m",
         "pip",
         "install",
         "--no-index",
-        "--no-deps",
         "--no-build-isolation",
-        "--target=" + packages,
-        CLIENT.toString());
+        "--prefix=" + temp,
+        CLIENT + "[langchain,llama-index]");
     Cluster.named("python-client")
         .primary("semi-sync")
         .tls()
@@ -54,6 +54,7 @@ class PythonClientIT {
                       "PYTHONPATH=" + packages,
                       "QUORATE_TEST_ENDPOINTS=" + endpoints,
                       "QUORATE_TEST_NEW_NODE=http://127.0.0.1:" + (newNodePort + 2),
+                      "QUORATE_TEST_SEED=" + TestSeed.value(),
                       "QUORATE_CACERT=" + files.ca().toAbsolutePath(),
                       "QUORATE_TOKEN_FILE="
                           + Files.writeString(temp.resolve("token"), token.secret()),

@@ -1,0 +1,146 @@
+"""The behavior that the LangChain and LlamaIndex vector stores share."""
+
+import logging
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from typing import Any
+
+from ._documents import Filter
+from ._values import strings
+from .client import Client
+from .errors import BulkWriteError, NotFoundError, QuorateError
+from .models import CollectionInfo, Document, Hit
+
+_MAX_HITS = 1000
+_MAX_TEXT_WEIGHT = 1000
+# The server's rank fusion scores the first hit of a ranking with this value times its weight.
+_FIRST_RANK_SCORE = 1 / 61
+
+_log = logging.getLogger("quorate")
+
+
+class TextCollection:
+    """A collection of embedded texts. It reads as empty until the first write creates it."""
+
+    def __init__(
+        self, client: Client, name: str, text_field: str, indexes: Sequence[str], full_text: bool
+    ) -> None:
+        if not isinstance(client, Client):
+            raise TypeError(
+                "client must be a quorate.Client, which also serves the asynchronous methods;"
+                f" found {type(client).__name__}"
+            )
+        self.client = client
+        self._name = name
+        self._text_field = text_field
+        self._indexes = list(dict.fromkeys(strings("indexes", indexes)))
+        self._full_text = full_text
+        if existing := self._describe():
+            self._add_indexes(existing)
+
+    def _describe(self) -> CollectionInfo | None:
+        info = self.client.get_collection(self._name)
+        if info and (info.dimension == 0 or info.metric != "cosine"):
+            raise ValueError(f'collection "{self._name}" must have vectors and the cosine metric')
+        return info
+
+    def _add_indexes(self, existing: CollectionInfo) -> None:
+        present = {*existing.indexes, *existing.building_indexes}
+        if missing := [field for field in self._indexes if field not in present]:
+            try:
+                self.client.alter_collection(self._name, add_indexes=missing)
+            except QuorateError as error:
+                # Filters also work without indexes.
+                _log.warning("cannot index %s in collection %s: %s", missing, self._name, error)
+
+    def to_fields(self, text: str, metadata: Mapping[str, Any]) -> dict[str, Any]:
+        """Returns the fields of the document that stores a text and its metadata."""
+        if self._text_field in metadata:
+            raise ValueError(
+                f'metadata key "{self._text_field}" is reserved for the text; rename it, or set'
+                " another text_field"
+            )
+        return {**metadata, self._text_field: text}
+
+    def from_fields(self, document: Document) -> tuple[str, dict[str, Any]]:
+        """Returns the text and metadata of a document, which another client may have written."""
+        metadata = dict(document.metadata)
+        text = metadata.pop(self._text_field, None)
+        return "" if text is None else str(text), metadata
+
+    def upsert(self, documents: Sequence[Document]) -> list[str]:
+        """Writes documents that have vectors, and returns their IDs."""
+        if not documents:
+            return []
+        if self._describe() is None:
+            vector = documents[0].vector
+            assert vector is not None
+            self.client.create_collection(
+                self._name,
+                dimension=len(vector),
+                indexes=self._indexes,
+                text_fields=[self._text_field] if self._full_text else [],
+            )
+        self.client.upsert_all(self._name, documents)
+        return [document.id for document in documents]
+
+    def get(self, ids: Sequence[str]) -> list[Document]:
+        with suppress(NotFoundError):
+            return self.client.get_all(self._name, ids)
+        return []
+
+    def query(self, filter: Filter) -> list[Document]:
+        with suppress(NotFoundError):
+            return list(self.client.query(self._name, filter, vectors=True))
+        return []
+
+    def delete(self, ids: Sequence[str]) -> None:
+        try:
+            self.client.delete_all(self._name, ids)
+        except BulkWriteError as error:
+            if not isinstance(error.__cause__, NotFoundError):
+                raise
+
+    def delete_where(self, filter: Filter) -> None:
+        with suppress(NotFoundError):
+            self.client.delete_where(self._name, filter)
+
+    def clear(self) -> None:
+        self.delete_where({"$or": [{self._text_field: {"$exists": b}} for b in (True, False)]})
+
+    def search(
+        self,
+        vector: Sequence[float] | None,
+        text: str | None,
+        limit: int,
+        filter: Filter | None,
+        text_weight: float = 1,
+        vectors: bool = False,
+    ) -> list[Hit]:
+        """Returns at most 1,000 hits. Hybrid scores are scaled, so that the best possible is 1."""
+        if limit == 0:
+            return []
+        text_weight = min(text_weight, _MAX_TEXT_WEIGHT)
+        try:
+            hits = self.client.search(
+                self._name,
+                vector=vector,
+                # With an empty text, the server would return cosines instead of hybrid scores.
+                text=None if text is None else well_formed(text) or " ",
+                text_weight=text_weight,
+                limit=min(limit, _MAX_HITS),
+                filter=filter,
+                vectors=vectors,
+                atomic=False,
+            )
+        except NotFoundError:
+            return []
+        if vector is None or text is None:
+            return hits
+        best = (1 + text_weight) * _FIRST_RANK_SCORE
+        return [Hit(hit.document, min(1, hit.score / best)) for hit in hits]
+
+
+def well_formed(text: str) -> str:
+    """Replaces unpaired surrogates, which are common in text that was extracted from a PDF."""
+    return text.encode("utf-16", "surrogatepass").decode("utf-16", "replace")

@@ -1,0 +1,291 @@
+"""Tests the LlamaIndex vector store against a cluster, and compares it with the in-memory store."""
+
+import asyncio
+import random
+import re
+from collections.abc import Callable, Sequence
+from datetime import UTC, datetime
+from typing import Any
+
+import pytest
+from frameworks import embed, run_guide_example
+from llama_index.core import Document, StorageContext, VectorStoreIndex
+from llama_index.core.embeddings import BaseEmbedding
+from llama_index.core.llms import MockLLM
+from llama_index.core.schema import (
+    BaseNode,
+    ImageNode,
+    IndexNode,
+    MediaResource,
+    Node,
+    NodeRelationship,
+    RelatedNodeInfo,
+    TextNode,
+)
+from llama_index.core.vector_stores import SimpleVectorStore
+from llama_index.core.vector_stores.types import (
+    BasePydanticVectorStore,
+    FilterCondition,
+    FilterOperator,
+    MetadataFilter,
+    MetadataFilters,
+    VectorStoreQuery,
+    VectorStoreQueryMode,
+)
+
+import quorate
+from quorate import Client
+from quorate.llama_index import QuorateVectorStore
+
+
+class Words(BaseEmbedding):
+    def _get_text_embedding(self, text: str) -> list[float]:
+        return embed(text)
+
+    def _get_query_embedding(self, query: str) -> list[float]:
+        return embed(query)
+
+    async def _aget_query_embedding(self, query: str) -> list[float]:
+        return embed(query)
+
+
+@pytest.fixture
+def store(client: Client, name: str) -> QuorateVectorStore:
+    return QuorateVectorStore(client, name, indexes=["year"])
+
+
+def node(text: str, source: str = "source", /, **metadata: Any) -> TextNode:
+    """Returns a node whose ID is its text."""
+    relationships = {NodeRelationship.SOURCE: RelatedNodeInfo(node_id=source)}
+    return TextNode(
+        id_=text, text=text, embedding=embed(text), metadata=metadata, relationships=relationships
+    )
+
+
+def where(key: str, operator: str, value: Any = None) -> MetadataFilters:
+    filter = MetadataFilter(key=key, operator=FilterOperator(operator), value=value)
+    return MetadataFilters(filters=[filter])
+
+
+def search(
+    store: BasePydanticVectorStore, text: str, k: int = 1000, **options: Any
+) -> dict[str, float]:
+    """Returns the IDs and similarities of a query's result, in their order."""
+    kwargs = options.pop("kwargs", {})
+    result = store.query(VectorStoreQuery(embed(text), k, **options), **kwargs)
+    return dict(zip(result.ids or [], result.similarities or [], strict=True))
+
+
+def ids(nodes: Sequence[BaseNode]) -> list[str]:
+    return [each.node_id for each in nodes]
+
+
+def test_guide_example(client: Client) -> None:
+    variables = run_guide_example("LlamaIndex", client=client, embed_model=Words(), llm=MockLLM())
+    # This model answers with its prompt.
+    answer = str(variables["answer"])
+    assert "Backups run every night." in answer and "Certificates" not in answer
+
+
+WORDS = ["a", "ab", "b", "B", ""]
+
+
+def random_metadata(rng: random.Random) -> dict[str, Any]:
+    values = {
+        "year": rng.choice([1, 2, 2.0, 2.5, 3]),
+        "word": rng.choice(WORDS),
+        "tags": rng.sample(WORDS, rng.randint(0, 3)),
+        "a.b": rng.choice([rng.choice(WORDS), rng.sample(WORDS, rng.randint(0, 2))]),
+        "mixed": rng.choice([True, False, 0, 1, 2, "a", [1], [None], ["a"], [], {"a": 1}]),
+    }
+    return {
+        key: rng.choice([value] * 5 + [None]) for key, value in values.items() if rng.random() < 0.8
+    }
+
+
+def random_filters(rng: random.Random) -> MetadataFilters:
+    """Returns filters on types for which the in-memory store raises no error."""
+    scalars: list[Any] = [0, 1, 2, 2.5, *WORDS]
+    keys = ["year", "word", "tags", "a.b", "mixed", "absent"]
+    filters: list[MetadataFilter | MetadataFilters] = []
+    for _ in range(rng.choice([0, 1, 1, 1, 1, 2, 2, 3])):
+        words, numbers = rng.sample(WORDS, rng.randint(0, 2)), rng.sample(range(4), 2)
+        order = rng.choice(["<", "<=", ">", ">="])
+        choices = [
+            where(rng.choice(keys), "==", rng.choice(scalars)),
+            where(rng.choice(keys), "!=", rng.choice([*scalars, None])),
+            where(rng.choice(keys), rng.choice(["in", "nin"]), rng.choice([words, numbers])),
+            where(rng.choice(keys), "is_empty"),
+            where("year", order, rng.choice([1, 2, 2.5])),
+            where("word", rng.choice([order, "text_match"]), rng.choice(WORDS)),
+            where(rng.choice(["word", "tags", "a.b"]), "contains", rng.choice(WORDS)),
+            where("tags", rng.choice(["any", "all"]), words),
+        ]
+        filters += rng.choice(choices).filters
+    return MetadataFilters(filters=filters, condition=rng.choice(list(FilterCondition)))
+
+
+def test_matches_the_in_memory_store(store: QuorateVectorStore, rng: random.Random) -> None:
+    reference = SimpleVectorStore()
+    nodes = [node(f"text {number}", **random_metadata(rng)) for number in range(60)]
+    assert store.add(nodes) == reference.add(nodes)
+    for round in range(200):
+        filters, query = random_filters(rng), f"query {rng.random()}"
+        node_ids = rng.choice([None, None, rng.sample(ids(nodes), 30)])
+        options: dict[str, Any] = {"filters": filters, "node_ids": node_ids}
+        k = rng.choice([3, 100])
+        found, expected = (search(each, query, k, **options) for each in (store, reference))
+        assert found == pytest.approx(expected, abs=1e-5), filters
+        assert list(found.values()) == sorted(found.values(), reverse=True)
+        if round % 20 == 0:
+            assert {*ids(store.get_nodes(**options))} == {*search(reference, query, **options)}
+            options |= {"mode": "mmr", "kwargs": {"mmr_threshold": 0.3, "mmr_prefetch_k": 60}}
+            found, expected = (search(each, query, 4, **options) for each in (store, reference))
+            assert found == pytest.approx(expected, abs=1e-5), filters
+        if round % 20 == 10:
+            # The server rejects a delete if an empty list could make it match everything.
+            if filters.filters and "[]" not in repr(filters):
+                for each in store, reference:
+                    each.delete_nodes(**options)
+                assert {*ids(store.get_nodes())} == {*search(reference, query)}, filters
+                assert store.add(nodes) == reference.add(nodes)
+
+
+def test_nested_filters(store: QuorateVectorStore) -> None:
+    store.add([node("a", year=1, lang="en"), node("b", year=2, lang="en"), node("c", year=1)])
+    either = MetadataFilters(
+        filters=[where("year", "==", 2), where("lang", "is_empty")], condition=FilterCondition.OR
+    )
+    both = MetadataFilters(filters=[either, where("year", "!=", 2)])
+    neither = MetadataFilters(filters=[both], condition=FilterCondition.NOT)
+    found = [ids(store.get_nodes(filters=filters)) for filters in (either, both, neither)]
+    assert found == [["b", "c"], ["c"], ["a", "b"]]
+
+
+def test_a_store_is_empty_until_the_first_write(
+    store: QuorateVectorStore, client: Client, name: str
+) -> None:
+    assert store.add([]) == []
+    assert store.get_nodes() == store.get_nodes(["a"]) == []
+    assert search(store, "cat") == search(store, "cat", mode="mmr") == {}
+    store.delete("source")
+    store.delete_nodes(["a"])
+    store.clear()
+    assert client.get_collection(name) is None
+
+
+def test_nodes_are_returned_unchanged(store: QuorateVectorStore) -> None:
+    vector = [0.5, 0.25]
+    nodes = [
+        node("a", "source", doc_id="own", nested={"a": [1, None]}),
+        ImageNode(id_="b", image_url="https://example.com/b.png"),
+        IndexNode(id_="c", text="cat", index_id="other"),
+        Node(id_="d", text_resource=MediaResource(text="dog")),
+    ]
+    for each in nodes:
+        each.embedding = vector
+    assert store.add(nodes) == ["a", "b", "c", "d"]
+    assert store.get_nodes() == nodes
+    assert store.get_nodes(["c", "missing", "a"]) == [nodes[2], nodes[0]]
+    assert store.get_nodes([]) == store.get_nodes([], where("doc_id", "==", "own")) == []
+    assert store.get_nodes(filters=where("doc_id", "==", "own")) == nodes[:1]
+
+
+def test_deleting(store: QuorateVectorStore, client: Client, name: str) -> None:
+    store.add([node("a", "one"), node("b", "one"), node("c", "two"), node("d", "three")])
+    client.upsert(name, [quorate.Document("e", {"year": 1})])
+    assert {*search(store, "a", doc_ids=["two", "three"])} == {"c", "d"}
+    store.delete("one")
+    store.delete_nodes(["c", "missing"])
+    store.delete_nodes([])
+    assert store.get_nodes()[1:] == [TextNode(id_="e", metadata={"year": 1})]
+    assert ids(store.get_nodes()) == ["d", "e"]
+    store.clear()
+    assert client.count(name) == 0
+
+
+def test_text_and_hybrid_queries(store: QuorateVectorStore) -> None:
+    store.add([node("cat", year=1), node("dog", year=2)])
+
+    def find(mode: str, **options: Any) -> list[str]:
+        return list(search(store, "cat", query_str="dog", mode=mode, **options))
+
+    assert (
+        find("default") == find("hybrid", alpha=1) == find("hybrid", alpha=0.999) == ["cat", "dog"]
+    )
+    assert find("hybrid") == find("hybrid", alpha=1e-9) == ["dog", "cat"]
+    assert find("text_search") == find("sparse") == find("hybrid", alpha=0) == ["dog"]
+    assert find("hybrid", hybrid_top_k=1) == ["dog"]
+    assert find("hybrid", filters=where("year", "==", 1)) == ["cat"]
+    assert search(store, "cat", query_str="cat", mode="hybrid")["cat"] == pytest.approx(1)
+
+
+def test_an_index_updates_and_deletes_documents(store: QuorateVectorStore) -> None:
+    documents = [Document(id_="a", text="cat"), Document(id_="b", text="dog")]
+    context = StorageContext.from_defaults(vector_store=store)
+    index = VectorStoreIndex.from_documents(documents, context, embed_model=Words(), use_async=True)
+    index.update_ref_doc(Document(id_="a", text="bird"))
+    retriever = index.as_retriever(vector_store_query_mode="hybrid", similarity_top_k=5)
+    assert [found.text for found in retriever.retrieve("bird")] == ["bird", "dog"]
+    asyncio.run(index.adelete_ref_doc("a"))
+    assert [found.text for found in asyncio.run(retriever.aretrieve("bird"))] == ["dog"]
+
+
+def test_asynchronous_methods_do_not_block_the_loop(store: QuorateVectorStore) -> None:
+    async def run(call: Any) -> Any:
+        ran = asyncio.Event()
+        asyncio.get_running_loop().call_soon(ran.set)
+        result = await call
+        assert ran.is_set()
+        return result
+
+    nodes = [node("a", "one"), node("b"), node("c")]
+    assert asyncio.run(run(store.async_add(nodes))) == ["a", "b", "c"]
+    assert asyncio.run(run(store.aquery(VectorStoreQuery(embed("b"))))).ids == ["b"]
+    asyncio.run(run(store.adelete("one")))
+    asyncio.run(run(store.adelete_nodes(["b"])))
+    assert ids(asyncio.run(run(store.aget_nodes()))) == ["c"]
+    asyncio.run(run(store.aclear()))
+    assert store.get_nodes() == []
+
+
+def test_batches_and_id_lists_may_exceed_one_request(store: QuorateVectorStore) -> None:
+    nodes = [node(f"n{number}", year=1) for number in range(1200)]
+    store.add(nodes)
+    best = list(search(store, "n0", 5000))
+    assert (len(best), best[0]) == (1000, "n0")
+    assert list(search(store, "n0", 5, node_ids=ids(nodes))) == best[:5]
+    assert list(search(store, "n0", 5, node_ids=ids(nodes)[1:] * 2)) == best[1:6]
+    store.delete_nodes(ids(nodes)[1:], where("year", "==", 1))
+    assert ids(store.get_nodes()) == ["n0"]
+
+
+def test_ordinary_inputs_are_accepted(store: QuorateVectorStore) -> None:
+    cut = node("a", at=datetime(2024, 1, 1, tzinfo=UTC))
+    cut.text = "cut \ud83d"
+    store.add([cut])
+    [found] = store.get_nodes(filters=where("at", "==", "2024-01-01T01:00+01:00"))
+    assert (found.get_content(), cut.text) == ("cut \ufffd", "cut \ud83d")
+    assert search(store, "a", 0) == {}
+
+
+def test_misuse_is_rejected_and_changes_nothing(store: QuorateVectorStore) -> None:
+    store.add([node("a")])
+    mistakes: list[tuple[str, Callable[[], object]]] = [
+        ("reserved for the text", lambda: store.add([node("b"), node("c", text=1)])),
+        ("embedding not set", lambda: store.add([node("b"), TextNode(text="c")])),
+        ("use clear", store.delete_nodes),
+        ("use clear", lambda: store.delete_nodes(filters=MetadataFilters(filters=[]))),
+        ("use IS_EMPTY", lambda: store.delete_nodes(filters=where("year", "=="))),
+        ("a single value", lambda: store.delete_nodes(filters=where("year", "!=", [1]))),
+        ("INSENSITIVE", lambda: store.get_nodes(None, where("a", "text_match_insensitive", "b"))),
+        ("svm is not supported", lambda: search(store, "a", mode=VectorStoreQueryMode.SVM)),
+        ("alpha must be", lambda: search(store, "a", mode="hybrid", alpha=2)),
+        ("requires query_str", lambda: search(store, "a", mode="hybrid")),
+        ("requires query_embedding", lambda: store.query(VectorStoreQuery())),
+        ("'where'", lambda: search(store, "a", kwargs={"where": {"year": 1}})),
+    ]
+    for message, mistake in mistakes:
+        with pytest.raises((TypeError, ValueError, NotImplementedError), match=re.escape(message)):
+            mistake()
+    assert ids(store.get_nodes()) == ["a"]
