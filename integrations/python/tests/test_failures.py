@@ -69,6 +69,7 @@ class Script(httpx.MockTransport):
         FROZEN,
         UNTRUSTED,
         ssl.SSLError("bad record"),
+        Exception("httpx does not translate every exception of its libraries"),
         error("TIMEOUT", "UNKNOWN"),
         error("UNAUTHENTICATED", status=401),
         httpx.Response(502),

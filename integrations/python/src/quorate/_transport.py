@@ -261,14 +261,14 @@ class Transport:
         except TimeoutError as e:
             text = f"{endpoint} did not respond within {limit:.3g} s"
             raise RequestTimeoutError(text, Outcome.UNKNOWN) from e
-        except (httpx.RequestError, OSError) as e:
+        except Exception as e:  # httpx lets some exceptions of ssl and anyio through.
             raise _connection_error(endpoint, e) from e
 
 
 def _connection_error(endpoint: httpx.URL, cause: Exception) -> QuorateError:
-    # httpx lets some TLS errors through, and keeps only the text of the others.
     unsent = httpx.ConnectError | httpx.ConnectTimeout | ssl.SSLCertVerificationError
     outcome = Outcome.NOT_APPLIED if isinstance(cause, unsent) else Outcome.UNKNOWN
+    # If httpx translates a TLS error, it keeps only the text.
     if _CERTIFICATE_ERROR.search(str(cause)):
         text = f"the TLS handshake with {endpoint} failed: {cause}; check ca_cert, cert and key"
         return UnauthenticatedError(text, outcome)

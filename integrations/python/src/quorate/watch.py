@@ -236,7 +236,7 @@ async def _server_sent_events(response: httpx.Response) -> AsyncIterator[tuple[s
         try:
             async with asyncio.timeout(_SILENCE):
                 chunk = await anext(chunks, None)
-        except (OSError, httpx.RequestError) as e:
+        except Exception as e:
             raise UnavailableError(f"the watch on {response.url.host} failed: {e!r}") from e
         if chunk is None:
             return
