@@ -147,7 +147,7 @@ class MirrorIT {
     List.of("a", "b", "c", "d").forEach(leaf -> builder.mirror(leaf, "hub"));
     builder.run(
         cluster -> {
-          var relay = new CountingRelay(cluster.node("n1").port());
+          var relay = new TcpRelay(cluster.node("n1").port());
           cluster.onClose(relay::close);
           cluster.node("hub").start("mirror.upstreams=" + relay.address());
           cluster.startMirrors("a");
@@ -163,7 +163,7 @@ class MirrorIT {
         });
   }
 
-  private static long bytesForWrites(Cluster cluster, CountingRelay relay) {
+  private static long bytesForWrites(Cluster cluster, TcpRelay relay) {
     var before = relay.bytesFromServer();
     for (var i = 0; i < 500; i++) {
       cluster.client().kv().put("key/" + i, "x".repeat(2_000));

@@ -1,5 +1,6 @@
 package io.quorate.chaos;
 
+import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.harness.local.CertificateDirectory;
 import java.io.IOException;
@@ -15,6 +16,17 @@ record TlsProbe(CertificateDirectory certificates, String name) {
   /** Returns a node's gRPC, Raft and HTTP ports. */
   static List<Integer> ports(ClusterNode node) {
     return List.of(node.port(), node.port() + 1, node.port() + 2);
+  }
+
+  /** Waits until all ports of a node accept this probe and present the expected certificate. */
+  void awaitPresents(ClusterNode node, Certificate expected) {
+    for (int port : ports(node)) {
+      Await.until(
+          "port " + port + " presents the expected certificate",
+          Cluster.TIMEOUT,
+          () -> handshake(port).equals(expected),
+          () -> node.log().tail(10));
+    }
   }
 
   /**

@@ -118,14 +118,7 @@ class TlsRotationIT {
   }
 
   private void awaitPresents(ClusterNode node, Certificate expected) {
-    var probe = new TlsProbe(files, ADMIN);
-    for (int port : TlsProbe.ports(node)) {
-      Await.until(
-          "port " + port + " presents the expected certificate",
-          Cluster.TIMEOUT,
-          () -> probe.handshake(port).equals(expected),
-          () -> node.log().tail(10));
-    }
+    new TlsProbe(files, ADMIN).awaitPresents(node, expected);
   }
 
   private void awaitRefused(TlsProbe probe, int port) {

@@ -67,7 +67,7 @@ class WatchIT {
         .run(
             cluster -> {
               cluster.startMirrors("m1");
-              var relays = new ArrayList<CountingRelay>();
+              var relays = new ArrayList<TcpRelay>();
               try (var members = cluster.clientBuilder().timeout(Cluster.TIMEOUT).build();
                   var mirror = connectOnlyTo(cluster, List.of(cluster.node("m1").address()));
                   var relayed = connectOnlyTo(cluster, startRelays(cluster, relays))) {
@@ -82,14 +82,14 @@ class WatchIT {
     return builder.timeout(Cluster.TIMEOUT).build();
   }
 
-  private static List<String> startRelays(Cluster cluster, List<CountingRelay> relays)
+  private static List<String> startRelays(Cluster cluster, List<TcpRelay> relays)
       throws IOException {
     for (var node : cluster.nodes()) {
-      var relay = new CountingRelay(node.port());
+      var relay = new TcpRelay(node.port());
       cluster.onClose(relay::close);
       relays.add(relay);
     }
-    return relays.stream().map(CountingRelay::address).toList();
+    return relays.stream().map(TcpRelay::address).toList();
   }
 
   private void startWatchers(Kv members, Kv mirror, Kv relayed) {
@@ -100,7 +100,7 @@ class WatchIT {
     reopenOften(members.withReadPreference(ReadPreference.NEAREST), watcher("reopened", PREFIX));
   }
 
-  private void run(Cluster cluster, Kv members, Kv relayed, List<CountingRelay> relays) {
+  private void run(Cluster cluster, Kv members, Kv relayed, List<TcpRelay> relays) {
     var slow = new SlowSubscriber(watcher("slow", PREFIX));
     members.watchPrefix(PREFIX).withProgress().publisher().subscribe(slow);
     var subscription = slow.subscription.join();
@@ -185,11 +185,11 @@ class WatchIT {
     leader.resume();
   }
 
-  private void cutConnections(List<CountingRelay> relays, SplittableRandom times) {
+  private void cutConnections(List<TcpRelay> relays, SplittableRandom times) {
     while (writing) {
       var next = acknowledged.get() + times.nextInt(1, CHANGES / 50 + 2);
       while (writing && acknowledged.get() < next) Await.pause();
-      relays.forEach(CountingRelay::cut);
+      relays.forEach(TcpRelay::cut);
     }
   }
 

@@ -6,21 +6,27 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Relays TCP connections to a local port, and counts the bytes that the server sends. */
-final class CountingRelay {
+/**
+ * Relays TCP connections to a local port, as a load balancer does, and injects faults into them.
+ */
+final class TcpRelay {
   private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
   private final LongAdder fromServer = new LongAdder();
   private final Queue<Socket> clients = new ConcurrentLinkedQueue<>();
+  private volatile Set<Socket> muted = Set.of();
+  private volatile int serverPort;
 
-  CountingRelay(int serverPort) throws IOException {
+  TcpRelay(int serverPort) throws IOException {
+    this.serverPort = serverPort;
     Thread.startVirtualThread(
         () -> {
           try {
             while (true) {
-              relay(listener.accept(), serverPort);
+              relay(listener.accept());
             }
           } catch (IOException e) {
             TestLog.line("the relay has stopped: %s", e);
@@ -28,7 +34,7 @@ final class CountingRelay {
         });
   }
 
-  private void relay(Socket client, int serverPort) throws IOException {
+  private void relay(Socket client) throws IOException {
     try {
       var server = new Socket(listener.getInetAddress(), serverPort);
       clients.add(client);
@@ -37,6 +43,16 @@ final class CountingRelay {
     } catch (IOException e) {
       client.close(); // The server is down.
     }
+  }
+
+  /** Selects another server. The current connections stay with theirs. */
+  void sendNewConnectionsTo(int port) {
+    serverPort = port;
+  }
+
+  /** Discards all that the server sends on the current connections, but still delivers requests. */
+  void discardResponses() {
+    muted = Set.copyOf(clients);
   }
 
   /** Closes all current connections, wherever they are in their streams. */
@@ -50,13 +66,13 @@ final class CountingRelay {
     }
   }
 
-  private static void copy(Socket from, Socket to, LongAdder bytes) {
+  private void copy(Socket from, Socket to, LongAdder bytes) {
     try (from;
         to) {
       var buffer = new byte[64 << 10];
       for (int count; (count = from.getInputStream().read(buffer)) >= 0; ) {
         bytes.add(count);
-        to.getOutputStream().write(buffer, 0, count);
+        if (!muted.contains(to)) to.getOutputStream().write(buffer, 0, count);
       }
     } catch (IOException e) {
       // The other direction has closed the connection.
