@@ -9,7 +9,7 @@ public enum PythonEnvironment {
   /** Current libraries. */
   CURRENT("python"),
 
-  /** The oldest httpx that the client allows, with the oldest libraries that it allows in turn. */
+  /** The oldest httpx that the client allows, with its oldest httpcore, and anyio 3. */
   OLDEST("python-oldest");
 
   private final String directory;
