@@ -4,24 +4,25 @@ import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.quorate.chaos.Privileged;
+import io.quorate.chaos.PythonEnvironment;
 import io.quorate.chaos.TestScale;
+import io.quorate.chaos.Tier;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
+import io.quorate.client.Document;
 import io.quorate.harness.os.Shell;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.Optional;
+import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Kills the leader during bulk calls of the Python clients, with {@code kill_leader.py}. */
 class PythonBulkIT {
-  private static final Path PYTHON = Path.of("target", "python", "bin", "python").toAbsolutePath();
   private static final Path CLIENT = Path.of("..", "integrations", "python").toAbsolutePath();
 
   private static final int DIMENSION = 8;
@@ -31,21 +32,19 @@ class PythonBulkIT {
 
   private static final int REPEATS = TestScale.of(3, 30);
   private static final int ROWS = REPEATS * REPEAT_INTERVAL;
+  private static final List<String> IDS =
+      IntStream.range(0, ROWS).mapToObj(Integer::toString).toList();
 
   @Test
-  void killingTheLeaderLosesAndDuplicatesNothing() throws Exception {
-    Privileged.require(
-        "the Python client",
-        Files.isExecutable(PYTHON) ? Optional.empty() : Optional.of("Python is not installed"));
+  void anUpsertLosesAndDuplicatesNothing() throws Exception {
     Cluster.named("python-bulk")
         .run(
             cluster -> {
               var collection = cluster.client().collection("bulk");
               collection.create(CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN));
-              var ids = IntStream.range(0, ROWS).mapToObj(Integer::toString).toList();
 
               assertEquals(ROWS + REPEATS, runAndKillLeader(cluster, "upsert"));
-              var documents = collection.getAll(ids).documents();
+              var documents = collection.getAll(IDS).documents();
               assertEquals(ROWS, documents.size());
               for (var document : documents) {
                 int id = Integer.parseInt(document.id());
@@ -56,10 +55,22 @@ class PythonBulkIT {
                 assertEquals(position, document.get("position"));
                 assertArrayEquals(vector, document.vector());
               }
+            });
+  }
+
+  @Test
+  @Tag(Tier.CONSENSUS)
+  void aDeleteLosesAndDuplicatesNothing() throws Exception {
+    Cluster.named("python-bulk-delete")
+        .run(
+            cluster -> {
+              var collection = cluster.client().collection("bulk");
+              collection.create(CollectionOptions.documents());
+              collection.upsertAll(IDS.stream().map(Document::of).toList());
 
               // A batch that was applied twice would have found nothing to delete the second time.
               assertEquals(ROWS, runAndKillLeader(cluster, "delete"));
-              assertEquals(0, collection.getAll(ids).documents().size());
+              assertEquals(0, collection.getAll(IDS).documents().size());
             });
   }
 
@@ -70,7 +81,7 @@ class PythonBulkIT {
         Shell.run(
             "env",
             "PYTHONPATH=" + CLIENT.resolve("src"),
-            PYTHON.toString(),
+            PythonEnvironment.CURRENT.python().toString(),
             "-B",
             CLIENT.resolve("tests/kill_leader.py").toString(),
             operation,
