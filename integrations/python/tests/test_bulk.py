@@ -239,6 +239,17 @@ def test_rejects_invalid_arguments_before_it_writes() -> None:
     assert not server.batches
 
 
+def test_a_blocking_query_outlives_the_event_loop_in_which_it_started() -> None:
+    page = {"documents": [{"id": str(n)} for n in range(5)]}
+    server = Server()
+    target = AsyncClient(transport=server)
+    with Client(transport=httpx.MockTransport(lambda _: httpx.Response(200, json=page))) as source:
+        documents = source.query("c")
+        while asyncio.run(target.upsert_all("c", itertools.islice(documents, 2))):
+            pass
+    assert len(server.stored) == 5
+
+
 def test_cluster_accepts_a_thousand_embeddings_in_one_write(client: Client, name: str) -> None:
     matrix: Any = numpy.random.default_rng(1).standard_normal((1000, 384), "f4") / 20
     client.create_collection(name, dimension=384)

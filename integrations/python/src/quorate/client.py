@@ -10,6 +10,7 @@ import copy
 import functools
 import os
 import ssl
+import sys
 import threading
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Iterator, Sequence
 from concurrent.futures import CancelledError, Future
@@ -94,8 +95,15 @@ class _EventLoopThread:
     def run_here(self, start: Callable[[], Awaitable[T]]) -> T:
         """Runs a call that awaits only the methods of `_BlockingCalls` on the caller's thread."""
         self._check_thread()
+        # If this thread runs an event loop, its end would silently finish a generator of results.
+        hooks = sys.get_asyncgen_hooks()
         try:
-            next(start().__await__())
+            sys.set_asyncgen_hooks(None, None)
+            call = start()
+        finally:
+            sys.set_asyncgen_hooks(*hooks)
+        try:
+            next(call.__await__())
         except StopIteration as end:
             return cast(T, end.value)
         raise RuntimeError("the blocking client cannot await; use AsyncClient")
