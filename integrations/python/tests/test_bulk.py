@@ -250,6 +250,20 @@ def test_a_blocking_query_outlives_the_event_loop_in_which_it_started() -> None:
     assert len(server.stored) == 5
 
 
+def test_rejects_arguments_that_would_not_yield_their_rows_in_order() -> None:
+    server = Server()
+    frame, matrix = pandas.DataFrame({"id": ["a", "b"]}), numpy.ones((2, 2))
+    with Client(transport=server) as client:
+        with pytest.raises(TypeError, match="ids must be .* found DataFrame"):
+            client.upsert_vectors("c", frame, matrix)
+        with pytest.raises(TypeError, match="ids must be .* found DataFrame"):
+            client.delete_all("c", frame)
+        with pytest.raises(TypeError, match="ids must be .* found set"):
+            client.upsert_vectors("c", {"a", "b"}, matrix)
+        assert not server.batches
+        assert client.upsert_vectors("c", {"a": 1, "b": 2}.keys(), matrix) == 2
+
+
 def test_cluster_accepts_a_thousand_embeddings_in_one_write(client: Client, name: str) -> None:
     matrix: Any = numpy.random.default_rng(1).standard_normal((1000, 384), "f4") / 20
     client.create_collection(name, dimension=384)

@@ -18,9 +18,11 @@ from ._values import (
     document_ids,
     encode_vector,
     integer,
+    is_frame,
     json_object,
     string,
     strings,
+    wrong_type,
 )
 from .errors import NotFoundError, ResultTooLargeError
 from .models import CollectionInfo, Document, Embedder, Hit, InsertTextResult, WriteResult
@@ -180,16 +182,17 @@ class DocumentMethods:
                 this is found only at their end, and is the cause of a `BulkWriteError`.
         """
         columns: dict[str, Any] = {"ids": ids, "vectors": vectors}
+        if is_frame(vectors):
+            columns["vectors"] = columns["vectors"].to_numpy()
         if metadata is not None:
             columns["metadata"] = metadata
         for name, column in columns.items():
             check_iterable(name, column)
+            if isinstance(column, set | frozenset):
+                raise wrong_type(name, "in the order of the rows", column)
         lengths = {name: len(each) for name, each in columns.items() if isinstance(each, Sized)}
         if len(set(lengths.values())) > 1:
             raise ValueError(f"the arguments must have the same length; found {lengths}")
-        if hasattr(vectors, "columns") and hasattr(vectors, "to_numpy"):
-            # Iterating over a data frame would yield its columns.
-            columns["vectors"] = vectors.to_numpy()
         rows = zip(*columns.values(), strict=True)
         documents = (Document(id, rest[0] if rest else {}, vector) for id, vector, *rest in rows)
         return await self.upsert_all(collection, documents, progress=progress)

@@ -31,6 +31,13 @@ def check_iterable(name: str, values: object) -> None:
     """Rejects what is not iterable, and strings, which would be split into characters."""
     if isinstance(values, (str, *_BINARY)) or not isinstance(values, Iterable):
         raise wrong_type(name, "a list or another iterable", values)
+    if is_frame(values):
+        raise wrong_type(name, "one column of a data frame, or a list of its rows", values)
+
+
+def is_frame(value: object) -> bool:
+    """Returns whether a value is a data frame, whose iterator yields columns instead of rows."""
+    return hasattr(type(value), "columns") and hasattr(value, "to_numpy")
 
 
 def string(name: str, value: object) -> str:
