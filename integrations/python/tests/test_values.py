@@ -281,3 +281,19 @@ def test_a_blocking_call_on_the_clients_own_thread_raises(sent: Recorder, method
         assert "own thread" in errors.get(timeout=5)
     finally:
         logging.getLogger("quorate").removeFilter(on_log)
+
+
+def test_an_idempotency_key_may_be_a_uuid_and_is_checked_before_a_write() -> None:
+    keys = []
+
+    def answer(request: httpx.Request) -> httpx.Response:
+        keys.append(request.headers["Idempotency-Key"])
+        return httpx.Response(200, json={"revision": "1", "token": "t", "version": 1})
+
+    with Client(transport=httpx.MockTransport(answer)) as client:
+        client.with_options(idempotency_key=UUID(int=1)).put("k", "v")
+        assert keys == [str(UUID(int=1))]
+        invalid: list[Any] = [7, "", "\u00e9", "a\n", " a"]
+        for key in invalid:
+            with pytest.raises((TypeError, ValueError), match="idempotency_key"):
+                client.with_options(idempotency_key=key)

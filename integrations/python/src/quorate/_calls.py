@@ -8,7 +8,7 @@ from typing import ClassVar, TypeVar
 
 from ._json import options
 from ._transport import Json, Kind, Request, Transport
-from ._values import wrong_type
+from ._values import string, wrong_type
 from .errors import Outcome, QuorateError
 
 T = TypeVar("T")
@@ -34,6 +34,10 @@ class Calls:
     def __post_init__(self) -> None:
         if not 0 < self.timeout <= _MAX_TIMEOUT:
             raise ValueError(f"timeout must be above 0 and at most {_MAX_TIMEOUT} seconds")
+        if self.idempotency_key is not None:
+            key = string("idempotency_key", self.idempotency_key)
+            if not (key and key.isascii() and key.isprintable() and key == key.strip()):
+                raise ValueError("idempotency_key must be printable ASCII without outer spaces")
 
     @property
     def read_options(self) -> Json:

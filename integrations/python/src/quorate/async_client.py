@@ -6,6 +6,7 @@ import ssl
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Self
+from uuid import UUID
 
 import httpx
 
@@ -89,7 +90,7 @@ class AsyncClient(KeyMethods, DocumentMethods):
         consistency: str | None = None,
         after: str | None = None,
         concern: str | None = None,
-        idempotency_key: str | None = None,
+        idempotency_key: str | UUID | None = None,
     ) -> Self:
         """Returns a view with other options, which shares this client's connections.
 
@@ -102,6 +103,8 @@ class AsyncClient(KeyMethods, DocumentMethods):
             idempotency_key: The key of one write, which can be repeated for an hour with the same
                 arguments and is applied at most once.
         """
+        if isinstance(idempotency_key, UUID):
+            idempotency_key = str(idempotency_key)
         options = without_none(
             {"timeout": timeout, "concern": concern, "idempotency_key": idempotency_key}
         )
