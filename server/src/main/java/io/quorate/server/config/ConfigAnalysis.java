@@ -188,7 +188,7 @@ record ConfigAnalysis(NodeConfig config, WriteRate rate) {
             config.electionTimeoutLimit().equals(config.get(ElectionSettings.TIMEOUT_MAX))
                 ? "The election timeouts are fixed."
                 : ("After a start and on a busy machine, the timeouts grow, and detection takes up"
-                       + " to %s, or longer until the first leader has committed an entry.")
+                        + " to %s, or longer until the first leader has committed an entry.")
                     .formatted(UnitParser.print(config.electionTimeoutLimit().multipliedBy(2))));
   }
 
