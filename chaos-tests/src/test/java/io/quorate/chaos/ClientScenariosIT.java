@@ -24,9 +24,12 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
@@ -34,6 +37,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * clients each have a write, a watch and a lock.
  */
 @Tag(Tier.SERIAL)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ClientScenariosIT {
   private static final List<TmpfsDisk> DISKS = new ArrayList<>();
 
@@ -84,13 +88,13 @@ class ClientScenariosIT {
   }
 
   @Test
+  @Order(Integer.MAX_VALUE) // The last test need not restart the node.
   void aNodeDies() throws IOException {
     setAutoFailover(true);
     var leader = cluster.leader();
     connectWithToken();
     leader.kill();
     verifyClients();
-    leader.start();
   }
 
   @Test
@@ -104,6 +108,7 @@ class ClientScenariosIT {
   }
 
   @Test
+  @Order(1) // A new cluster already has the right mode.
   void thePrimaryIsDemoted() throws IOException {
     // Without automatic failover, a replica rejects writes instead of forwarding them.
     setAutoFailover(false);
