@@ -6,6 +6,7 @@ import io.quorate.cli.output.PluralFormatter;
 import io.quorate.client.Consistency;
 import io.quorate.client.Document;
 import io.quorate.client.DocumentCollection;
+import io.quorate.client.ErrorCode;
 import io.quorate.client.NotFoundException;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.QuorateException;
@@ -13,6 +14,7 @@ import io.quorate.client.TooLargeException;
 import io.quorate.server.api.ExceptionMessages;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -35,7 +37,8 @@ final class DocumentImporter {
   private static final int BATCH_SIZE = 100;
   private static final int BATCH_BYTES = 256 * 1024;
 
-  private record PendingWrite(Map<String, Document> documents, CompletableFuture<?> written) {}
+  private record PendingWrite(
+      Map<String, Document> documents, List<String> positions, CompletableFuture<?> written) {}
 
   private final DocumentCollection target;
   private final int window;
@@ -43,8 +46,10 @@ final class DocumentImporter {
   private final LongConsumer progress;
   private final ArrayDeque<PendingWrite> inFlight = new ArrayDeque<>();
   private Map<String, Document> batch = new LinkedHashMap<>();
+  private List<String> positions = new ArrayList<>();
   private long batchBytes;
   private boolean generatedIds;
+  private long skipped;
   private long imported;
   private boolean writeFailed;
 
@@ -76,7 +81,6 @@ final class DocumentImporter {
    * @throws CommandFailure if reading or writing fails; it says how to resume
    */
   long run(DocumentSource source, long skip) throws IOException {
-    var skipped = 0L;
     while (skipped < skip && source.skip()) skipped++;
     try {
       writeAll(source);
@@ -94,7 +98,7 @@ final class DocumentImporter {
     try {
       for (var item = source.next(); item.isPresent(); item = source.next()) {
         generatedIds = !item.get().hasId();
-        add(item.get().document());
+        add(item.get().document(), source.position());
       }
     } catch (IOException e) {
       throw CommandFailure.failed(ExceptionMessages.of(e));
@@ -107,7 +111,7 @@ final class DocumentImporter {
     }
   }
 
-  private void add(Document document) {
+  private void add(Document document, String position) {
     var bytes = 4L * document.vector().length + document.metadata().toString().length();
     if (batch.size() == BATCH_SIZE
         || batchBytes + bytes > BATCH_BYTES
@@ -119,6 +123,7 @@ final class DocumentImporter {
       awaitOldest();
     }
     batch.put(document.id(), document);
+    positions.add(position);
     batchBytes += bytes;
   }
 
@@ -132,8 +137,14 @@ final class DocumentImporter {
     if (inFlight.size() == (inserts() && imported == 0 ? 1 : window)) awaitOldest();
     var documents = List.copyOf(batch.values());
     var async = target.async();
-    inFlight.add(
-        new PendingWrite(batch, inserts() ? async.insert(documents) : async.upsertAll(documents)));
+    CompletableFuture<?> written;
+    try {
+      written = inserts() ? async.insert(documents) : async.upsertAll(documents);
+    } catch (IllegalArgumentException e) {
+      written = CompletableFuture.failedFuture(e);
+    }
+    inFlight.add(new PendingWrite(batch, positions, written));
+    positions = new ArrayList<>();
     batch = new LinkedHashMap<>();
     batchBytes = 0;
   }
@@ -147,14 +158,54 @@ final class DocumentImporter {
       resumable = !(e instanceof NotFoundException);
       throw CommandFailure.ofBatch(e, imported > 0, inFlight.stream().map(PendingWrite::written));
     }
-    imported += oldest.documents().size();
     progress.accept(imported);
   }
 
   private void await(PendingWrite write) {
     try {
+      join(write);
+      imported += write.documents().size();
+    } catch (QuorateException | IllegalArgumentException e) {
+      if (!isInvalid(e)) throw e;
+      writeSeparately(write);
+    }
+  }
+
+  private static boolean isInvalid(RuntimeException failure) {
+    // A batch that was split and partly written has the same code, but another exception class.
+    return failure instanceof IllegalArgumentException
+        || (failure instanceof QuorateException e
+            && (e.code() == ErrorCode.INVALID_ARGUMENT || e.code() == ErrorCode.TOO_LARGE));
+  }
+
+  /** Writes a rejected batch up to its invalid document, so that the user can skip that one. */
+  private void writeSeparately(PendingWrite write) {
+    var position = write.positions().iterator();
+    for (var document : write.documents().values()) {
+      var prefix = position.next() + ": ";
+      try {
+        if (inserts()) insertMissing(List.of(document));
+        else target.upsert(document);
+      } catch (QuorateException | IllegalArgumentException e) {
+        if (!isInvalid(e)) throw e;
+        writeFailed = true;
+        var failure =
+            e instanceof QuorateException rejection
+                ? CommandFailure.of(rejection)
+                : CommandFailure.usage(String.valueOf(e.getMessage()));
+        throw failure.withContext(
+            prefix,
+            "To skip this document, rerun with --skip %d.".formatted(skipped + imported + 1));
+      }
+      imported++;
+    }
+  }
+
+  private void join(PendingWrite write) {
+    try {
       write.written().join();
     } catch (CompletionException e) {
+      if (e.getCause() instanceof IllegalArgumentException invalid) throw invalid;
       if (!(e.getCause() instanceof QuorateException failure)) throw e;
       var rejected =
           failure instanceof PreconditionFailedException || failure instanceof TooLargeException;

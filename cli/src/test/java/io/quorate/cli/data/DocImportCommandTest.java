@@ -175,6 +175,24 @@ class DocImportCommandTest {
   }
 
   @Test
+  void aDocumentThatFailsItsBatchIsReportedAndCanBeSkipped() {
+    usePlainCollection();
+    var longId = "{'id':'" + "x".repeat(5000) + "'}";
+    for (var invalid : List.of("{'id':''}", "{'id':'b','':1}", "{'id':'\\ud800'}", longId)) {
+      var lines = "{'id':'a'}\n" + invalid + "\n{'id':'c'}";
+      var failure = importLines(ExitCode.USAGE, lines);
+      assertContains("stdin:2:", failure);
+      assertContains("--skip 2", failure);
+      importLines(ExitCode.OK, lines, "--skip", "2");
+      assertContains("2 documents deleted", runOk("delete", "a", "b", "c"));
+    }
+    var withoutIds = "{'n':0}\n{'n':1}\n{'':2}\n{'n':3}";
+    assertContains("--skip 3", importLines(ExitCode.USAGE, withoutIds, "--skip", "1"));
+    importLines(ExitCode.OK, withoutIds, "--skip", "3");
+    assertContains("2 documents deleted", runOk("delete", "0", "1", "2", "3"));
+  }
+
+  @Test
   void metadataStructIsRead() throws Exception {
     usePlainCollection();
     runOk("import", file("struct.parquet"));
