@@ -91,7 +91,7 @@ final class JsonlDocumentReader implements DocumentSource {
     if (metadata != null && !(metadata instanceof Map)) {
       throw invalid("\"metadata\" must be a JSON object, such as {\"lang\": \"en\"}");
     }
-    if (metadata != null && row.containsKey("revision") && row.containsKey("version")) {
+    if (metadata != null && row.keySet().containsAll(ASSIGNED)) {
       ASSIGNED.forEach(row::remove);
     }
     options.excluded.forEach(path -> RowMapper.remove(row, path));

@@ -193,6 +193,12 @@ class DocImportCommandTest {
   }
 
   @Test
+  void columnsNamedRevisionAndVersionAreKept() {
+    importLines(ExitCode.OK, "{'id':'a','metadata':{'n':1},'revision':'main','version':'1.0'}");
+    assertContains("'revision':'main','version':'1.0'", all());
+  }
+
+  @Test
   void metadataStructIsRead() throws Exception {
     usePlainCollection();
     runOk("import", file("struct.parquet"));
