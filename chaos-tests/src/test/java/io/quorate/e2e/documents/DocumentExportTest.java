@@ -168,6 +168,14 @@ class DocumentExportTest {
   }
 
   @Test
+  void aDashMeansStdout() {
+    numbered("dash", 3);
+    var out = new ByteArrayOutputStream();
+    run(ExitCode.OK, "", out, "doc", "export", "dash", "-");
+    assertEquals(3, documentLines(out.toString(UTF_8)).size());
+  }
+
+  @Test
   void anEmptyCollectionIsRecreated() {
     client.collection("empty").create(CollectionOptions.documents());
     load(ExitCode.OK, "empty-copy", export("empty"));

@@ -97,9 +97,11 @@ final class KvExportCommand extends ClientCommand {
     return base64 ? LineFormat.TSV_BASE64 : LineFormat.TSV;
   }
 
-  /** Opens the output of an export, which is stdout if {@code file} is null. */
+  /** Opens the output of an export, which is stdout if {@code file} is null or "-". */
   static OutputStream open(@Nullable Path file, Terminal terminal) throws IOException {
-    if (file != null) return new BufferedOutputStream(Files.newOutputStream(file), 1 << 16);
+    if (file != null && !file.toString().equals("-")) {
+      return new BufferedOutputStream(Files.newOutputStream(file), 1 << 16);
+    }
     // Flush stdout instead of closing it, because this command does not own the stream.
     return new BufferedOutputStream(terminal.out(), 1 << 16) {
       @Override
