@@ -176,6 +176,14 @@ class DocumentExportTest {
   }
 
   @Test
+  void aWrongVectorColumnDoesNotTurnVectorsIntoMetadata() {
+    numbered("column", 3);
+    String[] args = {"doc", "import", "column", "-", "--vector-column", "embedding"};
+    var error = run(ExitCode.USAGE, export("column"), OutputStream.nullOutputStream(), args);
+    assertTrue(error.contains("looks like one"), error);
+  }
+
+  @Test
   void anEmptyCollectionIsRecreated() {
     client.collection("empty").create(CollectionOptions.documents());
     load(ExitCode.OK, "empty-copy", export("empty"));

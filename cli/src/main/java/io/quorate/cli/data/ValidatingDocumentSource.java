@@ -67,7 +67,7 @@ final class ValidatingDocumentSource implements DocumentSource {
       checkNumbers(document, field.getKey(), field.getValue(), true);
       if (lacksVector
           && !options.allowMissingVectors
-          && source.header().isEmpty()
+          && (source.header().isEmpty() || options.vectorColumn != null)
           && looksLikeVector(field.getValue())) {
         throw invalid(
             document,
