@@ -75,6 +75,14 @@ def test_splits_by_size_and_sends_few_texts_at_once() -> None:
     assert server.batches == [3, 3, 64, 64]
 
 
+def test_a_text_does_not_cause_other_documents_to_be_embedded() -> None:
+    server = Server()
+    with Client(transport=server) as client:
+        documents = [Document("a", text="x"), Document("b", {}, [1]), Document("c", {"text": "y"})]
+        client.upsert_all("c", documents)
+    assert sorted(server.batches) == [1, 2]
+
+
 @pytest.mark.parametrize("seed", range(20))
 def test_the_last_write_wins_and_an_error_describes_every_document(seed: int) -> None:
     chance = random.Random(seed)

@@ -27,6 +27,7 @@ class _Batch(Generic[T, R]):
     ids: list[str] = field(default_factory=list)
     items: list[T] = field(default_factory=list)
     size: int = 0
+    kind: str | None = None
     outcomes: list[Outcome] = field(default_factory=list)
     acknowledged: int = 0
     results: list[R] = field(default_factory=list)
@@ -44,6 +45,7 @@ class Bulk(Generic[T, R]):
         calls: The options of the requests.
         encode: Returns the document ID of an input item, its JSON form, and its size in bytes.
         send: Sends one request.
+        kind: Classifies an encoded item. Different kinds never share a batch; None fits any batch.
     """
 
     def __init__(
@@ -51,10 +53,12 @@ class Bulk(Generic[T, R]):
         calls: Calls,
         encode: Callable[[Any], tuple[str, T, int]],
         send: Callable[[list[T]], Awaitable[R]],
+        kind: Callable[[T], str | None] = lambda item: None,
     ) -> None:
         self._calls = calls
         self._encode = encode
         self._request = send
+        self._kind = kind
         # The number of leading items that were acknowledged, their results, and the later batches.
         self._completed = 0
         self._results: list[R] = []
@@ -133,12 +137,15 @@ class Bulk(Generic[T, R]):
                         input_error = error
                         break
                     full = len(batch.ids) == _MAX_ITEMS or batch.size + size > MAX_BYTES
-                    if full and batch.ids:
+                    kind = self._kind(encoded)
+                    conflicts = kind and batch.kind and kind != batch.kind
+                    if (full or conflicts) and batch.ids:
                         await submit(batch)
                         batch = _Batch()
                     batch.ids.append(id)
                     batch.items.append(encoded)
                     batch.size += size
+                    batch.kind = batch.kind or kind
                 # Empty input is sent too, so that a missing collection is always reported.
                 if batch.ids or not (input_error or self._completed or self._pending):
                     await submit(batch)

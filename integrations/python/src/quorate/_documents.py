@@ -157,7 +157,14 @@ class DocumentMethods:
             await self._put_documents(path, batch)
             return len(batch)
 
-        return sum(await Bulk(self._calls, encode, send).write("documents", documents, progress))
+        def kind(fields: Json) -> str | None:
+            # One text makes the server embed every document of the request that has no vector.
+            if "text" in fields:
+                return "embedded"
+            return None if "vector_base64" in fields else "plain"
+
+        bulk = Bulk(self._calls, encode, send, kind)
+        return sum(await bulk.write("documents", documents, progress))
 
     async def upsert_vectors(
         self,
