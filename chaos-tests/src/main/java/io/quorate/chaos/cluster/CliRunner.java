@@ -100,15 +100,18 @@ public record CliRunner(Path directory, Map<String, String> environment) {
    */
   public NodeProcess runInShell(String line, Path log) {
     var server = directory.resolve("quorate-server");
-    try {
-      Files.writeString(
-          server,
-          "#!/bin/sh\nexec '%s' \"$@\"\n"
-              .formatted(String.join("' '", ServerProgram.RELEASED.command("256m", List.of()))));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    // Rewriting the script would fail a server that is about to execute it, with ETXTBSY.
+    if (!Files.exists(server)) {
+      try {
+        Files.writeString(
+            server,
+            "#!/bin/sh\nexec '%s' \"$@\"\n"
+                .formatted(String.join("' '", ServerProgram.RELEASED.command("256m", List.of()))));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      var ignored = server.toFile().setExecutable(true);
     }
-    var ignored = server.toFile().setExecutable(true);
     return NodeProcess.start(
         List.of("bash", "-c", "cd '%s' && exec env %s".formatted(directory, line)),
         NodeJvmOptions.LOCAL,
