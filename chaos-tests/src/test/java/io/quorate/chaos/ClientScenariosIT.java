@@ -8,10 +8,12 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.chaos.fault.TmpfsDisk;
+import io.quorate.client.ErrorCode;
 import io.quorate.client.Grant;
 import io.quorate.client.IssuedToken;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.Permission;
+import io.quorate.client.QuorateException;
 import io.quorate.client.TlsOptions;
 import io.quorate.harness.local.CertificateDirectory;
 import java.io.IOException;
@@ -191,6 +193,12 @@ class ClientScenariosIT {
           () -> cluster.status(node).state() == NodeStatus.State.DISK_FULL,
           cluster::describe);
     }
+    // The leader polls the members' status, so it still accepts writes for a moment.
+    Await.until(
+        "the leader rejects writes",
+        Cluster.TIMEOUT,
+        this::rejectsWritesForSpace,
+        cluster::describe);
     clients.expect(Command.PUT, "DISK_FULL NOT_APPLIED");
     clients.deleteAndWatch();
     clients.awaitLocksRenewed();
@@ -199,6 +207,15 @@ class ClientScenariosIT {
     cluster.awaitWritable(Cluster.TIMEOUT);
     clients.writeAndWatch(() -> {});
     clients.breakLocks();
+  }
+
+  private boolean rejectsWritesForSpace() {
+    try {
+      cluster.client().kv().put("probe", "");
+      return false;
+    } catch (QuorateException e) {
+      return e.code() == ErrorCode.DISK_FULL;
+    }
   }
 
   /** Checks that no client has a failed or repeated write, a broken watch or a lost lock. */
