@@ -240,9 +240,9 @@ class MigrationGuideIT {
         """
         CREATE EXTENSION vector;
         CREATE TABLE items (id bigint PRIMARY KEY, embedding vector(3), body text, views bigint,
-          price numeric, created timestamptz, tags text[], extra json);
+          price numeric, created timestamptz, tags text[], extra json, weight float8);
         INSERT INTO items VALUES (9223372036854775807, NULL, E'"é"\\n\\\\n\\t', 9007199254740993,
-          19.90, '2024-02-29 12:00Z', '{a,NULL}', E'{"a":\\n{"b": true}}');
+          19.90, '2024-02-29 12:00Z', '{a,NULL}', E'{"a":\\n{"b": true}}', 0.30000000000000004);
         """
             + rows);
     run(recipe);
@@ -264,7 +264,9 @@ class MigrationGuideIT {
             "tags",
             Arrays.asList("a", null),
             "extra",
-            Map.of("a", Map.of("b", true))),
+            Map.of("a", Map.of("b", true)),
+            "weight",
+            0.30000000000000004),
         awkward.metadata());
     assertEquals(
         sql("SELECT id FROM items ORDER BY embedding <=> '[1,2,3]' LIMIT 1").strip(),
