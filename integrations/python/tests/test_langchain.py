@@ -210,6 +210,13 @@ def test_ordinary_inputs_are_accepted(store: QuorateVectorStore) -> None:
     assert store.similarity_search("cut", 0) == []
 
 
+def test_none_stands_for_an_omitted_argument(store: QuorateVectorStore) -> None:
+    metadatas: Any = [None, {"year": 1}]
+    store.add_texts(["cat", "dog"], metadatas, ids=["a", "b"])
+    store.delete(["b"], filter=None)
+    assert store.similarity_search("cat", filter=None) == [Document("cat", id="a")]
+
+
 def test_batches_and_results_may_exceed_one_request(client: Client, name: str) -> None:
     texts = [f"{number} {'x' * 4000}" for number in range(1100)]
     store = QuorateVectorStore.from_texts(

@@ -134,7 +134,7 @@ class QuorateVectorStore(VectorStore):
         return texts, [
             models.Document(
                 str(uuid.uuid4()) if id in (None, "") else document_id(id),
-                self._collection.to_fields(text, metadata),
+                self._collection.to_fields(text, metadata or {}),
             )
             for id, text, metadata in zip(ids, texts, metadatas, strict=True)
         ]
@@ -146,12 +146,14 @@ class QuorateVectorStore(VectorStore):
     def get_by_ids(self, ids: Sequence[str], /) -> list[Document]:
         return [self._to_langchain(document) for document in self._collection.get(ids)]
 
-    def delete(self, ids: list[str] | None = None, **kwargs: Any) -> bool:
+    def delete(
+        self, ids: list[str] | None = None, *, filter: Filter | None = None, **kwargs: Any
+    ) -> bool:
         """Deletes the documents with the given `ids`, or those that match `filter`."""
-        if ids is not None and not kwargs:
+        if ids is not None and filter is None and not kwargs:
             self._collection.delete(ids)
-        elif ids is None and kwargs.keys() == {"filter"} and kwargs["filter"]:
-            self._collection.delete_where(_checked(kwargs["filter"]))
+        elif ids is None and filter and not kwargs:
+            self._collection.delete_where(_checked(filter))
         else:
             raise ValueError("specify either ids or a non-empty filter, and nothing else")
         return True
