@@ -204,6 +204,14 @@ def test_deleting(store: QuorateVectorStore, client: Client, name: str) -> None:
     assert client.count(name) == 0
 
 
+@pytest.mark.parametrize("operator", ["nin", "all"])
+def test_an_empty_list_does_not_delete_everything(store: QuorateVectorStore, operator: str) -> None:
+    store.add([node("a", year=1)])
+    with pytest.raises(quorate.InvalidArgumentError, match="empty list"):
+        store.delete_nodes(filters=where("year", operator, []))
+    assert ids(store.get_nodes(filters=where("year", operator, []))) == ["a"]
+
+
 def test_text_and_hybrid_queries(store: QuorateVectorStore) -> None:
     store.add([node("cat", year=1), node("dog", year=2)])
 

@@ -53,6 +53,9 @@ def _comparison(filter: MetadataFilter) -> dict[str, Any]:
     match operator:
         case FilterOperator.EQ | FilterOperator.IN:
             return single({"$in": equal})
+        case FilterOperator.NIN if not values:
+            # Unlike $exists, an empty $all makes the server reject a delete of every node.
+            return {key: {"$all": []}, "$not": single({"$eq": None})}
         case FilterOperator.NE | FilterOperator.NIN:
             return {key: {"$exists": True}, "$not": single({"$in": [None, *equal]})}
         case FilterOperator.GT | FilterOperator.GTE | FilterOperator.LT | FilterOperator.LTE:
