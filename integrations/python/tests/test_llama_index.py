@@ -212,6 +212,15 @@ def test_an_empty_list_does_not_delete_everything(store: QuorateVectorStore, ope
     assert ids(store.get_nodes(filters=where("year", operator, []))) == ["a"]
 
 
+def test_an_empty_embedding_is_rejected(store: QuorateVectorStore) -> None:
+    # The first attempt must not create a collection without vectors.
+    for _ in range(2):
+        with pytest.raises(ValueError, match='"b" is empty'):
+            store.add([TextNode(id_="b", text="b", embedding=[])])
+        store.add([node("a")])
+    assert ids(store.get_nodes()) == ["a"]
+
+
 def test_text_and_hybrid_queries(store: QuorateVectorStore) -> None:
     store.add([node("cat", year=1), node("dog", year=2)])
 

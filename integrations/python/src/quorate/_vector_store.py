@@ -72,12 +72,13 @@ class TextCollection:
         """Writes documents that have vectors, and returns their IDs."""
         if not documents:
             return []
+        for document in documents:
+            if document.vector is None or (dimension := len(document.vector)) == 0:
+                raise ValueError(f'the embedding of "{document.id}" is empty')
         if self._describe() is None:
-            vector = documents[0].vector
-            assert vector is not None
             self.client.create_collection(
                 self._name,
-                dimension=len(vector),
+                dimension=dimension,
                 indexes=self._indexes,
                 text_fields=[self._text_field] if self._full_text else [],
             )
