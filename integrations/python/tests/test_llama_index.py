@@ -212,6 +212,12 @@ def test_an_empty_list_does_not_delete_everything(store: QuorateVectorStore, ope
     assert ids(store.get_nodes(filters=where("year", operator, []))) == ["a"]
 
 
+def test_a_text_without_words_matches_nothing(store: QuorateVectorStore) -> None:
+    store.add([node("a")])
+    for text in "", "???":
+        assert search(store, "a", query_str=text, mode="text_search") == {}
+
+
 def test_an_empty_embedding_is_rejected(store: QuorateVectorStore) -> None:
     # The first attempt must not create a collection without vectors.
     for _ in range(2):

@@ -8,7 +8,7 @@ from typing import Any
 from ._documents import Filter
 from ._values import strings
 from .client import Client
-from .errors import BulkWriteError, NotFoundError, QuorateError
+from .errors import BulkWriteError, InvalidArgumentError, NotFoundError, QuorateError
 from .models import CollectionInfo, Document, Hit
 
 _MAX_HITS = 1000
@@ -136,6 +136,11 @@ class TextCollection:
             )
         except NotFoundError:
             return []
+        except InvalidArgumentError as error:
+            # Only the server's analyzer can tell whether a text, such as "???", has a word.
+            if error.message.endswith("has no word to search for"):
+                return []
+            raise
         if vector is None or text is None:
             return hits
         best = (1 + text_weight) * _FIRST_RANK_SCORE
