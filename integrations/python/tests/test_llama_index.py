@@ -218,6 +218,17 @@ def test_a_text_without_words_matches_nothing(store: QuorateVectorStore) -> None
         assert search(store, "a", query_str=text, mode="text_search") == {}
 
 
+def test_hybrid_ranks_span_all_node_ids(store: QuorateVectorStore) -> None:
+    nodes = [node(f"n{number} {'cat ' * (number % 7)}", year=1) for number in range(501)]
+    # The best match is excluded, so an unrestricted search cannot answer the query.
+    store.add([*nodes, node("cat " * 9)])
+    for text in "cat", "???":
+        options: dict[str, Any] = {"query_str": text, "mode": "hybrid", "alpha": 0.7}
+        found = search(store, "cat", 10, node_ids=ids(nodes), **options)
+        expected = search(store, "cat", 10, filters=where("year", "==", 1), **options)
+        assert found == pytest.approx(expected)
+
+
 def test_an_empty_embedding_is_rejected(store: QuorateVectorStore) -> None:
     # The first attempt must not create a collection without vectors.
     for _ in range(2):

@@ -147,6 +147,16 @@ class TextCollection:
         return [Hit(hit.document, min(1, hit.score / best)) for hit in hits]
 
 
+def fuse(by_vector: list[Hit], by_text: list[Hit], text_weight: float) -> list[Hit]:
+    """Merges two rankings into the hits of a hybrid `TextCollection.search`, in any order."""
+    documents = {hit.document.id: hit.document for hit in by_vector + by_text}
+    scores = dict.fromkeys(documents, 0.0)
+    for weight, ranking in (1, by_vector), (text_weight, by_text):
+        for rank, hit in enumerate(ranking):
+            scores[hit.document.id] += weight / (1 + text_weight) / (1 + rank * _FIRST_RANK_SCORE)
+    return [Hit(documents[id], score) for id, score in scores.items()]
+
+
 def well_formed(text: str) -> str:
     """Replaces unpaired surrogates, which are common in text that was extracted from a PDF."""
     return text.encode("utf-16", "surrogatepass").decode("utf-16", "replace")

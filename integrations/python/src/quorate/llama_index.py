@@ -19,7 +19,7 @@ from llama_index.core.vector_stores.utils import metadata_dict_to_node, node_to_
 from ._documents import Filter
 from ._llama_index_filters import convert, filter_fields
 from ._values import strings
-from ._vector_store import TextCollection, well_formed
+from ._vector_store import TextCollection, fuse, well_formed
 from .client import Client
 from .models import Document, Hit
 
@@ -30,6 +30,8 @@ _NODE_ID = "_node_id"
 _REF_DOC_ID = "ref_doc_id"
 # Half of the values that a filter may have, which leaves the rest for the caller's conditions.
 _IDS_PER_FILTER = 500
+# The number of hits of each ranking that the server merges in a hybrid search, at least.
+_HYBRID_DEPTH = 100
 
 
 class QuorateVectorStore(BasePydanticVectorStore):
@@ -210,8 +212,13 @@ class QuorateVectorStore(BasePydanticVectorStore):
             hits = search(filter)
             if {hit.document.id for hit in hits} <= set(query.node_ids):
                 return hits
-        hits = [hit for part in _restrict(filter, query.node_ids) for hit in search(part)]
-        return sorted(hits, key=lambda hit: -hit.score)[:limit]
+        if len(query.node_ids) > _IDS_PER_FILTER and 0 < alpha < 1:
+            # Similarities and BM25 scores are comparable between searches, but ranks are not.
+            depth = max(limit, _HYBRID_DEPTH)
+            hits = fuse(self._search(query, depth, 1), self._search(query, depth, 0), text_weight)
+        else:
+            hits = [hit for part in _restrict(filter, query.node_ids) for hit in search(part)]
+        return sorted(hits, key=lambda hit: (-hit.score, hit.document.id))[:limit]
 
     def _to_document(self, node: BaseNode) -> Document:
         original = node.get_content(MetadataMode.NONE)
