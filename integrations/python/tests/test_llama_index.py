@@ -229,6 +229,15 @@ def test_hybrid_ranks_span_all_node_ids(store: QuorateVectorStore) -> None:
         assert found == pytest.approx(expected)
 
 
+def test_an_index_retrieves_text_nodes_next_to_index_nodes(store: QuorateVectorStore) -> None:
+    nodes = [node("cat"), IndexNode(text="dog", index_id="other")]
+    context = StorageContext.from_defaults(vector_store=store)
+    index = VectorStoreIndex(
+        nodes, storage_context=context, embed_model=Words(), store_nodes_override=True
+    )
+    assert [found.text for found in index.as_retriever().retrieve("cat")] == ["cat", "dog"]
+
+
 def test_an_empty_embedding_is_rejected(store: QuorateVectorStore) -> None:
     # The first attempt must not create a collection without vectors.
     for _ in range(2):
