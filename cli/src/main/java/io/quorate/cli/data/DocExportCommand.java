@@ -7,9 +7,11 @@ import io.quorate.cli.output.PluralFormatter;
 import io.quorate.cli.output.ProgressBar;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.Document;
+import io.quorate.client.DocumentCursor;
 import io.quorate.client.QuorateClient;
 import io.quorate.json.Json;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -38,36 +40,42 @@ final class DocExportCommand extends ClientCommand {
       index = "1",
       arity = "0..1",
       paramLabel = "FILE",
-      description = "Output file (default: stdout).")
+      description = "Output file (default: -, for stdout).")
   private @Nullable Path file;
 
   @Mixin private ReadOptions read = new ReadOptions();
 
   @Override
   protected int run(QuorateClient client) throws IOException {
-    var count = 0L;
     try (var cursor = read.applyTo(client.collection(collection)).scan()) {
-      // Read the first page before opening the file, so that a typo does not erase the file.
       var info = cursor.collection();
       var header = ExportHeader.of(info, cursor.header().revision());
       if (header.embedder() == null && info.options().embedder().isPresent()) {
         output().note("the embedder is not exported: only a cluster administrator can see its URL");
       }
-      var bar = new ProgressBar();
-      try (var out = Json.FACTORY.createGenerator(KvExportCommand.open(file, terminal()));
-          var progress =
-              new ProgressLine(
-                  terminal(), done -> bar.text((double) done / info.documents()) + summary(done))) {
-        out.setRootValueSeparator(null);
-        out.writeRaw(header.toJson() + "\n");
-        for (var document : cursor) {
-          write(out, document);
-          progress.show(++count);
-        }
+      var count = ExportOutput.write(file, terminal(), out -> writeAll(out, header, cursor));
+      output().note(summary(count));
+    }
+    return ExitCode.OK;
+  }
+
+  private long writeAll(OutputStream stream, ExportHeader header, DocumentCursor cursor)
+      throws IOException {
+    var count = 0L;
+    var bar = new ProgressBar();
+    try (var out = Json.FACTORY.createGenerator(stream);
+        var progress =
+            new ProgressLine(
+                terminal(), done -> bar.text((double) done / header.documents()) + summary(done))) {
+      out.disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET);
+      out.setRootValueSeparator(null);
+      out.writeRaw(header.toJson() + "\n");
+      for (var document : cursor) {
+        write(out, document);
+        progress.show(++count);
       }
     }
-    output().note(summary(count));
-    return ExitCode.OK;
+    return count;
   }
 
   private static String summary(long count) {

@@ -3,16 +3,14 @@ package io.quorate.cli.data;
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.EmptyArgumentCheck;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.Terminal;
 import io.quorate.cli.output.PluralFormatter;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.ScanCursor;
 import io.quorate.client.ScanOptions;
-import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +35,10 @@ import picocli.CommandLine.Parameters;
       "  quorate kv export > all.jsonl"
     })
 final class KvExportCommand extends ClientCommand {
-  @Parameters(arity = "0..1", paramLabel = "FILE", description = "Output file (default: stdout).")
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "FILE",
+      description = "Output file (default: -, for stdout).")
   private @Nullable Path file;
 
   @Option(
@@ -59,15 +60,24 @@ final class KvExportCommand extends ClientCommand {
 
   @Mixin private ReadOptions read = new ReadOptions();
 
+  private long leased;
+
   @Override
   protected int run(QuorateClient client) throws IOException {
     var lines = lineFormat();
+    try (var cursor = read.applyTo(client.kv()).scan(ScanOptions.prefix(prefix))) {
+      var count = ExportOutput.write(file, terminal(), out -> write(out, lines, cursor));
+      var skipped =
+          leased == 0 ? "" : "; skipped " + PluralFormatter.of(leased, "key") + " with a lease";
+      output().note("exported " + PluralFormatter.of(count, "key") + skipped);
+    }
+    return ExitCode.OK;
+  }
+
+  private long write(OutputStream out, LineFormat lines, ScanCursor cursor) throws IOException {
     var count = 0L;
-    var leased = 0L;
-    try (var out = open(file, terminal());
-        var cursor = read.applyTo(client.kv()).scan(ScanOptions.prefix(prefix));
-        var progress =
-            new ProgressLine(terminal(), keys -> "exported " + PluralFormatter.of(keys, "key"))) {
+    try (var progress =
+        new ProgressLine(terminal(), keys -> "exported " + PluralFormatter.of(keys, "key"))) {
       for (var kv : cursor) {
         // A scan can return a key that has expired but has not been deleted yet.
         if (kv.ttl().filter(Duration::isZero).isPresent()) continue;
@@ -80,10 +90,7 @@ final class KvExportCommand extends ClientCommand {
         progress.show(++count);
       }
     }
-    var skipped =
-        leased == 0 ? "" : "; skipped " + PluralFormatter.of(leased, "key") + " with a lease";
-    output().note("exported " + PluralFormatter.of(count, "key") + skipped);
-    return ExitCode.OK;
+    return count;
   }
 
   private LineFormat lineFormat() {
@@ -95,19 +102,5 @@ final class KvExportCommand extends ClientCommand {
       throw usage("--base64 applies only to TSV; JSONL uses base64 automatically for binary data");
     if (!tsv) return LineFormat.JSONL;
     return base64 ? LineFormat.TSV_BASE64 : LineFormat.TSV;
-  }
-
-  /** Opens the output of an export, which is stdout if {@code file} is null or "-". */
-  static OutputStream open(@Nullable Path file, Terminal terminal) throws IOException {
-    if (file != null && !file.toString().equals("-")) {
-      return new BufferedOutputStream(Files.newOutputStream(file), 1 << 16);
-    }
-    // Flush stdout instead of closing it, because this command does not own the stream.
-    return new BufferedOutputStream(terminal.out(), 1 << 16) {
-      @Override
-      public void close() throws IOException {
-        flush();
-      }
-    };
   }
 }

@@ -2,6 +2,7 @@ package io.quorate.cli.data;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.ExitCode;
@@ -15,6 +16,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -22,6 +24,7 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -77,6 +80,49 @@ class ImportExportTest {
       assertEquals(ExitCode.OK, result.code(), result::toString);
       var copy = other.run("kv", "export", "--format", "tsv").out();
       assertTrue(copy.matches("lasting\tv\nsession\tv\tttl_ms=(59\\d{3}|60000)\n"), copy);
+    }
+  }
+
+  @Test
+  void aFailedExportKeepsThePreviousFile() throws Exception {
+    var file = Files.writeString(directory.resolve("out.tsv"), "earlier");
+    var error = Error.newBuilder().setCode(ErrorCode.PAGE_EXPIRED).setOutcome(Outcome.NOT_APPLIED);
+    cluster.failWith(_ -> Optional.of(error.build()));
+    for (var target : List.of(file, directory.resolve("new.tsv"))) {
+      assertNotEquals(ExitCode.OK, cluster.run("kv", "export", target.toString()).code());
+    }
+    assertEquals("earlier", Files.readString(file));
+    try (var files = Files.list(directory)) {
+      assertEquals(List.of(file), files.toList());
+    }
+  }
+
+  @Test
+  void exportKeepsLinksAndPermissions() throws Exception {
+    runOk("kv", "put", "k", "v");
+    var file = Files.writeString(directory.resolve("file"), "earlier");
+    var permissions = PosixFilePermissions.fromString("rw-rw----");
+    Files.setPosixFilePermissions(file, permissions);
+    var link = Files.createSymbolicLink(directory.resolve("link.tsv"), Path.of("file"));
+    runOk("kv", "export", link.toString());
+    assertTrue(Files.isSymbolicLink(link));
+    assertEquals("k\tv\n", Files.readString(file));
+    assertEquals(permissions, Files.getPosixFilePermissions(file));
+  }
+
+  @Test
+  @Timeout(60)
+  void exportWritesIntoAFifo() throws Exception {
+    runOk("kv", "put", "k", "v");
+    var fifo = directory.resolve("fifo.tsv").toString();
+    assertEquals(0, new ProcessBuilder("mkfifo", fifo).start().waitFor());
+    var reader = new ProcessBuilder("cat", fifo).start();
+    try {
+      runOk("kv", "export", fifo);
+      assertFalse(Files.isRegularFile(Path.of(fifo)));
+      assertEquals("k\tv", reader.inputReader(StandardCharsets.UTF_8).readLine());
+    } finally {
+      reader.destroy();
     }
   }
 
