@@ -7,6 +7,7 @@ import io.quorate.client.DistanceMetric;
 import io.quorate.client.EmbedderConfig;
 import io.quorate.server.http.route.ApiJson;
 import io.quorate.server.http.v1.CollectionRoutes.Metric;
+import io.quorate.server.security.EmbedderUrls;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +46,7 @@ record ExportHeader(
         Metric.valueOf(options.metric().name()),
         options.indexes(),
         options.textFields(),
-        options.embedder().filter(config -> !config.url().equals("(hidden)")).orElse(null),
+        options.embedder().filter(it -> !it.url().equals(EmbedderUrls.HIDDEN)).orElse(null),
         info.documents(),
         Long.toString(revision));
   }

@@ -9,13 +9,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /** Hides the URLs of embedders, which may contain secrets, from all but cluster administrators. */
-final class EmbedderUrls {
+public final class EmbedderUrls {
+  /** The text that replaces a hidden URL. */
+  public static final String HIDDEN = "(hidden)";
+
   private EmbedderUrls() {}
 
   static Collection hide(Collection collection) {
     return collection.hasEmbedder()
         ? collection.toBuilder()
-            .setEmbedder(collection.getEmbedder().toBuilder().setUrl("(hidden)"))
+            .setEmbedder(collection.getEmbedder().toBuilder().setUrl(HIDDEN))
             .build()
         : collection;
   }
