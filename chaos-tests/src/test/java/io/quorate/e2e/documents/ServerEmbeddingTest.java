@@ -11,6 +11,9 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.grpc.StatusRuntimeException;
+import io.quorate.cli.ExitCode;
+import io.quorate.cli.Main;
+import io.quorate.cli.Terminal;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
@@ -26,7 +29,10 @@ import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.rpc.NodeChannels;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -151,6 +157,38 @@ class ServerEmbeddingTest {
     try (var mirror = Quorate.embedded().name("m1").mirrorOf(node.address()).start()) {
       assertEquals("d7", nearest(mirror.client().collection("notes"), 7));
     }
+  }
+
+  /** Runs {@code doc import} on JSONL with single quotes, and returns all of its output. */
+  private String load(int exitCode, String collection, String lines, String... options) {
+    var output = new ByteArrayOutputStream();
+    var out = new PrintStream(output, true, UTF_8);
+    var in = new ByteArrayInputStream(lines.replace('\'', '"').getBytes(UTF_8));
+    var terminal = new Terminal(in, out, out, Map.of("QUORATE_ENDPOINTS", node.address()), false);
+    var args = new ArrayList<>(List.of("doc", "import", collection, "-"));
+    args.addAll(List.of(options));
+    assertEquals(
+        exitCode, Main.run(terminal, args.toArray(String[]::new)), () -> output.toString(UTF_8));
+    return output.toString(UTF_8);
+  }
+
+  @Test
+  void anImportEmbedsRowsWithoutVectors() {
+    var imported = collection("imported");
+    // The second import finds the generated IDs in use by the same documents.
+    for (var attempt = 0; attempt < 2; attempt++) {
+      var output = load(ExitCode.OK, "imported", "{'text':'abc'}\n{'text':'a','vector':[9,1]}");
+      assertTrue(output.contains("1 document has a vector from the collection's embedder"), output);
+    }
+    assertEquals(3, imported.get("0").orElseThrow().vector()[0]);
+    assertEquals(9, imported.get("1").orElseThrow().vector()[0]);
+
+    var lines = "{'id':'a','text':'ab'}\n{'id':'b'}";
+    var error = load(ExitCode.USAGE, "imported", lines);
+    assertTrue(error.contains("stdin:2:"), error);
+    assertEquals(2, imported.get("a").orElseThrow().vector()[0]);
+    load(ExitCode.OK, "imported", lines, "--allow-missing-vectors");
+    assertEquals(0, imported.get("a").orElseThrow().vector().length);
   }
 
   @Test

@@ -23,7 +23,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "import",
     description = {
-      "Imports documents from files, replacing existing documents that have the same ID.",
+      "Imports documents from files, replacing existing documents that have the same ID. If an ID"
+          + " appears twice, the last row wins. The collection's embedder, if any, computes missing"
+          + " vectors.",
       "Rows without IDs are numbered from 0 across all files, and replace no other documents unless"
           + " you pass --overwrite. The output of `doc export` creates the collection if"
           + " necessary.",
@@ -96,22 +98,33 @@ final class DocImportCommand extends ClientCommand {
     var existing = target.describe();
     var needsVectors =
         !options.allowMissingVectors
-            && existing.filter(info -> info.options().dimension() > 0).isPresent();
+            && existing
+                .map(CollectionInfo::options)
+                .filter(it -> it.dimension() > 0 && it.embedder().isEmpty())
+                .isPresent();
     var bar = new ProgressBar();
     try (var input = new DocumentFiles(inputs, terminal().in(), options, needsVectors)) {
       var schema = existing.orElseGet(() -> create(target, input)).options();
       var source = new ValidatingDocumentSource(input, schema, options);
+      var embeds =
+          schema.embedder().isPresent() && !options.allowMissingVectors && !restoresVectors(input);
       DocumentImporter importer;
       long imported;
       try (var progress =
           new ProgressLine(terminal(), count -> bar.text(input.fractionRead()) + summary(count))) {
-        importer = new DocumentImporter(target, window, overwrite, progress::show);
+        importer = new DocumentImporter(target, window, overwrite, embeds, progress::show);
         imported = importer.run(source, skip);
       }
       var seconds = (System.nanoTime() - startedAt) / 1e9;
-      report(imported, source.withoutVector(), importer.generatedIds(), seconds);
+      report(imported, importer, source.withoutVector(), embeds, seconds);
     }
     return ExitCode.OK;
+  }
+
+  /** Returns whether the input is an export with vectors, whose documents are copied unchanged. */
+  private boolean restoresVectors(DocumentSource input) {
+    return input.header().filter(header -> header.dimension() > 0).isPresent()
+        && !options.excluded.contains(options.vectorColumn());
   }
 
   private List<DocumentFiles.Input> inputs() throws IOException {
@@ -120,19 +133,18 @@ final class DocImportCommand extends ClientCommand {
             files,
             format,
             file -> output().note("ignoring " + file + ", which has no known format"));
-    var namesColumns =
-        options.idColumn != null || options.vectorColumn != null || !options.excluded.isEmpty();
     for (var input : inputs) {
       var hasColumns =
           input.format() == DocumentSource.Format.JSONL
               || input.format() == DocumentSource.Format.PARQUET;
-      if (namesColumns && !hasColumns) {
+      if (!options.namedColumns().isEmpty() && !hasColumns) {
         throw usage(
             "--id-column, --vector-column and --exclude-column apply only to JSONL and Parquet, not"
                 + " to "
                 + input.name());
       }
     }
+    DocumentFiles.checkColumns(inputs, options);
     return inputs;
   }
 
@@ -151,32 +163,44 @@ final class DocImportCommand extends ClientCommand {
     return "imported " + PluralFormatter.of(count, "document");
   }
 
-  private void report(long imported, long withoutVector, boolean generatedIds, double seconds) {
+  private void report(
+      long imported,
+      DocumentImporter importer,
+      long withoutVector,
+      boolean embeds,
+      double seconds) {
+    var replaced = importer.replaced();
     if (output().json()) {
       output()
           .document(
               Json.fields()
                   .add("documents", imported)
-                  .add("without_vector", withoutVector)
-                  .add("generated_ids", generatedIds)
+                  .add("replaced", replaced)
+                  .add("embedded", embeds ? withoutVector : 0)
+                  .add("without_vector", embeds ? 0 : withoutVector)
+                  .add("generated_ids", importer.generatedIds())
                   .add("seconds", seconds));
       return;
     }
+    var counts =
+        replaced == 0 ? "" : " (%,d new, %,d replaced)".formatted(imported - replaced, replaced);
     output()
         .line(
-            "%s in %.1f s: %,.0f documents/s"
-                .formatted(summary(imported), seconds, imported / Math.max(seconds, 0.001)));
-    if (generatedIds) {
+            "%s%s in %.1f s: %,.0f documents/s"
+                .formatted(
+                    summary(imported), counts, seconds, imported / Math.max(seconds, 0.001)));
+    if (importer.generatedIds()) {
       output()
           .note(
               "the input has no IDs, so the documents were numbered from %s%d to %s%d"
                   .formatted(options.idPrefix, skip, options.idPrefix, skip + imported - 1));
     }
     if (withoutVector > 0) {
-      output()
-          .note(
-              "%s no vector and will not be found by a vector search"
-                  .formatted(PluralFormatter.of(withoutVector, "document", "has", "have")));
+      var vector =
+          embeds
+              ? " a vector from the collection's embedder"
+              : " no vector and will not be found by a vector search";
+      output().note(PluralFormatter.of(withoutVector, "document", "has", "have") + vector);
     }
   }
 }

@@ -1,7 +1,9 @@
 package io.quorate.cli.data;
 
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -35,13 +37,21 @@ final class DocImportOptions {
       names = "--allow-missing-vectors",
       description =
           "Accepts a Parquet file without a vector column, and documents without a vector whose"
-              + " metadata looks like one.")
+              + " metadata looks like one. Does not call the collection's embedder.")
   boolean allowMissingVectors;
 
   @Option(
       names = "--nan-as-missing",
       description = "Omits metadata fields whose value is NaN instead of failing.")
   boolean nanAsMissing;
+
+  /** Returns a new set of the columns that the user has named. */
+  Set<String> namedColumns() {
+    var named = new LinkedHashSet<>(excluded);
+    if (idColumn != null) named.add(idColumn);
+    if (vectorColumn != null) named.add(vectorColumn);
+    return named;
+  }
 
   String idColumn() {
     return idColumn == null ? "id" : idColumn;

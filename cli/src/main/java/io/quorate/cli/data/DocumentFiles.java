@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +36,9 @@ final class DocumentFiles implements DocumentSource {
   private final boolean needsVectors;
   private final double totalBytes;
 
+  /** The columns named by options that have not been found in any input so far. */
+  private final Set<String> unseen;
+
   private int index;
   private DocumentSource current;
   private DoubleSupplier bytesOfCurrent = () -> 0;
@@ -57,6 +61,7 @@ final class DocumentFiles implements DocumentSource {
     this.stdin = stdin;
     this.options = options;
     this.needsVectors = needsVectors;
+    unseen = options.namedColumns();
     totalBytes = inputs.stream().mapToDouble(Input::size).sum();
     current = open(inputs.getFirst());
   }
@@ -110,7 +115,7 @@ final class DocumentFiles implements DocumentSource {
     var format = given == null ? Format.of(name).orElse(Format.JSONL) : given;
     if (name.equals(STDIN)) return new Input(name, format, Double.NaN);
     var size = (double) Files.size(Path.of(name));
-    return new Input(name, format, Files.isRegularFile(Path.of(name)) ? size : Double.NaN);
+    return new Input(name, format, ExportOutput.isOrdinaryFile(Path.of(name)) ? size : Double.NaN);
   }
 
   private DocumentSource open(Input input) throws IOException {
@@ -132,9 +137,28 @@ final class DocumentFiles implements DocumentSource {
     }
   }
 
+  /**
+   * Reads ahead until each column that an option names has appeared, and fails if one never does. A
+   * pipe cannot be read twice, so its import fails only when it reaches the end.
+   */
+  static void checkColumns(List<Input> inputs, DocImportOptions options) throws IOException {
+    if (inputs.stream().anyMatch(it -> it.format() != Format.JSONL || Double.isNaN(it.size()))) {
+      return;
+    }
+    try (var files = new DocumentFiles(inputs, InputStream.nullInputStream(), options, false)) {
+      while (!files.unseen.isEmpty() && files.skip()) files.unseen.removeIf(files.current::hasSeen);
+    }
+  }
+
   /** Opens the next input, or returns false if there is none. */
   private boolean advance() throws IOException {
-    if (index + 1 == inputs.size()) return false;
+    unseen.removeIf(current::hasSeen);
+    if (index + 1 == inputs.size()) {
+      if (unseen.isEmpty() || number == 0) return false;
+      throw CommandFailure.usage(
+          "no valid row of the input has a field named \"%s\"; correct or remove the option that names it"
+              .formatted(unseen.iterator().next()));
+    }
     var finished = current;
     current = open(inputs.get(index + 1));
     bytesOfEarlier += inputs.get(index++).size();

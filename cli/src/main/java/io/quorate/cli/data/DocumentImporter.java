@@ -11,6 +11,7 @@ import io.quorate.client.NotFoundException;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.QuorateException;
 import io.quorate.client.TooLargeException;
+import io.quorate.client.WriteDocumentsResult;
 import io.quorate.server.api.ExceptionMessages;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -37,12 +38,18 @@ final class DocumentImporter {
   private static final int BATCH_SIZE = 100;
   private static final int BATCH_BYTES = 256 * 1024;
 
+  /** Small enough for a slow embedder to serve all batches in flight within its timeout. */
+  private static final int EMBEDDING_BATCH_SIZE = 32;
+
   private record PendingWrite(
-      Map<String, Document> documents, List<String> positions, CompletableFuture<?> written) {}
+      Map<String, Document> documents,
+      List<String> positions,
+      CompletableFuture<WriteDocumentsResult> written) {}
 
   private final DocumentCollection target;
   private final int window;
   private final boolean overwrite;
+  private final boolean embeds;
   private final LongConsumer progress;
   private final ArrayDeque<PendingWrite> inFlight = new ArrayDeque<>();
   private Map<String, Document> batch = new LinkedHashMap<>();
@@ -51,6 +58,7 @@ final class DocumentImporter {
   private boolean generatedIds;
   private long skipped;
   private long imported;
+  private long replaced;
   private boolean writeFailed;
 
   /** False if the collection was dropped, or if the first batch conflicts with other data. */
@@ -61,11 +69,17 @@ final class DocumentImporter {
    *
    * @param window the maximum number of batches in flight
    * @param overwrite whether documents with generated IDs may replace existing documents
+   * @param embeds whether the collection's embedder computes missing vectors
    * @param progress receives the number of documents written so far
    */
   DocumentImporter(
-      DocumentCollection target, int window, boolean overwrite, LongConsumer progress) {
-    this.target = target;
+      DocumentCollection target,
+      int window,
+      boolean overwrite,
+      boolean embeds,
+      LongConsumer progress) {
+    this.target = embeds ? target.withServerEmbedding() : target;
+    this.embeds = embeds;
     this.window = window;
     this.overwrite = overwrite;
     this.progress = progress;
@@ -73,6 +87,15 @@ final class DocumentImporter {
 
   boolean generatedIds() {
     return generatedIds;
+  }
+
+  /** Returns how many documents replaced another one, which this import may have written too. */
+  long replaced() {
+    return replaced;
+  }
+
+  private void countReplaced(WriteDocumentsResult result) {
+    replaced += result.versions().stream().filter(version -> version > 1).count();
   }
 
   /**
@@ -113,7 +136,7 @@ final class DocumentImporter {
 
   private void add(Document document, String position) {
     var bytes = 4L * document.vector().length + document.metadata().toString().length();
-    if (batch.size() == BATCH_SIZE
+    if (batch.size() == (embeds ? EMBEDDING_BATCH_SIZE : BATCH_SIZE)
         || batchBytes + bytes > BATCH_BYTES
         || batch.containsKey(document.id())) {
       send();
@@ -137,7 +160,7 @@ final class DocumentImporter {
     if (inFlight.size() == (inserts() && imported == 0 ? 1 : window)) awaitOldest();
     var documents = List.copyOf(batch.values());
     var async = target.async();
-    CompletableFuture<?> written;
+    CompletableFuture<WriteDocumentsResult> written;
     try {
       written = inserts() ? async.insert(documents) : async.upsertAll(documents);
     } catch (IllegalArgumentException e) {
@@ -185,7 +208,7 @@ final class DocumentImporter {
       var prefix = position.next() + ": ";
       try {
         if (inserts()) insertMissing(List.of(document));
-        else target.upsert(document);
+        else countReplaced(target.upsert(document));
       } catch (QuorateException | IllegalArgumentException e) {
         if (!isInvalid(e)) throw e;
         writeFailed = true;
@@ -203,7 +226,7 @@ final class DocumentImporter {
 
   private void join(PendingWrite write) {
     try {
-      write.written().join();
+      countReplaced(write.written().join());
     } catch (CompletionException e) {
       if (e.getCause() instanceof IllegalArgumentException invalid) throw invalid;
       if (!(e.getCause() instanceof QuorateException failure)) throw e;
@@ -224,7 +247,7 @@ final class DocumentImporter {
       var wanted = byId.remove(stored.id());
       if (wanted == null
           || !isStoredAs(wanted.metadata(), stored.metadata())
-          || !Arrays.equals(wanted.vector(), stored.vector())) {
+          || !hasSameVector(wanted, stored)) {
         throw conflict(stored.id());
       }
     }
@@ -239,6 +262,12 @@ final class DocumentImporter {
       insertMissing(missing.subList(0, missing.size() / 2));
       insertMissing(missing.subList(missing.size() / 2, missing.size()));
     }
+  }
+
+  private boolean hasSameVector(Document wanted, Document stored) {
+    return embeds && wanted.vector().length == 0
+        ? stored.vector().length > 0
+        : Arrays.equals(wanted.vector(), stored.vector());
   }
 
   /** Compares metadata like {@code equals}, except that the cluster stores -0.0 as 0.0. */

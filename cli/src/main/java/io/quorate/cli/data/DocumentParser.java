@@ -81,7 +81,7 @@ final class DocumentParser {
 
   /**
    * Parses a line of an import that starts with an object. A list in the vector column is returned
-   * as a {@code float[]}, and excluded columns are omitted.
+   * as a {@code float[]}, and the values of excluded columns are null.
    */
   static Map<String, @Nullable Object> row(String label, String text, DocImportOptions options) {
     var row = new HashMap<String, @Nullable Object>();
@@ -91,6 +91,7 @@ final class DocumentParser {
         var isList = parser.nextToken() == JsonToken.START_ARRAY;
         if (options.excluded.contains(name)) {
           parser.skipChildren();
+          row.put(name, null);
         } else if (isList && name.equals(options.vectorColumn())) {
           row.put(name, components(label, parser));
         } else {

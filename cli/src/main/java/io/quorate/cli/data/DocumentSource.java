@@ -39,6 +39,14 @@ interface DocumentSource extends Closeable {
     return next().isPresent();
   }
 
+  /**
+   * Returns whether a row so far had a column that an option names. A source with a schema checks
+   * the options when it is opened instead.
+   */
+  default boolean hasSeen(String column) {
+    return true;
+  }
+
   /** Returns the header of the file that is being read, if {@code doc export} wrote it. */
   default Optional<ExportHeader> header() {
     return Optional.empty();

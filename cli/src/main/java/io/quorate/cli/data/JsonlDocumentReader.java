@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,9 @@ final class JsonlDocumentReader implements DocumentSource {
   private final @Nullable ExportHeader header;
   private final boolean hasIds;
 
+  /** The columns named by options that no line so far has contained. */
+  private final Set<String> unseen;
+
   /** The first line, until it has been returned as a document. */
   private @Nullable String first;
 
@@ -38,6 +42,7 @@ final class JsonlDocumentReader implements DocumentSource {
   JsonlDocumentReader(String name, InputStream in, DocImportOptions options) throws IOException {
     this.name = name;
     this.options = options;
+    unseen = options.namedColumns();
     // Pass an explicit decoder so that invalid UTF-8 causes an error instead of being replaced.
     lines = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8.newDecoder()));
     var line = readLine();
@@ -79,6 +84,7 @@ final class JsonlDocumentReader implements DocumentSource {
     var line = nextDocumentLine();
     if (line == null) return Optional.empty();
     var row = parse(line);
+    options.excluded.forEach(path -> RowMapper.remove(row, path));
     if (row.containsKey(ExportHeader.MARKER)) {
       throw invalid("another export starts here; pass each export as a separate file");
     }
@@ -94,7 +100,6 @@ final class JsonlDocumentReader implements DocumentSource {
     if (metadata != null && row.keySet().containsAll(ASSIGNED)) {
       ASSIGNED.forEach(row::remove);
     }
-    options.excluded.forEach(path -> RowMapper.remove(row, path));
     if (!hasIds && row.containsKey("id")) {
       throw invalid("has an \"id\", but the first line has none; give all lines an ID, or none");
     }
@@ -106,10 +111,19 @@ final class JsonlDocumentReader implements DocumentSource {
     return nextDocumentLine() != null;
   }
 
+  @Override
+  public boolean hasSeen(String column) {
+    return !unseen.contains(column);
+  }
+
   private @Nullable String nextDocumentLine() throws IOException {
     var line = first == null ? readLine() : first;
     first = null;
     if (line != null) documents++;
+    var row = line == null || unseen.isEmpty() ? null : tryParse(line);
+    if (row != null) {
+      unseen.removeIf(path -> row.containsKey(path) || RowMapper.remove(row, path) != null);
+    }
     if (header != null && line == null && documents < header.documents()) {
       throw invalid(
           "the export is truncated after %d of its %d documents"
@@ -127,7 +141,8 @@ final class JsonlDocumentReader implements DocumentSource {
     try {
       for (var line = lines.readLine(); line != null; line = lines.readLine()) {
         lineNumber++;
-        if (!line.isBlank()) return line;
+        var text = lineNumber == 1 && line.startsWith("\uFEFF") ? line.substring(1) : line;
+        if (!text.isBlank()) return text;
       }
       return null;
     } catch (CharacterCodingException e) {

@@ -11,7 +11,6 @@ import io.quorate.cli.CommandFailure;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
@@ -116,10 +115,7 @@ final class ParquetDocumentReader implements DocumentSource {
 
   private void checkOptions(boolean needsVectors) {
     var names = String.join(", ", columns.names());
-    var named = new ArrayList<>(options.excluded);
-    if (options.idColumn != null) named.add(options.idColumn);
-    if (options.vectorColumn != null) named.add(options.vectorColumn);
-    for (var path : named) {
+    for (var path : options.namedColumns()) {
       if (!exists(path)) {
         throw new IllegalArgumentException(
             "has no column %s; its columns are %s".formatted(path, names));

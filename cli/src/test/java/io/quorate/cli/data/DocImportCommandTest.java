@@ -368,6 +368,40 @@ class DocImportCommandTest {
   }
 
   @Test
+  void theLastRowOfAnIdWinsAndTheSummaryCountsReplacements() {
+    usePlainCollection();
+    var rows = IntStream.range(0, 450).mapToObj(n -> "{'id':" + n % 150 + ",'n':" + n + "}");
+    var lines = String.join("\n", rows.toList()) + "\n{'id':149,'n':-1}";
+    assertContains("451 documents (150 new, 301 replaced)", importLines(ExitCode.OK, lines));
+    assertContains("{'id':'0','metadata':{'n':300},'version':3}", all());
+    assertContains("{'id':'149','metadata':{'n':-1},'version':4}", all());
+    var json = importLines(ExitCode.OK, "{'id':0}\n{'id':'new'}", "-o", "json");
+    assertEquals(1L, JsonDocument.of(json).get("replaced"));
+  }
+
+  @Test
+  void aColumnOptionMustMatchSomeJsonRow(@TempDir Path directory) throws Exception {
+    Files.writeString(directory.resolve("a.jsonl"), "{\"n\":1}\n".repeat(150));
+    Files.writeString(directory.resolve("b.jsonl"), "{\"e\":[1,2],\"raw\":1,\"by\":{\"x\":1}}");
+    var files = directory.toString();
+    for (var option : List.of("--vector-column", "--exclude-column")) {
+      assertContains("\"typo\"", doc(ExitCode.USAGE, "import", files, option, "typo"));
+      assertEquals("", all());
+    }
+    runOk("import", files, "--vector-column=e", "--exclude-column=raw", "--exclude-column=by.x");
+    assertContains("{'id':'150','metadata':{'by':{}},'vector':[1.0,2.0],", all());
+    assertContains("\"typo\"", importLines(ExitCode.USAGE, "{'id':'a'}", "--vector-column=typo"));
+    importLines(ExitCode.OK, "{'id':'a','e':null}\n{'id':'b'}", "--vector-column=e", "--skip=1");
+    importLines(ExitCode.OK, "", "--vector-column=e");
+  }
+
+  @Test
+  void aByteOrderMarkIsIgnored() {
+    importLines(ExitCode.OK, "\uFEFF{'id':'a'}");
+    assertContains("{'id':'a',", all());
+  }
+
+  @Test
   void jsonIdsMayBeIntegers() {
     importLines(ExitCode.OK, "{'id':1,'vector':[1,2]}");
     assertContains("{'id':'1',", all());
