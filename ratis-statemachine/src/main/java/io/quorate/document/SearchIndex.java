@@ -110,6 +110,12 @@ public interface SearchIndex {
      */
     List<Neighbor> nearest(
         float[] query, int limit, int candidates, @Nullable Predicate<Hash128> filter);
+
+    /** Returns how many vectors {@link #nearest} has compared, even if the filter aborted it. */
+    long comparisons();
+
+    /** Returns whether {@link #nearest} compares quantized vectors. */
+    boolean isQuantized();
   }
 
   /** A snapshot of a full-text index. */

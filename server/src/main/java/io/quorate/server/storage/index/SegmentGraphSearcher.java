@@ -36,6 +36,7 @@ final class SegmentGraphSearcher {
   private final List<EntryPoint> unreachable;
   private final float[] target;
   private final int candidates;
+  private long comparisons;
 
   SegmentGraphSearcher(
       LeafReaderContext leaf,
@@ -94,8 +95,16 @@ final class SegmentGraphSearcher {
   }
 
   private ScoreDoc[] walk(KnnCollector collector, AcceptDocs accepted) throws IOException {
-    segment.searchNearestVectors(VectorIndex.VECTOR, target, collector, accepted);
+    try {
+      segment.searchNearestVectors(VectorIndex.VECTOR, target, collector, accepted);
+    } finally {
+      comparisons += collector.visitedCount();
+    }
     return collector.topDocs().scoreDocs;
+  }
+
+  long comparisons() {
+    return comparisons;
   }
 
   /**
@@ -115,6 +124,7 @@ final class SegmentGraphSearcher {
   }
 
   private float score(EntryPoint other) {
+    comparisons++;
     return similarity.compare(target, other.components);
   }
 

@@ -40,6 +40,7 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
   private final IndexSnapshot<List<List<UnreachableVectorFinder.EntryPoint>>> index;
   private final VectorSimilarityFunction similarity;
   private final Runnable onDamaged;
+  private final List<SegmentGraphSearcher> searches = new ArrayList<>();
 
   /**
    * Creates a searcher over an index snapshot.
@@ -70,6 +71,7 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
                 index.auxiliaryData().get(segment.ord),
                 scaled,
                 candidates(segment, minCandidates, candidates));
+        searches.add(search);
         for (ScoreDoc hit :
             search.nearest(
                 limit, filter == null ? search.live() : new LazyFilter(segment, filter))) {
@@ -104,9 +106,17 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
    * limit} nearest ones. Quantization errors can move a neighbor down by a few ranks.
    */
   private int oversampled(int limit) {
-    return index.reader().leaves().stream().anyMatch(WideVectors::isQuantized)
-        ? limit + Math.max(MIN_OVERSAMPLING, limit / 2)
-        : limit;
+    return isQuantized() ? limit + Math.max(MIN_OVERSAMPLING, limit / 2) : limit;
+  }
+
+  @Override
+  public long comparisons() {
+    return searches.stream().mapToLong(SegmentGraphSearcher::comparisons).sum();
+  }
+
+  @Override
+  public boolean isQuantized() {
+    return index.reader().leaves().stream().anyMatch(WideVectors::isQuantized);
   }
 
   /**
