@@ -1,11 +1,13 @@
 package io.quorate.command;
 
 import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.CollectionOrBuilder;
 import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.EmbedderConfig;
 import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
+import io.quorate.proto.v1.Quantization;
 import io.quorate.proto.v1.Value;
 import io.quorate.proto.v1.Values;
 import java.util.HashSet;
@@ -13,6 +15,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Validates the collections, documents and filters that clients send, and normalizes them by
@@ -97,6 +100,12 @@ public final class DocumentValidator {
       throw new InvalidCommandException(
           "metric " + collection.getMetricValue() + " is not supported by this version");
     }
+    checkCandidates(collection.getCandidates());
+    checkQuantization(collection.getQuantizationValue());
+    String error = searchSettingsError(collection);
+    if (error != null) {
+      throw new InvalidCommandException(error);
+    }
     checkFieldNames("indexes", collection.getIndexesList(), Limits.FIELD_INDEXES);
     checkFieldNames("text fields", collection.getTextFieldsList(), Limits.TEXT_FIELDS);
     var normalized = Collection.newBuilder();
@@ -114,7 +123,36 @@ public final class DocumentValidator {
         .setMetric(collection.getMetric())
         .addAllIndexes(collection.getIndexesList())
         .addAllTextFields(collection.getTextFieldsList())
+        .setCandidates(collection.getCandidates())
+        .setQuantization(collection.getQuantization())
         .build();
+  }
+
+  /** Validates the number of candidates of a search or a collection. */
+  public static void checkCandidates(int candidates) {
+    if (candidates < 0 || candidates > Limits.CANDIDATES) {
+      throw new InvalidCommandException(
+          "candidates must be 1 to %d, or 0 for the default; found %d"
+              .formatted(Limits.CANDIDATES, candidates));
+    }
+  }
+
+  static void checkQuantization(int quantization) {
+    if (Quantization.forNumber(quantization) == null) {
+      throw new InvalidCommandException(
+          "quantization " + quantization + " is not supported by this version");
+    }
+  }
+
+  /** Returns why a collection cannot have its vector search settings, or null if it can. */
+  public static @Nullable String searchSettingsError(CollectionOrBuilder collection) {
+    boolean hasSettings =
+        collection.getCandidates() != 0
+            || collection.getQuantization() != Quantization.QUANTIZATION_AUTO;
+    return hasSettings && collection.getDimension() == 0
+        ? "collection %s has no vectors, so candidates and quantization cannot be set"
+            .formatted(collection.getName())
+        : null;
   }
 
   /** Validates an embedder. Its text field defaults to "text". */

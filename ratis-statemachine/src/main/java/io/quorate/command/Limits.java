@@ -65,6 +65,9 @@ public final class Limits {
   /** The maximum number of dimensions of a vector. */
   public static final int DIMENSION = 4096;
 
+  /** The maximum size of the candidate list of a graph search. */
+  public static final int CANDIDATES = 10_000;
+
   /** The maximum number of metadata fields per collection that can have a secondary index. */
   public static final int FIELD_INDEXES = 16;
 

@@ -360,9 +360,16 @@ final class OperationValidator {
     if (!Collections.disjoint(added, dropped)) {
       throw new InvalidCommandException("an index cannot be both added and dropped");
     }
-    if (added.isEmpty() && dropped.isEmpty() && !alter.hasEmbedder()) {
-      throw new InvalidCommandException("specify indexes to add or drop, or an embedder");
+    if (added.isEmpty()
+        && dropped.isEmpty()
+        && !alter.hasEmbedder()
+        && !alter.hasCandidates()
+        && !alter.hasQuantization()) {
+      throw new InvalidCommandException(
+          "specify indexes to add or drop, an embedder, candidates or quantization");
     }
+    DocumentValidator.checkCandidates(alter.getCandidates());
+    DocumentValidator.checkQuantization(alter.getQuantizationValue());
     // An empty message removes the embedder.
     return alter.getEmbedder().getSerializedSize() == 0
         ? alter

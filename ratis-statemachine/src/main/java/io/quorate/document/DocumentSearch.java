@@ -2,11 +2,14 @@ package io.quorate.document;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.DecodedSizeEstimator;
+import io.quorate.command.DocumentValidator;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.Limits;
 import io.quorate.proto.v1.Highlight;
 import io.quorate.proto.v1.Hit;
 import io.quorate.proto.v1.SearchDocuments;
+import io.quorate.proto.v1.SearchExplanation;
+import io.quorate.proto.v1.SearchMethod;
 import io.quorate.proto.v1.SearchResult;
 import io.quorate.store.StateReader;
 import java.util.Collection;
@@ -14,6 +17,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +50,7 @@ public final class DocumentSearch {
       throw new InvalidCommandException(
           "text weight must be 0 to 1000; found " + request.getTextWeight());
     }
+    DocumentValidator.checkCandidates(request.getCandidates());
     this.state = state;
     this.collection = DocumentQuery.collection(state, request.getCollection());
     this.request = request;
@@ -68,6 +73,7 @@ public final class DocumentSearch {
       return search.buildResult(
           vectors.find(request.getK()),
           vectors.isExact(),
+          vectors::explain,
           vectors::distance,
           vectors::record,
           null);
@@ -77,6 +83,7 @@ public final class DocumentSearch {
         return search.buildResult(
             textSearch.find(request.getK()),
             true,
+            DocumentSearch::explainText,
             hit -> -hit.score(),
             id -> search.collection.record(state, id),
             textSearch);
@@ -96,8 +103,25 @@ public final class DocumentSearch {
               .limit(request.getK())
               .toList();
       return search.buildResult(
-          best, vectors.isExact(), hit -> -hit.score(), vectors::record, textSearch);
+          best,
+          vectors.isExact(),
+          () -> explainHybrid(vectors.explain(), limit),
+          hit -> -hit.score(),
+          vectors::record,
+          textSearch);
     }
+  }
+
+  private static SearchExplanation explainText() {
+    return SearchExplanation.newBuilder()
+        .setMethod(SearchMethod.SEARCH_METHOD_TEXT)
+        .setReason("The request has no vector, so only the full-text index was searched.")
+        .build();
+  }
+
+  private static SearchExplanation explainHybrid(SearchExplanation vectors, int limit) {
+    String fusion = " The " + limit + " best hits were fused with those of the full-text search.";
+    return vectors.toBuilder().setReason(vectors.getReason() + fusion).build();
   }
 
   private static void fuseRanks(
@@ -115,10 +139,14 @@ public final class DocumentSearch {
   private SearchResult buildResult(
       Collection<SearchHit> found,
       boolean exact,
+      Supplier<SearchExplanation> explanation,
       ToDoubleFunction<SearchHit> distance,
       Function<Bytes, DocumentRecord> records,
       @Nullable TextSearch textSearch) {
     var result = SearchResult.newBuilder().setExact(exact);
+    if (request.getExplain()) {
+      result.setExplanation(explanation.get());
+    }
     var size = new ReplySizeLimit();
     for (SearchHit match : found) {
       List<Highlight> excerpts =

@@ -1,6 +1,7 @@
 package io.quorate.document;
 
 import io.quorate.command.Bytes;
+import io.quorate.command.DocumentValidator;
 import io.quorate.command.Filter;
 import io.quorate.command.MetadataValueOrder;
 import io.quorate.command.PreconditionCheck;
@@ -123,6 +124,16 @@ public final class DocumentTable {
             "collection " + alter.getName() + " has no vectors, so it cannot have an embedder");
       }
       options.setEmbedder(embedder);
+    }
+    if (alter.hasCandidates()) {
+      options.setCandidates(alter.getCandidates());
+    }
+    if (alter.hasQuantization()) {
+      options.setQuantization(alter.getQuantization());
+    }
+    String error = DocumentValidator.searchSettingsError(options);
+    if (error != null) {
+      return Results.rejected(ErrorCode.INVALID_ARGUMENT, error);
     }
     OperationResult rejection = new IndexMaintenance(batch).alter(collection, alter, options);
     if (rejection != null) {

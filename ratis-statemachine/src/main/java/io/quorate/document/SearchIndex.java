@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * derived from the state machine's data and may lag behind it. Thread-safe.
  */
 public interface SearchIndex {
+  /** The minimum collection size for a vector index. Below it, a scan is just as fast. */
+  int MIN_VECTOR_DOCUMENTS = 2_000;
+
   /** An implementation that provides no search indexes, for data that has not been indexed yet. */
   SearchIndex NONE =
       new SearchIndex() {

@@ -4,13 +4,17 @@ import io.quorate.command.Bytes;
 import io.quorate.command.Filter;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.proto.v1.DistanceMetric;
+import io.quorate.proto.v1.Quantization;
 import io.quorate.proto.v1.SearchDocuments;
+import io.quorate.proto.v1.SearchExplanation;
+import io.quorate.proto.v1.SearchMethod;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
 import io.quorate.store.Keyspace;
 import io.quorate.store.StateReader;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
@@ -38,12 +42,28 @@ final class VectorSearch {
   /** The maximum size of a document record that is cached for the rest of the search. */
   private static final int MAX_CACHED_RECORD_BYTES = 4 << 10;
 
+  /** How the search was executed. All paths but the graph searches are exact. */
+  private enum Path {
+    FIELD_INDEX,
+    EXACT_REQUESTED,
+    NO_INDEX,
+    UNREADABLE_INDEX,
+    FILTER_TOO_SELECTIVE,
+    TOO_FEW_HITS,
+    GRAPH,
+    QUANTIZED_GRAPH
+  }
+
   private final StateReader state;
   private final StoredCollection collection;
   private final Similarity similarity;
   private final Filter filter;
   private final boolean isFiltered;
   private final boolean mustBeExact;
+
+  /** The number of candidates that the request or the collection specifies, or 0. */
+  private final int configuredCandidates;
+
   private final Runnable pause;
   private final SearchIndexSet indexes;
   private final TreeSet<SearchHit> nearest = new TreeSet<>(SearchHit.ORDER);
@@ -53,7 +73,11 @@ final class VectorSearch {
 
   private int limit;
   private int visited;
-  private boolean isExact = true;
+  private long graphComparisons;
+  private Path path = Path.NO_INDEX;
+
+  /** The size of the candidate list, or 0 if no graph was searched. */
+  private int candidates;
 
   VectorSearch(
       StateReader state,
@@ -69,6 +93,10 @@ final class VectorSearch {
     this.filter = Filter.of(request.getFilter());
     this.isFiltered = request.getFilter().getFieldsCount() > 0;
     this.mustBeExact = request.getExact();
+    this.configuredCandidates =
+        request.getCandidates() > 0
+            ? request.getCandidates()
+            : collection.options().getCandidates();
     this.pause = pause;
     this.indexes = indexes;
   }
@@ -103,10 +131,14 @@ final class VectorSearch {
     limit = k;
     SortedSet<Bytes> indexed = new FieldIndex(collection).find(state, filter);
     if (indexed != null) {
+      path = Path.FIELD_INDEX;
       indexed.forEach(id -> consider(id));
-    } else if (!mustBeExact && searchIndex()) {
-      isExact = false;
-    } else {
+      return nearest;
+    }
+    path = mustBeExact ? Path.EXACT_REQUESTED : searchIndex();
+    if (isExact()) {
+      // Discard the partial results of an abandoned graph search.
+      nearest.clear();
       Bytes prefix = Keyspace.vectors(collection.number());
       state.scanPrefix(
           ColumnFamily.VECTOR,
@@ -121,44 +153,95 @@ final class VectorSearch {
 
   /** Returns whether the result is exact, meaning that no closer document was missed. */
   boolean isExact() {
-    return isExact;
+    return path != Path.GRAPH && path != Path.QUANTIZED_GRAPH;
+  }
+
+  /** Describes how {@link #find} was executed. */
+  SearchExplanation explain() {
+    return SearchExplanation.newBuilder()
+        .setMethod(
+            isExact()
+                ? SearchMethod.SEARCH_METHOD_EXACT_SCAN
+                : path == Path.GRAPH
+                    ? SearchMethod.SEARCH_METHOD_GRAPH
+                    : SearchMethod.SEARCH_METHOD_QUANTIZED_GRAPH)
+        .setReason(reason())
+        .setVectorsCompared(graphComparisons + visited)
+        .setCandidates(candidates)
+        .build();
+  }
+
+  private String reason() {
+    return switch (path) {
+      case FIELD_INDEX ->
+          "A field index narrowed the search to the documents that may match the filter.";
+      case EXACT_REQUESTED -> "The request asked for an exact search.";
+      case NO_INDEX ->
+          collection.documents(state) < SearchIndex.MIN_VECTOR_DOCUMENTS
+              ? String.format(
+                  Locale.ROOT,
+                  "The collection has fewer than %,d documents, so it needs no vector index.",
+                  SearchIndex.MIN_VECTOR_DOCUMENTS)
+              : "The node's vector index is still being built, or is too far behind the writes.";
+      case UNREADABLE_INDEX -> "The node's vector index could not be read, and will be rebuilt.";
+      case FILTER_TOO_SELECTIVE ->
+          isFiltered
+              ? "The graph search had to test so many documents against the filter that a scan is"
+                    + " faster."
+              : "The graph search met so many recently removed vectors that a scan is faster.";
+      case TOO_FEW_HITS -> "The graph search found fewer than " + limit + " documents.";
+      case GRAPH ->
+          collection.options().getQuantization() == Quantization.QUANTIZATION_OFF
+              ? "The node has a vector index, and quantization is turned off."
+              : "The node has a vector index, and none of its segments is quantized.";
+      case QUANTIZED_GRAPH ->
+          "The node has a vector index with quantized segments. The hits were rescored at full"
+              + " precision.";
+    };
   }
 
   double distance(SearchHit found) {
     return similarity.distance(found.score());
   }
 
-  /**
-   * Searches the vector index and returns whether that succeeded. If the index is unusable or
-   * yields too few documents, discards the hits and returns false, so that the caller can compare
-   * all vectors instead.
-   */
-  private boolean searchIndex() {
+  /** Searches the vector index. Unless that succeeds, the caller must compare all vectors. */
+  private Path searchIndex() {
     try (IndexWithPendingUpdates<SearchIndex.VectorSnapshot> snapshot =
         indexes.vectorIndex(collection.options().getName(), collection.number())) {
-      if (snapshot != null) {
-        find(snapshot);
+      if (snapshot == null) {
+        return Path.NO_INDEX;
       }
-    } catch (FilterTooSelectiveException | UncheckedIOException e) {
-      // Discard the partial results, because the caller will compare all vectors instead.
-      nearest.clear();
+      try {
+        find(snapshot);
+      } finally {
+        graphComparisons = snapshot.index().comparisons();
+      }
+      if (nearest.size() < limit) {
+        return Path.TOO_FEW_HITS;
+      }
+      return snapshot.index().isQuantized() ? Path.QUANTIZED_GRAPH : Path.GRAPH;
+    } catch (FilterTooSelectiveException e) {
+      return Path.FILTER_TOO_SELECTIVE;
+    } catch (UncheckedIOException e) {
+      return Path.UNREADABLE_INDEX;
     }
-    if (nearest.size() < limit) {
-      nearest.clear();
-    }
-    return !nearest.isEmpty();
+  }
+
+  private int automaticCandidates() {
+    return Math.max(
+        3 * limit, SearchIndex.VectorSnapshot.candidates(collection.options().getDimension()));
   }
 
   private void find(IndexWithPendingUpdates<SearchIndex.VectorSnapshot> snapshot) {
+    candidates =
+        configuredCandidates > 0 ? Math.max(limit, configuredCandidates) : automaticCandidates();
     List<SearchIndex.Neighbor> neighbors =
         snapshot
             .index()
             .nearest(
                 similarity.normalize(),
                 limit,
-                Math.max(
-                    3 * limit,
-                    SearchIndex.VectorSnapshot.candidates(collection.options().getDimension())),
+                candidates,
                 isFiltered || !snapshot.removedVectors().isEmpty()
                     ? new CandidateFilter(snapshot.removedVectors())
                     : null);

@@ -149,6 +149,20 @@ class OperationValidatorTest {
   }
 
   @Test
+  void rejectsInvalidSearchSettings() {
+    for (String request :
+        List.of(
+            "alter_collection { name: 'c' ? }",
+            "create_collection { collection { name: 'c' dimension: 1 ? } }")) {
+      invalid(request.replace("?", "candidates: 10001"), "found 10001");
+      invalid(request.replace("?", "candidates: 4294967295"), "candidates must be");
+      invalid(request.replace("?", "quantization: 7"), "quantization 7");
+    }
+    invalid("create_collection { collection { name: 'c' candidates: 1 } }", "no vectors");
+    invalid("create_collection { collection { name: 'c' quantization: 1 } }", "no vectors");
+  }
+
+  @Test
   void rejectsInvalidOperationsOnDocuments() {
     for (String kind :
         List.of(

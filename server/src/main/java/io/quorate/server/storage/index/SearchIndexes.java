@@ -24,11 +24,6 @@ public final class SearchIndexes implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SearchIndexes.class);
 
   /**
-   * The minimum collection size for a vector index. Below it, a brute-force search is just as fast.
-   */
-  private static final int MIN_VECTOR_DOCUMENTS = 2_000;
-
-  /**
    * The number of changes that a vector index may lag behind before a search raises the priority of
    * indexing.
    */
@@ -58,7 +53,11 @@ public final class SearchIndexes implements AutoCloseable {
     this.vectors =
         new IndexManager<>(
             new IndexManager.Kind<>(
-                "vectors", DistinctVectors.class, MIN_VECTOR_DOCUMENTS, true, VectorIndex::new),
+                "vectors",
+                DistinctVectors.class,
+                SearchIndex.MIN_VECTOR_DOCUMENTS,
+                true,
+                VectorIndex::new),
             directory,
             state,
             diskIsFull,
