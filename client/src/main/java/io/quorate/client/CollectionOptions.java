@@ -4,45 +4,58 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Specifies how to create a collection. Only the indexes and the embedder can be {@linkplain
- * DocumentCollection#alter changed} later. Immutable.
+ * Specifies how to create a collection. The dimension, the metric and the text fields cannot be
+ * {@linkplain DocumentCollection#alter changed} later. Immutable.
  *
  * @param dimension the vector dimension, 1 to 4,096; 0 if the documents have no vectors
  * @param metric the distance metric for vector search
  * @param indexes the metadata fields to index for filtering, at most 16
  * @param textFields the metadata fields to index for full-text search, at most 16
  * @param embedder the service with which the cluster computes vectors from text, if any
+ * @param candidates the default of {@link SearchOptions#candidates}, at most 10,000; 0 lets the
+ *     server choose
+ * @param quantization whether the vector index may use quantized vectors
  */
 public record CollectionOptions(
     int dimension,
     DistanceMetric metric,
     List<String> indexes,
     List<String> textFields,
-    Optional<EmbedderConfig> embedder) {
+    Optional<EmbedderConfig> embedder,
+    int candidates,
+    Quantization quantization) {
   /**
    * Creates options, copying the lists.
    *
    * @param dimension the vector dimension, 1 to 4,096
-   * @throws IllegalArgumentException if the dimension is negative
+   * @throws IllegalArgumentException if the dimension or candidates is negative
    */
   public CollectionOptions {
     if (dimension < 0) {
       throw new IllegalArgumentException(
           "dimension must be between 0 and 4096; found " + dimension);
     }
+    checkCandidates(candidates);
     indexes = List.copyOf(indexes);
     textFields = List.copyOf(textFields);
   }
 
   /**
-   * Creates options without an embedder.
+   * Creates options without an embedder, and with the default search settings.
    *
    * @param dimension the vector dimension, 1 to 4,096
    * @throws IllegalArgumentException if the dimension is negative
    */
   public CollectionOptions(
       int dimension, DistanceMetric metric, List<String> indexes, List<String> textFields) {
-    this(dimension, metric, indexes, textFields, Optional.empty());
+    this(dimension, metric, indexes, textFields, Optional.empty(), 0, Quantization.AUTO);
+  }
+
+  static void checkCandidates(int candidates) {
+    if (candidates < 0) {
+      throw new IllegalArgumentException(
+          "candidates must be between 0 and 10000; found " + candidates);
+    }
   }
 
   /** {@return options for a collection whose documents have no vectors} */
@@ -69,7 +82,8 @@ public record CollectionOptions(
    * @param fields at most 16 field names, which replace any set earlier
    */
   public CollectionOptions withIndexes(String... fields) {
-    return new CollectionOptions(dimension, metric, List.of(fields), textFields, embedder);
+    return new CollectionOptions(
+        dimension, metric, List.of(fields), textFields, embedder, candidates, quantization);
   }
 
   /**
@@ -79,7 +93,8 @@ public record CollectionOptions(
    * @param fields at most 16 field names, which replace any set earlier
    */
   public CollectionOptions withTextFields(String... fields) {
-    return new CollectionOptions(dimension, metric, indexes, List.of(fields), embedder);
+    return new CollectionOptions(
+        dimension, metric, indexes, List.of(fields), embedder, candidates, quantization);
   }
 
   /**
@@ -90,6 +105,24 @@ public record CollectionOptions(
    * @param config the embedder, whose vectors must have the collection's dimension
    */
   public CollectionOptions withEmbedder(EmbedderConfig config) {
-    return new CollectionOptions(dimension, metric, indexes, textFields, Optional.of(config));
+    return new CollectionOptions(
+        dimension, metric, indexes, textFields, Optional.of(config), candidates, quantization);
+  }
+
+  /**
+   * Returns a copy with a default for {@link SearchOptions#withCandidates}.
+   *
+   * @param count at most 10,000, or 0 to let the server choose
+   * @throws IllegalArgumentException if the count is negative
+   */
+  public CollectionOptions withCandidates(int count) {
+    return new CollectionOptions(
+        dimension, metric, indexes, textFields, embedder, count, quantization);
+  }
+
+  /** Returns a copy with the given quantization setting. The default is {@code AUTO}. */
+  public CollectionOptions withQuantization(Quantization setting) {
+    return new CollectionOptions(
+        dimension, metric, indexes, textFields, embedder, candidates, setting);
   }
 }

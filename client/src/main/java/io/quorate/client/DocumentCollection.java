@@ -70,7 +70,7 @@ public interface DocumentCollection {
    * Creates the collection unless it exists. Several clients may call this method concurrently.
    *
    * @throws PreconditionFailedException if the collection exists with a different dimension, metric
-   *     or set of text fields, or lacks a requested index or embedder
+   *     or set of text fields, or lacks a requested index, embedder or non-default search setting
    */
   CollectionInfo createIfAbsent(CollectionOptions options);
 
@@ -82,7 +82,7 @@ public interface DocumentCollection {
   Optional<CollectionInfo> describe();
 
   /**
-   * Changes the indexes or the embedder of the collection atomically.
+   * Changes the indexes, the embedder or the search settings of the collection atomically.
    *
    * <p>Returns without waiting for added indexes, which are built in the background and listed in
    * {@link CollectionInfo#buildingIndexes} until then. Reads and writes continue, and filters

@@ -17,6 +17,9 @@ import java.util.List;
  * @param textWeight the weight of the full-text rank relative to the vector rank; greater than 0
  *     and at most 1,000
  * @param idsOnly whether hits omit metadata, vectors and highlights
+ * @param candidates the size of a graph search's candidate list, at most 10,000; 0 for the
+ *     collection's default
+ * @param explain whether the result includes a {@link SearchExplanation}
  */
 public record SearchOptions(
     int k,
@@ -26,12 +29,14 @@ public record SearchOptions(
     List<String> textFields,
     boolean allTerms,
     double textWeight,
-    boolean idsOnly) {
+    boolean idsOnly,
+    int candidates,
+    boolean explain) {
   /**
    * Validates the options and copies the list of fields.
    *
-   * @throws IllegalArgumentException if k is less than 1, the weight is not positive, or both
-   *     vectors and IDs only are requested
+   * @throws IllegalArgumentException if k is less than 1, the weight is not positive, candidates is
+   *     negative, or both vectors and IDs only are requested
    */
   public SearchOptions {
     if (k < 1) {
@@ -40,6 +45,7 @@ public record SearchOptions(
     if (!(textWeight > 0)) {
       throw new IllegalArgumentException("text weight must be greater than 0; found " + textWeight);
     }
+    CollectionOptions.checkCandidates(candidates);
     if (idsOnly && vectors) {
       throw new IllegalArgumentException("withIdsOnly() and withVectors() are mutually exclusive");
     }
@@ -53,7 +59,7 @@ public record SearchOptions(
    * @throws IllegalArgumentException if k is less than 1
    */
   public static SearchOptions nearest(int k) {
-    return new SearchOptions(k, Filter.all(), false, false, List.of(), false, 1, false);
+    return new SearchOptions(k, Filter.all(), false, false, List.of(), false, 1, false, 0, false);
   }
 
   /**
@@ -63,7 +69,16 @@ public record SearchOptions(
    */
   public SearchOptions where(Filter newFilter) {
     return new SearchOptions(
-        k, newFilter, vectors, exact, textFields, allTerms, textWeight, idsOnly);
+        k,
+        newFilter,
+        vectors,
+        exact,
+        textFields,
+        allTerms,
+        textWeight,
+        idsOnly,
+        candidates,
+        explain);
   }
 
   /**
@@ -72,7 +87,8 @@ public record SearchOptions(
    * @throws IllegalArgumentException if these options request IDs only
    */
   public SearchOptions withVectors() {
-    return new SearchOptions(k, filter, true, exact, textFields, allTerms, textWeight, idsOnly);
+    return new SearchOptions(
+        k, filter, true, exact, textFields, allTerms, textWeight, idsOnly, candidates, explain);
   }
 
   /**
@@ -80,7 +96,8 @@ public record SearchOptions(
    * collection, but returns the same hits on every node.
    */
   public SearchOptions withExactSearch() {
-    return new SearchOptions(k, filter, vectors, true, textFields, allTerms, textWeight, idsOnly);
+    return new SearchOptions(
+        k, filter, vectors, true, textFields, allTerms, textWeight, idsOnly, candidates, explain);
   }
 
   /**
@@ -90,12 +107,22 @@ public record SearchOptions(
    */
   public SearchOptions inFields(String... names) {
     return new SearchOptions(
-        k, filter, vectors, exact, List.of(names), allTerms, textWeight, idsOnly);
+        k,
+        filter,
+        vectors,
+        exact,
+        List.of(names),
+        allTerms,
+        textWeight,
+        idsOnly,
+        candidates,
+        explain);
   }
 
   /** {@return a copy that matches only documents that contain every search term} */
   public SearchOptions withAllTerms() {
-    return new SearchOptions(k, filter, vectors, exact, textFields, true, textWeight, idsOnly);
+    return new SearchOptions(
+        k, filter, vectors, exact, textFields, true, textWeight, idsOnly, candidates, explain);
   }
 
   /**
@@ -106,7 +133,8 @@ public record SearchOptions(
    * @throws IllegalArgumentException if the weight is not positive
    */
   public SearchOptions withTextWeight(double weight) {
-    return new SearchOptions(k, filter, vectors, exact, textFields, allTerms, weight, idsOnly);
+    return new SearchOptions(
+        k, filter, vectors, exact, textFields, allTerms, weight, idsOnly, candidates, explain);
   }
 
   /**
@@ -117,6 +145,25 @@ public record SearchOptions(
    * @throws IllegalArgumentException if these options request vectors
    */
   public SearchOptions withIdsOnly() {
-    return new SearchOptions(k, filter, vectors, exact, textFields, allTerms, textWeight, true);
+    return new SearchOptions(
+        k, filter, vectors, exact, textFields, allTerms, textWeight, true, candidates, explain);
+  }
+
+  /**
+   * Returns a copy with the given size of the candidate list for a graph search (HNSW's ef). More
+   * candidates improve recall and take longer. An exact search ignores this option.
+   *
+   * @param count at most 10,000, or 0 for the collection's default; values below k count as k
+   * @throws IllegalArgumentException if the count is negative
+   */
+  public SearchOptions withCandidates(int count) {
+    return new SearchOptions(
+        k, filter, vectors, exact, textFields, allTerms, textWeight, idsOnly, count, explain);
+  }
+
+  /** {@return a copy whose result includes an {@linkplain SearchResult#explanation explanation}} */
+  public SearchOptions withExplanation() {
+    return new SearchOptions(
+        k, filter, vectors, exact, textFields, allTerms, textWeight, idsOnly, candidates, true);
   }
 }

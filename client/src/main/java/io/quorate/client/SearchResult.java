@@ -1,6 +1,7 @@
 package io.quorate.client;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
@@ -8,10 +9,13 @@ import java.util.stream.Collectors;
  *
  * @param hits the hits, best first; ties are ordered by document ID
  * @param exact whether the hits are guaranteed to be the best in the state that was read
+ * @param explanation how the search was executed, if {@linkplain SearchOptions#withExplanation
+ *     requested}
  * @param header the response header, which identifies the node that served the read and how fresh
  *     its data was
  */
-public record SearchResult(List<Hit> hits, boolean exact, ResponseHeader header) {
+public record SearchResult(
+    List<Hit> hits, boolean exact, Optional<SearchExplanation> explanation, ResponseHeader header) {
   /** Creates a result, copying the list of hits. */
   public SearchResult {
     hits = List.copyOf(hits);

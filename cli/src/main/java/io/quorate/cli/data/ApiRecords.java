@@ -13,7 +13,9 @@ import io.quorate.proto.v1.IndexProgress;
 import io.quorate.proto.v1.KeyValue;
 import io.quorate.server.http.v1.CollectionRoutes;
 import io.quorate.server.http.v1.CollectionRoutes.CollectionInfo;
+import io.quorate.server.http.v1.DocumentReadRoutes.SearchExplanation;
 import io.quorate.server.http.v1.DocumentReadRoutes.SearchHit;
+import io.quorate.server.http.v1.DocumentReadRoutes.SearchMethod;
 import io.quorate.server.http.v1.DocumentReadRoutes.StoredDocument;
 import io.quorate.server.http.v1.KeyRecord;
 import io.quorate.server.http.v1.ReadHeader;
@@ -60,6 +62,14 @@ final class ApiRecords {
         hit.highlights().stream().map(ApiRecords::encode).toList());
   }
 
+  static SearchExplanation explanation(io.quorate.client.SearchExplanation explanation) {
+    return new SearchExplanation(
+        SearchMethod.valueOf(explanation.method().name()),
+        explanation.reason(),
+        explanation.vectorsCompared(),
+        explanation.candidates());
+  }
+
   static CollectionInfo collection(io.quorate.client.CollectionInfo collection) {
     var options = collection.options();
     return new CollectionInfo(
@@ -73,6 +83,8 @@ final class ApiRecords {
             .embedder()
             .map(it -> new CollectionRoutes.Embedder(it.url(), it.model(), it.field()))
             .orElse(null),
+        options.candidates(),
+        CollectionRoutes.Quantization.valueOf(options.quantization().name()),
         collection.documents(),
         collection.indexing().stream().map(ApiRecords::encode).toList());
   }

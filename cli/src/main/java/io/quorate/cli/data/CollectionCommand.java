@@ -11,6 +11,7 @@ import io.quorate.client.CollectionInfo;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.EmbedderConfig;
+import io.quorate.client.Quantization;
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.text.Table;
 import java.io.IOException;
@@ -22,6 +23,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -88,12 +90,21 @@ public final class CollectionCommand extends CommandGroup {
         description = "Succeeds if the collection already exists with these options.")
     private boolean ifNotExists;
 
+    @Mixin private SearchSettings search = new SearchSettings();
     @Mixin private EmbedderOptions embedder = new EmbedderOptions();
 
     @Override
     protected int run(QuorateClient client) {
       var collection = client.collection(name);
-      var options = new CollectionOptions(dimension, metric, indexes, texts, embedder.get());
+      var options =
+          new CollectionOptions(
+              dimension,
+              metric,
+              indexes,
+              texts,
+              embedder.get(),
+              search.candidates().orElse(0),
+              search.quantization().orElse(Quantization.AUTO));
       print(
           output(), ifNotExists ? collection.createIfAbsent(options) : collection.create(options));
       return ExitCode.OK;
@@ -103,13 +114,14 @@ public final class CollectionCommand extends CommandGroup {
   @Command(
       name = "alter",
       description = {
-        "Adds or drops indexes, or changes the embedder of a collection.",
+        "Changes the indexes, search settings or embedder of a collection.",
         "Indexes are built in the background, while reads and writes continue."
       },
       footer = {
         "",
-        "Example:",
-        "  quorate collection alter articles --add-index author.name --drop-index year --wait"
+        "Examples:",
+        "  quorate collection alter articles --add-index author.name --drop-index year --wait",
+        "  quorate collection alter articles --candidates 400 --quantization off"
       })
   static final class CollectionAlterCommand extends ClientCommand {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
@@ -129,6 +141,7 @@ public final class CollectionCommand extends CommandGroup {
         description = "Metadata field whose index is dropped. May be repeated.")
     private List<String> drop = new ArrayList<>();
 
+    @Mixin private SearchSettings search = new SearchSettings();
     @Mixin private EmbedderOptions embedder = new EmbedderOptions();
 
     @Option(names = "--remove-embedder", description = "Removes the embedder.")
@@ -142,9 +155,18 @@ public final class CollectionCommand extends CommandGroup {
       if (removeEmbedder && embedder.get().isPresent()) {
         throw usage("--embedder and --remove-embedder are mutually exclusive");
       }
-      var changes = new CollectionChanges(add, drop, embedder.get(), removeEmbedder);
+      var changes =
+          new CollectionChanges(
+              add,
+              drop,
+              embedder.get(),
+              removeEmbedder,
+              search.candidates(),
+              search.quantization());
       if (changes.equals(CollectionChanges.NONE)) {
-        throw usage("specify --add-index, --drop-index, --embedder or --remove-embedder");
+        throw usage(
+            "specify --add-index, --drop-index, --candidates, --quantization, --embedder or"
+                + " --remove-embedder");
       }
       var collection = client.collection(name);
       var altered = collection.alter(changes);
@@ -249,7 +271,7 @@ public final class CollectionCommand extends CommandGroup {
     }
     var options = collection.options();
     output.line(
-        "%s: %s, %s%s%s"
+        "%s: %s, %s%s%s%s%s"
             .formatted(
                 collection.name(),
                 PluralFormatter.of(collection.documents(), "document"),
@@ -260,6 +282,10 @@ public final class CollectionCommand extends CommandGroup {
                             options.dimension(),
                             options.dimension() == 1 ? "" : "s",
                             metric(collection)),
+                options.candidates() == 0
+                    ? ""
+                    : ", " + PluralFormatter.of(options.candidates(), "candidate"),
+                options.quantization() == Quantization.OFF ? ", quantization off" : "",
                 options.indexes().isEmpty() ? "" : ", indexes on " + indexes(collection),
                 options.textFields().isEmpty()
                     ? ""
@@ -285,6 +311,33 @@ public final class CollectionCommand extends CommandGroup {
                         : ", complete in about %,d s"
                             .formatted(1 + index.remaining().toSeconds())));
       }
+    }
+  }
+
+  /** The options that tune the vector searches of a collection. */
+  static final class SearchSettings {
+    @Option(
+        names = "--candidates",
+        paramLabel = "N",
+        description =
+            "Default of `doc search --candidates`, at most 10000. With 0, the initial value, the"
+                + " server chooses.")
+    private @Nullable Integer candidates;
+
+    @Option(
+        names = "--quantization",
+        paramLabel = "auto|off",
+        description =
+            "Whether the vector index may compress vectors to one byte per dimension (initially"
+                + " auto).")
+    private @Nullable Quantization quantization;
+
+    OptionalInt candidates() {
+      return candidates == null ? OptionalInt.empty() : OptionalInt.of(candidates);
+    }
+
+    Optional<Quantization> quantization() {
+      return Optional.ofNullable(quantization);
     }
   }
 

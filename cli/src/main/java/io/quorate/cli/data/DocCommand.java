@@ -14,6 +14,7 @@ import io.quorate.client.DocumentQuery;
 import io.quorate.client.Embedder;
 import io.quorate.client.Filter;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.SearchExplanation;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
 import io.quorate.client.WriteDocumentsResult;
@@ -29,6 +30,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -471,6 +473,17 @@ public final class DocCommand extends CommandGroup {
         description = "Compares against every vector instead of using the approximate index.")
     private boolean exact;
 
+    @Option(
+        names = "--candidates",
+        paramLabel = "N",
+        description =
+            "Size of the candidate list of a graph search (HNSW's ef), at most 10000. More improve"
+                + " recall and take longer (default: the collection's).")
+    private int candidates;
+
+    @Option(names = "--explain", description = "Reports how the vectors were searched, and why.")
+    private boolean explain;
+
     @Option(names = "--ids-only", description = "Returns only IDs and scores.")
     private boolean idsOnly;
 
@@ -495,15 +508,23 @@ public final class DocCommand extends CommandGroup {
               fields,
               operator == Operator.AND,
               textWeight,
-              idsOnly);
+              idsOnly,
+              candidates,
+              explain);
       var found =
           serverText != null
               ? target.searchSimilar(serverText.text(), text, options)
               : target.search(numbers == null ? new float[0] : numbers, text, options);
       if (output().json()) {
         var hits = found.hits().stream().map(ApiRecords::hit).toList();
-        output().response(new SearchHits(hits, found.exact(), ApiRecords.header(found.header())));
-      } else if (idsOnly) {
+        var explanation = found.explanation().map(ApiRecords::explanation).orElse(null);
+        output()
+            .response(
+                new SearchHits(
+                    hits, found.exact(), explanation, ApiRecords.header(found.header())));
+        return ExitCode.OK;
+      }
+      if (idsOnly) {
         var table = new Table("ID", "SCORE");
         found.hits().forEach(hit -> table.row(id(hit), "%.4f".formatted(hit.score())));
         output().text(table.toString());
@@ -519,7 +540,21 @@ public final class DocCommand extends CommandGroup {
                         text.isEmpty() ? metadata(hit) : excerpt(hit)));
         output().text(table.toString());
       }
+      found.explanation().ifPresent(this::print);
       return ExitCode.OK;
+    }
+
+    private void print(SearchExplanation explanation) {
+      output()
+          .line(
+              "method: %s%s, %s compared"
+                  .formatted(
+                      explanation.method().name().toLowerCase(Locale.ROOT).replace('_', ' '),
+                      explanation.candidates() == 0
+                          ? ""
+                          : ", " + PluralFormatter.of(explanation.candidates(), "candidate"),
+                      PluralFormatter.of(explanation.vectorsCompared(), "vector")));
+      output().line("reason: " + explanation.reason());
     }
 
     private static String id(SearchResult.Hit hit) {

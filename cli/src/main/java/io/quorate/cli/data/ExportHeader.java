@@ -5,7 +5,9 @@ import io.quorate.client.CollectionInfo;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.EmbedderConfig;
+import io.quorate.client.Quantization;
 import io.quorate.server.http.route.ApiJson;
+import io.quorate.server.http.v1.CollectionRoutes;
 import io.quorate.server.http.v1.CollectionRoutes.Metric;
 import io.quorate.server.security.EmbedderUrls;
 import java.nio.charset.StandardCharsets;
@@ -30,6 +32,8 @@ record ExportHeader(
     List<String> indexes,
     List<String> textFields,
     @Nullable EmbedderConfig embedder,
+    int candidates,
+    CollectionRoutes.Quantization quantization,
     long documents,
     String revision) {
   /** The field that distinguishes a header from a document. */
@@ -47,6 +51,8 @@ record ExportHeader(
         options.indexes(),
         options.textFields(),
         options.embedder().filter(it -> !it.url().equals(EmbedderUrls.HIDDEN)).orElse(null),
+        options.candidates(),
+        CollectionRoutes.Quantization.valueOf(options.quantization().name()),
         info.documents(),
         Long.toString(revision));
   }
@@ -72,6 +78,8 @@ record ExportHeader(
         DistanceMetric.valueOf(metric.name()),
         indexes,
         textFields,
-        Optional.ofNullable(embedder));
+        Optional.ofNullable(embedder),
+        candidates,
+        Quantization.valueOf(quantization.name()));
   }
 }

@@ -166,8 +166,19 @@ record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions ca
     try {
       return search(vector, options);
     } catch (ResultTooLargeException e) {
-      var idsOnly = SearchOptions.nearest(options.k()).where(options.filter()).withIdsOnly();
-      return withDocuments(search(vector, options.exact() ? idsOnly.withExactSearch() : idsOnly));
+      var idsOnly =
+          new SearchOptions(
+              options.k(),
+              options.filter(),
+              false,
+              options.exact(),
+              List.of(),
+              false,
+              1,
+              true,
+              options.candidates(),
+              options.explain());
+      return withDocuments(search(vector, idsOnly));
     }
   }
 
@@ -184,7 +195,8 @@ record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions ca
         hits.add(new SearchResult.Hit(document, hit.score(), hit.distance(), List.of()));
       }
     }
-    return new SearchResult(hits, ids.exact() && hits.size() == ids.hits().size(), ids.header());
+    return new SearchResult(
+        hits, ids.exact() && hits.size() == ids.hits().size(), ids.explanation(), ids.header());
   }
 
   @Override

@@ -16,6 +16,7 @@ import io.quorate.client.OpResult;
 import io.quorate.client.Outcome;
 import io.quorate.client.Precondition;
 import io.quorate.client.PreconditionFailedException;
+import io.quorate.client.Quantization;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
 import io.quorate.client.WriteDocumentsResult;
@@ -110,6 +111,9 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
         && (found.dimension() == 0 || found.metric() == requested.metric())
         && found.indexes().containsAll(requested.indexes())
         && (requested.embedder().isEmpty() || requested.embedder().equals(found.embedder()))
+        && (requested.candidates() == 0 || requested.candidates() == found.candidates())
+        && (requested.quantization() == Quantization.AUTO
+            || requested.quantization() == found.quantization())
         && Set.copyOf(found.textFields()).equals(Set.copyOf(requested.textFields()))) {
       return existing;
     }
@@ -378,6 +382,8 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
         .setVectors(options.vectors())
         .setIdsOnly(options.idsOnly())
         .setExact(options.exact())
+        .setCandidates(options.candidates())
+        .setExplain(options.explain())
         .addAllTextFields(options.textFields())
         .setMatchAllTerms(options.allTerms())
         .setTextWeight(options.textWeight());

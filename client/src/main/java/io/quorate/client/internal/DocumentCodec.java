@@ -7,7 +7,9 @@ import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
 import io.quorate.client.EmbedderConfig;
 import io.quorate.client.Op;
+import io.quorate.client.Quantization;
 import io.quorate.client.ResponseHeader;
+import io.quorate.client.SearchExplanation;
 import io.quorate.client.SearchResult;
 import io.quorate.proto.v1.AlterCollection;
 import io.quorate.proto.v1.Collection;
@@ -46,6 +48,8 @@ public final class DocumentCodec {
         .setMetric(io.quorate.proto.v1.DistanceMetric.valueOf(options.metric().name()))
         .addAllIndexes(options.indexes())
         .addAllTextFields(options.textFields())
+        .setCandidates(options.candidates())
+        .setQuantization(quantization(options.quantization()))
         .build();
   }
 
@@ -59,7 +63,13 @@ public final class DocumentCodec {
     if (changes.removeEmbedder()) {
       alter.setEmbedder(io.quorate.proto.v1.EmbedderConfig.getDefaultInstance());
     }
+    changes.candidates().ifPresent(alter::setCandidates);
+    changes.quantization().map(DocumentCodec::quantization).ifPresent(alter::setQuantization);
     return alter.build();
+  }
+
+  private static io.quorate.proto.v1.Quantization quantization(Quantization quantization) {
+    return io.quorate.proto.v1.Quantization.valueOf("QUANTIZATION_" + quantization.name());
   }
 
   private static io.quorate.proto.v1.EmbedderConfig embedder(EmbedderConfig embedder) {
@@ -88,7 +98,12 @@ public final class DocumentCodec {
             collection.hasEmbedder()
                 ? Optional.of(
                     new EmbedderConfig(embedder.getUrl(), embedder.getModel(), embedder.getField()))
-                : Optional.empty()),
+                : Optional.empty(),
+            collection.getCandidates(),
+            switch (collection.getQuantization()) {
+              case QUANTIZATION_OFF -> Quantization.OFF;
+              case QUANTIZATION_AUTO, UNRECOGNIZED -> Quantization.AUTO;
+            }),
         collection.getAnalyzer(),
         collection.getCreateRevision(),
         collection.getDocuments(),
@@ -251,7 +266,24 @@ public final class DocumentCodec {
                         hit.getHighlightsList().stream().map(DocumentCodec::excerpt).toList()))
             .toList(),
         result.getExact(),
+        result.hasExplanation()
+            ? Optional.of(explanation(result.getExplanation()))
+            : Optional.empty(),
         header);
+  }
+
+  private static SearchExplanation explanation(io.quorate.proto.v1.SearchExplanation explanation) {
+    return new SearchExplanation(
+        switch (explanation.getMethod()) {
+          case SEARCH_METHOD_TEXT -> SearchExplanation.Method.TEXT;
+          case SEARCH_METHOD_EXACT_SCAN -> SearchExplanation.Method.EXACT_SCAN;
+          case SEARCH_METHOD_GRAPH -> SearchExplanation.Method.GRAPH;
+          case SEARCH_METHOD_QUANTIZED_GRAPH -> SearchExplanation.Method.QUANTIZED_GRAPH;
+          case UNRECOGNIZED -> SearchExplanation.Method.UNKNOWN;
+        },
+        explanation.getReason(),
+        explanation.getVectorsCompared(),
+        explanation.getCandidates());
   }
 
   private static SearchResult.Highlight excerpt(Highlight excerpt) {

@@ -33,12 +33,31 @@ import org.jspecify.annotations.Nullable;
 public final class CollectionRoutes {
   static final String PATH = "/v1/collections/{collection}";
 
+  private static final String CANDIDATES =
+      "the default number of candidates of a search, at most 10000; 0 lets the server choose";
+  private static final String QUANTIZATION =
+      "auto (default) lets the vector index quantize vectors if that preserves the nearest"
+          + " neighbors, and off keeps them at full precision";
+
   private CollectionRoutes() {}
 
   public enum Metric {
     COSINE,
     DOT,
     EUCLIDEAN
+  }
+
+  public enum Quantization {
+    AUTO,
+    OFF;
+
+    static Quantization of(Collection collection) {
+      return valueOf(collection.getQuantization().name().replace("QUANTIZATION_", ""));
+    }
+
+    io.quorate.proto.v1.Quantization toProto() {
+      return io.quorate.proto.v1.Quantization.valueOf("QUANTIZATION_" + name());
+    }
   }
 
   public record Embedder(
@@ -70,7 +89,9 @@ public final class CollectionRoutes {
           @Nullable List<String> indexes,
       @JsonPropertyDescription("the metadata fields to index for full-text search")
           @Nullable List<String> textFields,
-      @Nullable Embedder embedder) {
+      @Nullable Embedder embedder,
+      @JsonPropertyDescription(CANDIDATES) @Nullable Integer candidates,
+      @JsonPropertyDescription(QUANTIZATION) @Nullable Quantization quantization) {
     Operation.Builder toOperation() {
       Operation.Builder operation = Operation.newBuilder();
       Collection.Builder created =
@@ -79,6 +100,7 @@ public final class CollectionRoutes {
               .getCollectionBuilder()
               .setName(collection)
               .setDimension(dimension == null ? 0 : dimension)
+              .setCandidates(candidates == null ? 0 : candidates)
               .addAllIndexes(orEmpty(indexes))
               .addAllTextFields(orEmpty(textFields));
       if (metric != null) {
@@ -86,6 +108,9 @@ public final class CollectionRoutes {
       }
       if (embedder != null) {
         created.setEmbedder(embedder.toProto());
+      }
+      if (quantization != null) {
+        created.setQuantization(quantization.toProto());
       }
       return operation;
     }
@@ -96,7 +121,9 @@ public final class CollectionRoutes {
       @JsonPropertyDescription("the metadata fields to index in the background")
           @Nullable List<String> addIndexes,
       @Nullable List<String> dropIndexes,
-      @Nullable Embedder embedder) {}
+      @Nullable Embedder embedder,
+      @JsonPropertyDescription(CANDIDATES) @Nullable Integer candidates,
+      @JsonPropertyDescription(QUANTIZATION) @Nullable Quantization quantization) {}
 
   record Name(String collection) {}
 
@@ -112,6 +139,8 @@ public final class CollectionRoutes {
           List<String> buildingIndexes,
       List<String> textFields,
       @Nullable Embedder embedder,
+      @JsonPropertyDescription(CANDIDATES) int candidates,
+      Quantization quantization,
       @JsonPropertyDescription("the number of documents") long documents,
       List<IndexProgress> indexing) {
     public static CollectionInfo of(Collection collection) {
@@ -126,6 +155,8 @@ public final class CollectionRoutes {
           collection.hasEmbedder()
               ? new Embedder(embedder.getUrl(), embedder.getModel(), embedder.getField())
               : null,
+          collection.getCandidates(),
+          Quantization.of(collection),
           collection.getDocuments(),
           collection.getIndexingList());
     }
@@ -157,7 +188,11 @@ public final class CollectionRoutes {
             .write(Definition.class, CollectionWritten.class, CollectionRoutes::create),
         Route.v1("GET", PATH, "getCollection", "describes a collection")
             .read(Name.class, CollectionResponse.class, CollectionRoutes::get),
-        Route.v1("PATCH", PATH, "alterCollection", "adds or drops indexes, or sets the embedder")
+        Route.v1(
+                "PATCH",
+                PATH,
+                "alterCollection",
+                "changes the indexes, embedder or search settings")
             .write(Alter.class, CollectionWritten.class, CollectionRoutes::alter),
         Route.v1("DELETE", PATH, "dropCollection", "deletes a collection and its documents")
             .write(Name.class, CollectionWritten.class, CollectionRoutes::drop));
@@ -199,27 +234,30 @@ public final class CollectionRoutes {
   }
 
   private static CompletableFuture<CollectionWritten> create(Definition request, ApiCall call) {
-    Operation.Builder create = request.toOperation();
-    Collection wanted = create.getCreateCollection().getCollection();
-    return call.write(create)
+    return call.write(request.toOperation())
         .thenApply(CollectionWritten::of)
         // The write may complete on the apply thread, which the read must not block.
         .exceptionallyComposeAsync(
             failure ->
                 KvRequestExecutor.hasCode(failure, ErrorCode.ALREADY_EXISTS)
-                    ? read(wanted.getName(), call).thenApply(reply -> existing(wanted, reply, call))
+                    ? read(request.collection, call)
+                        .thenApply(reply -> existing(request, reply, call))
                     : CompletableFuture.failedFuture(failure),
             AsyncCalls.VIRTUAL_THREADS);
   }
 
-  private static CollectionWritten existing(Collection wanted, ReadReply reply, ApiCall call) {
+  private static CollectionWritten existing(Definition request, ReadReply reply, ApiCall call) {
     Collection found = reply.getCollections().getCollections(0);
-    Collection normalized = DocumentValidator.normalize(wanted);
-    if (!definition(found).equals(definition(normalized))) {
+    Collection wanted =
+        DocumentValidator.normalize(request.toOperation().getCreateCollection().getCollection());
+    // Operators tune the search settings, which must not fail a request that omits them.
+    if (!definition(found).equals(definition(wanted))
+        || (request.candidates != null && request.candidates != found.getCandidates())
+        || (request.quantization != null && request.quantization != Quantization.of(found))) {
       throw new HttpException(
           409,
           ErrorCode.ALREADY_EXISTS,
-          "collection %s exists with a different definition; use PATCH to change its indexes or its embedder"
+          "collection %s exists with a different definition; use PATCH to change its indexes, embedder or search settings"
               .formatted(found.getName()));
     }
     call.setStatus(200);
@@ -245,6 +283,12 @@ public final class CollectionRoutes {
             .addAllDropIndexes(orEmpty(request.dropIndexes));
     if (request.embedder != null) {
       alter.setEmbedder(request.embedder.toProto());
+    }
+    if (request.candidates != null) {
+      alter.setCandidates(request.candidates);
+    }
+    if (request.quantization != null) {
+      alter.setQuantization(request.quantization.toProto());
     }
     return call.write(Operation.newBuilder().setAlterCollection(alter))
         .thenApply(CollectionWritten::of);

@@ -17,6 +17,7 @@ import io.quorate.proto.v1.QueryDocuments;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.SearchDocuments;
+import io.quorate.proto.v1.SearchResult;
 import io.quorate.server.api.DocumentJson;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.http.route.ApiCall;
@@ -130,7 +131,13 @@ public final class DocumentReadRoutes {
       @JsonPropertyDescription(IDS_ONLY) @Nullable Boolean idsOnly,
       @JsonPropertyDescription(
               "if true, the search compares all vectors instead of using an approximate index")
-          @Nullable Boolean exact) {
+          @Nullable Boolean exact,
+      @JsonPropertyDescription(
+              "the size of a graph search's candidate list (HNSW's ef), at most 10000; more improve"
+                  + " recall and take longer; default: the collection's")
+          @Nullable Integer candidates,
+      @JsonPropertyDescription("if true, the response has an \"explanation\"")
+          @Nullable Boolean explain) {
     ReadRequest.Builder toRead() {
       if (textWeight != null && !(textWeight > 0)) {
         throw HttpException.invalid("\"text_weight\" must be greater than 0");
@@ -147,6 +154,8 @@ public final class DocumentReadRoutes {
                   .setVectors(isTrue(vectors))
                   .setIdsOnly(isTrue(idsOnly))
                   .setExact(isTrue(exact))
+                  .setCandidates(candidates == null ? 0 : candidates)
+                  .setExplain(isTrue(explain))
                   .setText(orEmpty(text))
                   .addAllTextFields(orEmpty(textFields))
                   .setMatchAllTerms(isTrue(allTerms))
@@ -222,14 +231,42 @@ public final class DocumentReadRoutes {
     }
   }
 
+  public enum SearchMethod {
+    TEXT,
+    EXACT_SCAN,
+    GRAPH,
+    QUANTIZED_GRAPH
+  }
+
+  public record SearchExplanation(
+      SearchMethod method,
+      @JsonPropertyDescription("why the node chose that method; the wording may change")
+          String reason,
+      @JsonPropertyDescription("the number of comparisons, including an abandoned graph search")
+          long vectorsCompared,
+      @JsonPropertyDescription("the size of the candidate list, or 0 if no graph was searched")
+          int candidates) {
+    static SearchExplanation of(io.quorate.proto.v1.SearchExplanation explanation) {
+      return new SearchExplanation(
+          SearchMethod.valueOf(explanation.getMethod().name().replace("SEARCH_METHOD_", "")),
+          explanation.getReason(),
+          explanation.getVectorsCompared(),
+          explanation.getCandidates());
+    }
+  }
+
   public record SearchHits(
       @JsonPropertyDescription("the hits, best match first") List<SearchHit> hits,
       @JsonPropertyDescription("whether the hits are guaranteed to be the best") boolean exact,
+      @JsonPropertyDescription("how the search was executed, if requested")
+          @Nullable SearchExplanation explanation,
       ReadHeader header) {
     static SearchHits of(ReadReply reply, @Nullable VectorEncoding encoding) {
+      SearchResult result = reply.getSearch();
       return new SearchHits(
-          reply.getSearch().getHitsList().stream().map(hit -> SearchHit.of(hit, encoding)).toList(),
-          reply.getSearch().getExact(),
+          result.getHitsList().stream().map(hit -> SearchHit.of(hit, encoding)).toList(),
+          result.getExact(),
+          result.hasExplanation() ? SearchExplanation.of(result.getExplanation()) : null,
           ReadHeader.of(reply));
     }
   }

@@ -1,0 +1,28 @@
+package io.quorate.client;
+
+/**
+ * Describes how a node executed a search. Request it with {@link SearchOptions#withExplanation}.
+ * Immutable.
+ *
+ * @param method the way in which the vectors were searched
+ * @param reason why the node chose that method, in English; the wording may change
+ * @param vectorsCompared the number of vector comparisons, including those of an abandoned graph
+ *     search
+ * @param candidates the size of the candidate list, or 0 if no graph was searched
+ */
+public record SearchExplanation(
+    Method method, String reason, long vectorsCompared, int candidates) {
+  /** Identifies a way to find the nearest vectors. */
+  public enum Method {
+    /** No vectors were searched, because the request was a pure full-text search. */
+    TEXT,
+    /** Every vector that may match the filter was compared. */
+    EXACT_SCAN,
+    /** An HNSW graph was traversed with full-precision vectors. */
+    GRAPH,
+    /** An HNSW graph was traversed, at least in part with quantized vectors. */
+    QUANTIZED_GRAPH,
+    /** The server used a method that this version of the client does not know. */
+    UNKNOWN
+  }
+}
