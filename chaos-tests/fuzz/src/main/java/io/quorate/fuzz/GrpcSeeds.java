@@ -49,6 +49,7 @@ final class GrpcSeeds {
         documents {id: 'a' metadata {fields {name: 't' value {text: 'word'}}}}}
       alter_collection {name: 'NAME' add_indexes: 'o.p'}
       alter_collection {name: 'NAME' drop_indexes: 'o.p'}
+      alter_collection {name: 'NAME' candidates: 20 quantization: QUANTIZATION_OFF}
       update_documents {collection: 'NAME' ids: 'a' unset: 'q' \
         set {fields {name: 'o.p' value {integer: 2}}}}
       update_documents {collection: 'NAME' ids: 'a' unset: 'o' precondition {revision: 1}}
@@ -72,7 +73,7 @@ final class GrpcSeeds {
       list_collections {}
       get_documents {collection: 'NAME' ids: 'a' vectors: true}
       query_documents {collection: 'NAME' order_by: 'n' limit: 1 FILTER}
-      search_documents {collection: 'NAME' vector: [1, 0] k: 2 FILTER}
+      search_documents {collection: 'NAME' vector: [1, 0] k: 2 candidates: 5 explain: true FILTER}
       search_documents {collection: 'NAME' text: 'word' text_fields: 't' k: 2}
       search_documents {collection: 'app3' embed_text: 'word' k: 2}
       count_documents {collection: 'NAME' FILTER}

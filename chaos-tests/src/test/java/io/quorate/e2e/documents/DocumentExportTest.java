@@ -13,6 +13,7 @@ import io.quorate.client.Document;
 import io.quorate.client.DocumentCollection;
 import io.quorate.client.EmbedderConfig;
 import io.quorate.client.Filter;
+import io.quorate.client.Quantization;
 import io.quorate.client.QuorateClient;
 import io.quorate.embedded.EmbeddedNode;
 import io.quorate.embedded.Quorate;
@@ -87,6 +88,8 @@ class DocumentExportTest {
   void anImportRecreatesTheDefinitionAndEveryValue() {
     var options =
         CollectionOptions.vectors(2, DistanceMetric.EUCLIDEAN)
+            .withCandidates(50)
+            .withQuantization(Quantization.OFF)
             .withIndexes("by.name")
             .withTextFields("text")
             .withEmbedder(new EmbedderConfig("http://127.0.0.1:1/v1/embeddings", "model", "text"));

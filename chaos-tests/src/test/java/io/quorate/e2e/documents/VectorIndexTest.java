@@ -3,14 +3,19 @@ package io.quorate.e2e.documents;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.CollectionChanges;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
 import io.quorate.client.DocumentCollection;
 import io.quorate.client.DocumentQuery;
 import io.quorate.client.Filter;
+import io.quorate.client.PreconditionFailedException;
+import io.quorate.client.Quantization;
+import io.quorate.client.SearchExplanation;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
 import io.quorate.embedded.EmbeddedNode;
@@ -163,6 +168,46 @@ class VectorIndexTest {
       documents.delete("new" + i, nearest.getFirst());
     }
     assertEquals(exact(vector, 3, Filter.all()), ids(documents.search(vector, 3)));
+  }
+
+  @Test
+  void moreCandidatesCompareMoreVectors() {
+    fill(DistanceMetric.COSINE);
+    var vector = randomVector();
+    var options = SearchOptions.nearest(10).withExplanation();
+    documents.alter(CollectionChanges.NONE.withCandidates(10));
+    var few = documents.search(vector, options).explanation().orElseThrow();
+    var result = documents.search(vector, options.withCandidates(1_000));
+    var many = result.explanation().orElseThrow();
+    assertEquals(SearchExplanation.Method.GRAPH, many.method());
+    assertEquals(List.of(10, 1_000), List.of(few.candidates(), many.candidates()));
+    assertTrue(many.vectorsCompared() > 2 * few.vectorsCompared(), few + ", " + many);
+    assertEquals(exact(vector, 10, Filter.all()), ids(result));
+  }
+
+  @Test
+  void createIfAbsentComparesOnlyTheRequestedSearchSettings() {
+    var options = CollectionOptions.vectors(DIMENSION, DistanceMetric.COSINE);
+    var created = documents.create(options.withCandidates(50));
+    assertEquals(created, documents.createIfAbsent(options));
+    for (var other :
+        List.of(options.withCandidates(51), options.withQuantization(Quantization.OFF))) {
+      assertThrows(PreconditionFailedException.class, () -> documents.createIfAbsent(other));
+    }
+  }
+
+  @Test
+  void explainsTextAndHybridSearches() {
+    documents.create(
+        CollectionOptions.vectors(DIMENSION, DistanceMetric.COSINE).withTextFields("text"));
+    documents.insert("d", randomVector(), Map.of("text", "word"));
+    var options = SearchOptions.nearest(10).withExplanation();
+    assertEquals(
+        SearchExplanation.Method.TEXT,
+        documents.search("word", options).explanation().orElseThrow().method());
+    var hybrid = documents.search(randomVector(), "word", options).explanation().orElseThrow();
+    assertEquals(SearchExplanation.Method.EXACT_SCAN, hybrid.method());
+    assertTrue(hybrid.reason().contains("fused"), hybrid.reason());
   }
 
   /**

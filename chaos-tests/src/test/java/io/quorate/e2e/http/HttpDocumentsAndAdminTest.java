@@ -92,6 +92,27 @@ class HttpDocumentsAndAdminTest {
   }
 
   @Test
+  void tunesAndExplainsSearches() throws Exception {
+    String path = " /v1/collections/tuned";
+    JsonNode created = call(201, "PUT" + path + " {'dimension':2,'quantization':'off'}");
+    assertJson("'off'", created.get("quantization"));
+    assertJson("50", call(200, "PATCH" + path + " {'candidates':50}").get("candidates"));
+    call(200, "PUT" + path + " {'dimension':2}");
+    call(200, "PUT" + path + " {'dimension':2,'candidates':50,'quantization':'off'}");
+    call(409, "PUT" + path + " {'dimension':2,'candidates':51}");
+    call(409, "PUT" + path + " {'dimension':2,'quantization':'auto'}");
+    call(400, "PATCH" + path + " {'quantization':'on'}");
+
+    String search = "POST" + path + "/search {'vector':[1,0],%s}";
+    call(400, search.formatted("'candidates':-1"));
+    assertFalse(call(200, search.formatted("'candidates':5")).has("explanation"));
+    assertJson(
+        "{'method':'exact_scan','reason':'The request asked for an exact"
+            + " search.','vectors_compared':0,'candidates':0}",
+        call(200, search.formatted("'exact':true,'explain':true")).get("explanation"));
+  }
+
+  @Test
   void rejectsNamesThatAPathCannotContain() throws Exception {
     for (String name : List.of(".", "..")) {
       call(400, "PUT /v1/collections/" + name.replace(".", "%2E") + " {}");

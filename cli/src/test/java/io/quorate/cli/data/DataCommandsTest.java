@@ -243,6 +243,28 @@ class DataCommandsTest {
   }
 
   @Test
+  void searchesAreTunedAndExplained() {
+    runOk("collection", "create", "c", "--dimension=2", "--candidates=50");
+    assertEquals(
+        "c: 0 documents, 2 dimensions, cosine, 50 candidates, quantization off",
+        runOk("collection", "alter", "c", "--quantization=off").out().strip());
+    assertEquals(
+        "off", json(runOk("collection", "describe", "c", "-o", "json")).get("quantization"));
+    runOk("doc", "insert", "c", "a", "--vector=[1,0]");
+    var explained = runOk("doc", "search", "c", "--vector=[1,0]", "--explain").out();
+    assertTrue(explained.contains("method: exact scan, 1 vector compared\nreason: "), explained);
+    assertEquals(
+        "exact_scan",
+        json(runOk("doc", "search", "c", "--vector=[1,0]", "--explain", "-o", "json"))
+            .get("explanation.method"));
+    for (var invalid : List.of("--candidates=-1", "--candidates=10001")) {
+      assertEquals(
+          ExitCode.USAGE, cluster.run("doc", "search", "c", "--vector=[1,0]", invalid).code());
+      assertEquals(ExitCode.USAGE, cluster.run("collection", "alter", "c", invalid).code());
+    }
+  }
+
+  @Test
   void nestedDocumentsAreUpdatedCountedAndIndexed() {
     runOk("collection", "create", "c", "--dimension", "2", "--embedder", "http://localhost:1/v1");
     runOk(
