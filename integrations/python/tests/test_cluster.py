@@ -208,6 +208,22 @@ def test_documents(client: Client, name: str) -> None:
     assert client.get_collection(name) is None
 
 
+def test_search_settings_and_explanations(client: Client, name: str) -> None:
+    info = client.create_collection(name, dimension=2, candidates=50, quantization="off")
+    assert (info.candidates, info.quantization) == (50, "off")
+    info = client.alter_collection(name, candidates=0, quantization="auto")
+    assert (info.candidates, info.quantization) == (0, "auto")
+    for n in range(4):
+        client.insert(name, [Document(str(n), {"raw": "x" * 900_000}, [1, n])])
+    assert client.search(name, vector=[1, 0], limit=1).explanation is None
+    for limit in 1, 4:
+        hits = client.search(name, vector=[1, 0], limit=limit, explain=True, atomic=False)
+        assert len(hits) == limit and hits.explanation
+        assert (hits.explanation.method, hits.explanation.vectors_compared) == ("exact_scan", 4)
+    with pytest.raises(quorate.InvalidArgumentError, match="candidates must be"):
+        client.search(name, vector=[1, 0], candidates=10_001)
+
+
 def test_a_retried_insert_survives_an_embedder_failure(
     client: Client, embedder: EmbeddingServer, name: str
 ) -> None:

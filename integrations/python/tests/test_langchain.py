@@ -268,3 +268,11 @@ def test_misuse_is_rejected_and_changes_nothing(store: QuorateVectorStore, name:
         with pytest.raises((TypeError, ValueError), match=re.escape(message)):
             mistake()
     assert store.similarity_search("cat") == [Document("cat", id="a")]
+
+
+def test_sends_candidates(store: QuorateVectorStore) -> None:
+    store.add_texts(["cat"], ids=["cat"])
+    for kind in "similarity", "mmr":
+        assert ids(store.search("cat", kind, candidates=50)) == ["cat"]
+        with pytest.raises(quorate.InvalidArgumentError, match="candidates must be"):
+            store.search("cat", kind, candidates=10_001)

@@ -332,3 +332,11 @@ def test_misuse_is_rejected_and_changes_nothing(store: QuorateVectorStore) -> No
         with pytest.raises((TypeError, ValueError, NotImplementedError), match=re.escape(message)):
             mistake()
     assert ids(store.get_nodes()) == ["a"]
+
+
+@pytest.mark.parametrize("mode", ["default", "hybrid", "mmr"])
+def test_sends_candidates(store: QuorateVectorStore, mode: str) -> None:
+    store.add([node("cat")])
+    assert [*search(store, "cat", mode=mode, query_str="cat", kwargs={"candidates": 50})] == ["cat"]
+    with pytest.raises(quorate.InvalidArgumentError, match="candidates must be"):
+        search(store, "cat", mode=mode, query_str="cat", kwargs={"candidates": 10_001})

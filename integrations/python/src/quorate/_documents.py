@@ -25,7 +25,16 @@ from ._values import (
     wrong_type,
 )
 from .errors import NotFoundError, ResultTooLargeError
-from .models import CollectionInfo, Document, Embedder, Hit, InsertTextResult, WriteResult
+from .models import (
+    CollectionInfo,
+    Document,
+    Embedder,
+    Hit,
+    InsertTextResult,
+    SearchExplanation,
+    SearchResult,
+    WriteResult,
+)
 
 Filter = Mapping[str, Any]
 """A filter in the form of the documents guide, such as {"year": {"$gte": 2020}}."""
@@ -48,6 +57,8 @@ class DocumentMethods:
         indexes: Iterable[str] = (),
         text_fields: Iterable[str] = (),
         embedder: Embedder | None = None,
+        candidates: int | None = None,
+        quantization: Literal["auto", "off"] | None = None,
     ) -> CollectionInfo:
         """Creates a collection, unless it exists with the same definition.
 
@@ -58,6 +69,8 @@ class DocumentMethods:
             indexes: The metadata fields to index for filters.
             text_fields: The metadata fields to index for full-text search.
             embedder: The service that computes vectors from text. Only an administrator can set it.
+            candidates: The default for `search`, at most 10,000. By default, the server chooses.
+            quantization: Whether the vector index may compress vectors. The default is "auto".
         """
         body = {
             "dimension": dimension or None,
@@ -65,6 +78,8 @@ class DocumentMethods:
             "indexes": strings("indexes", indexes),
             "text_fields": strings("text_fields", text_fields),
             "embedder": embedder and asdict(embedder),
+            "candidates": candidates,
+            "quantization": quantization,
         }
         return await self._calls.write(CollectionInfo._from_json, "PUT", _path(name), body=body)
 
@@ -76,14 +91,21 @@ class DocumentMethods:
         drop_indexes: Iterable[str] = (),
         embedder: Embedder | None = None,
         remove_embedder: bool = False,
+        candidates: int | None = None,
+        quantization: Literal["auto", "off"] | None = None,
     ) -> CollectionInfo:
-        """Changes the indexes or the embedder. New indexes are built in the background."""
+        """Changes the given settings, which are described in `create_collection`.
+
+        New indexes are built in the background. With `candidates=0`, the server chooses again.
+        """
         if embedder and remove_embedder:
             raise ValueError("embedder and remove_embedder cannot be combined")
         body = {
             "add_indexes": strings("add_indexes", add_indexes),
             "drop_indexes": strings("drop_indexes", drop_indexes),
             "embedder": {} if remove_embedder else embedder and asdict(embedder),
+            "candidates": candidates,
+            "quantization": quantization,
         }
         return await self._calls.write(CollectionInfo._from_json, "PATCH", _path(name), body=body)
 
@@ -377,9 +399,11 @@ class DocumentMethods:
         limit: int = 10,
         filter: Filter | None = None,
         exact: bool = False,
+        candidates: int | None = None,
+        explain: bool = False,
         vectors: bool = False,
         atomic: bool = True,
-    ) -> list[Hit]:
+    ) -> SearchResult:
         """Returns the best matches, best first.
 
         Combining `text` with `query` or `vector` runs a hybrid search.
@@ -394,6 +418,9 @@ class DocumentMethods:
             limit: The maximum number of hits, 1 to 1,000.
             filter: A filter that the documents must match.
             exact: Whether to compare all vectors instead of using the approximate index.
+            candidates: The size of a graph search's candidate list (HNSW's ef), at most 10,000.
+                More improve recall and take longer. The default is the collection's.
+            explain: Whether to set the `explanation` of the result.
             vectors: Whether to return the vectors of the documents.
             atomic: Whether hits that exceed one response of 3 MiB raise `ResultTooLargeError`.
                 Otherwise, they are read in batches, and those that change meanwhile are left out.
@@ -405,13 +432,18 @@ class DocumentMethods:
             "text_weight": text_weight,
             "limit": limit,
             "exact": exact,
+            "candidates": candidates,
+            "explain": explain or None,
             **_vectors(vectors),
         }
         path = f"{_path(collection)}/search"
 
-        async def find(options: Json) -> list[Hit]:
+        async def find(options: Json) -> SearchResult:
             found = await self._calls.read(path, body=body | options, slow=True)
-            return [Hit(Document._from_json(hit), hit["score"]) for hit in found["hits"]]
+            hits = SearchResult(Hit(Document._from_json(it), it["score"]) for it in found["hits"])
+            if explanation := found.get("explanation"):
+                hits.explanation = SearchExplanation._from_json(explanation)
+            return hits
 
         try:
             return await find({})
@@ -423,11 +455,12 @@ class DocumentMethods:
         if not vectors:
             found = [replace(each, vector=None, vector_omitted=bool(each.vector)) for each in found]
         current = {(document.id, document.revision): document for document in found}
-        return [
+        hits[:] = [
             Hit(document, hit.score)
             for hit in hits
             if (document := current.get((hit.document.id, hit.document.revision)))
         ]
+        return hits
 
 
 def _path(collection: str) -> str:

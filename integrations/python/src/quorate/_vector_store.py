@@ -117,6 +117,7 @@ class TextCollection:
         filter: Filter | None,
         text_weight: float = 1,
         vectors: bool = False,
+        candidates: int | None = None,
     ) -> list[Hit]:
         """Returns at most 1,000 hits. Hybrid scores are scaled, so that the best possible is 1."""
         if limit == 0:
@@ -131,6 +132,7 @@ class TextCollection:
                 text_weight=text_weight,
                 limit=min(limit, _MAX_HITS),
                 filter=filter,
+                candidates=candidates,
                 vectors=vectors,
                 atomic=False,
             )

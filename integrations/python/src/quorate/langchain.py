@@ -33,6 +33,7 @@ class QuorateVectorStore(VectorStore):
     - `filter`: A Quorate filter on the metadata, such as {"year": {"$gte": 2020}}.
     - `hybrid`: Whether to combine the vector search with a full-text search for the query.
     - `text_weight`: The weight of the full-text ranking in a hybrid search. The default is 1.
+    - `candidates`: The size of the candidate list (HNSW's ef). The default is the collection's.
 
     A score is the cosine similarity, and a relevance score is `(cosine + 1) / 2`. In a hybrid
     search, both are derived from the ranks, and range from 0 to 1.
@@ -242,6 +243,7 @@ class QuorateVectorStore(VectorStore):
         filter: Filter | None = None,
         hybrid: bool = False,
         text_weight: float = 1,
+        candidates: int | None = None,
         vectors: bool = False,
     ) -> list[models.Hit]:
         # There is no **kwargs, because ignoring a misspelled `filter` would expose documents.
@@ -249,7 +251,7 @@ class QuorateVectorStore(VectorStore):
             raise ValueError("a hybrid search by vector also requires query")
         text = query if hybrid else None
         filter = None if filter is None else _checked(filter)
-        return self._collection.search(vector, text, k, filter, text_weight, vectors)
+        return self._collection.search(vector, text, k, filter, text_weight, vectors, candidates)
 
     def _to_langchain(self, document: models.Document) -> Document:
         text, metadata = self._collection.from_fields(document)

@@ -124,7 +124,10 @@ class QuorateVectorStore(BasePydanticVectorStore):
           ranges from 0 (only the text, with its BM25 score) to 1 (only the vector, with its cosine
           similarity), and is 0.5 by default.
         - `mmr`: The marginal relevance. `kwargs` may contain `mmr_threshold`, and the number of
-          candidates as `mmr_prefetch_k`, which is four times `similarity_top_k` by default.
+          nodes to choose from as `mmr_prefetch_k`, by default four times `similarity_top_k`.
+
+        `kwargs` may also contain `candidates`, the size of the candidate list (HNSW's ef). The
+        default is the collection's.
         """
         hits = self._find(query, **kwargs)
         return VectorStoreQueryResult(
@@ -163,18 +166,20 @@ class QuorateVectorStore(BasePydanticVectorStore):
         query: VectorStoreQuery,
         mmr_threshold: float | None = None,
         mmr_prefetch_k: int | None = None,
+        candidates: int | None = None,
     ) -> list[Hit]:
         limit = query.similarity_top_k
         match VectorStoreQueryMode(query.mode):
             case VectorStoreQueryMode.DEFAULT:
-                return self._search(query, limit, alpha=1)
+                return self._search(query, limit, candidates, alpha=1)
             case VectorStoreQueryMode.TEXT_SEARCH | VectorStoreQueryMode.SPARSE:
-                return self._search(query, query.sparse_top_k or limit, alpha=0)
+                return self._search(query, query.sparse_top_k or limit, candidates, alpha=0)
             case VectorStoreQueryMode.HYBRID:
                 alpha = 0.5 if query.alpha is None else query.alpha
-                return self._search(query, query.hybrid_top_k or limit, alpha)
+                return self._search(query, query.hybrid_top_k or limit, candidates, alpha)
             case VectorStoreQueryMode.MMR:
-                hits = self._search(query, mmr_prefetch_k or 4 * limit, alpha=1, vectors=True)
+                depth = mmr_prefetch_k or 4 * limit
+                hits = self._search(query, depth, candidates, alpha=1, vectors=True)
                 scores, chosen = get_top_k_mmr_embeddings(
                     query.query_embedding or [],
                     [list(hit.document.vector or ()) for hit in hits],
@@ -187,7 +192,12 @@ class QuorateVectorStore(BasePydanticVectorStore):
                 raise NotImplementedError(f"the query mode {mode.value} is not supported")
 
     def _search(
-        self, query: VectorStoreQuery, limit: int, alpha: float, vectors: bool = False
+        self,
+        query: VectorStoreQuery,
+        limit: int,
+        candidates: int | None,
+        alpha: float,
+        vectors: bool = False,
     ) -> list[Hit]:
         if not 0 <= alpha <= 1:
             raise ValueError(f"alpha must be 0 to 1; found {alpha}")
@@ -200,7 +210,9 @@ class QuorateVectorStore(BasePydanticVectorStore):
         text_weight = (1 - alpha) / alpha if 0 < alpha < 1 else 1
 
         def search(filter: Filter) -> list[Hit]:
-            return self._collection.search(vector, text, limit, filter, text_weight, vectors)
+            return self._collection.search(
+                vector, text, limit, filter, text_weight, vectors, candidates
+            )
 
         filter = convert(query.filters)
         if query.doc_ids:
@@ -215,7 +227,8 @@ class QuorateVectorStore(BasePydanticVectorStore):
         if len(query.node_ids) > _IDS_PER_FILTER and 0 < alpha < 1:
             # Similarities and BM25 scores are comparable between searches, but ranks are not.
             depth = max(limit, _HYBRID_DEPTH)
-            hits = fuse(self._search(query, depth, 1), self._search(query, depth, 0), text_weight)
+            by_vector = self._search(query, depth, candidates, alpha=1)
+            hits = fuse(by_vector, self._search(query, depth, candidates, alpha=0), text_weight)
         else:
             hits = [hit for part in _restrict(filter, query.node_ids) for hit in search(part)]
         return sorted(hits, key=lambda hit: (-hit.score, hit.document.id))[:limit]

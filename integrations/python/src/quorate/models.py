@@ -164,6 +164,8 @@ class CollectionInfo:
     building_indexes: Sequence[str]
     text_fields: Sequence[str]
     embedder: Embedder | None
+    candidates: int
+    quantization: str
     documents: int
 
     @classmethod
@@ -177,6 +179,8 @@ class CollectionInfo:
             fields.get("building_indexes", []),
             fields.get("text_fields", []),
             embedder and Embedder(embedder["url"], embedder.get("model", ""), embedder["field"]),
+            fields.get("candidates", 0),
+            fields.get("quantization", "auto"),
             fields.get("documents", 0),
         )
 
@@ -243,6 +247,39 @@ class Hit:
 
     document: Document
     score: float
+
+
+@dataclass(frozen=True)
+class SearchExplanation:
+    """How a node executed a search.
+
+    Attributes:
+        method: "exact_scan", "graph", "quantized_graph", or "text" if no vectors were searched.
+        reason: Why the node chose that method. The wording may change.
+        vectors_compared: The number of comparisons, including those of an abandoned graph search.
+        candidates: The size of the candidate list, or 0 if no graph was searched.
+    """
+
+    method: str
+    reason: str
+    vectors_compared: int
+    candidates: int
+
+    @classmethod
+    def _from_json(cls, fields: Json) -> Self:
+        return cls(
+            fields["method"], fields["reason"], fields["vectors_compared"], fields["candidates"]
+        )
+
+
+class SearchResult(list[Hit]):
+    """The list of the hits of a search, best first.
+
+    Attributes:
+        explanation: How the search was executed, or None unless `explain` was set.
+    """
+
+    explanation: SearchExplanation | None = None
 
 
 @dataclass(frozen=True)
