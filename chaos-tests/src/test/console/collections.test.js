@@ -56,6 +56,7 @@ test("runs vector, text and hybrid searches", async (open) => {
   await cluster.api("PUT", "/v1/collections/articles", {
     dimension: 3,
     text_fields: ["body"],
+    candidates: 123,
     embedder: { url: `${embedder}/v1/embeddings`, model: "fixed", field: "body" },
   });
   await cluster.api("POST", "/v1/collections/articles/documents", { documents: ARTICLES });
@@ -76,6 +77,12 @@ test("runs vector, text and hybrid searches", async (open) => {
   await button(page, "Run search").click();
   await expectHits(/^4 hits.*cosine/, ["election", "quorum"]);
   await hits.getByText("1.0000").waitFor();
+  await page.getByText(/^Exact scan, 4 vectors compared\. The collection has fewer/).waitFor();
+
+  await page.getByLabel("Candidates").fill("50");
+  const request = page.waitForRequest(/\/search/);
+  await button(page, "Run search").click();
+  assert.equal((await request).postDataJSON().candidates, 50);
 
   await page.getByRole("link", { name: "Find similar to backup" }).click();
   await expectHits(/^3 hits.*cosine/, ["quorum"]);
@@ -98,6 +105,8 @@ test("runs vector, text and hybrid searches", async (open) => {
 
   await page.goto(page.url().replace("limit=10", "limit=x"));
   await page.getByText("The maximum number of hits must be at least 1").waitFor();
+  await button(page, "Definition").click();
+  await page.getByRole("definition").getByText("123", { exact: true }).waitFor();
   await page.goto(page.url().replace("name=articles", "name=."));
   await page.getByText('Collection "." does not exist').waitFor();
 });

@@ -21,7 +21,8 @@ export function FieldNames({ names, building = [] }) {
 
 /** Shows the definition of a collection and the state of its indexes. */
 export function Definition({ collection }) {
-  const { embedder, header } = collection;
+  const { candidates, quantization, embedder, header } = collection;
+  const hasVectors = collection.dimension > 0;
   const progress = ({ kind, documents, remaining_ms: remainingMs }) => [
     kind === "vectors" ? "Vector index" : "Full-text index",
     `${plural(documents, "document")} indexed on ${header.node}` +
@@ -37,6 +38,8 @@ export function Definition({ collection }) {
           items=${[
             ["Documents", formatNumber(collection.documents)],
             ["Vectors", describeVectors(collection)],
+            hasVectors && ["Candidates", candidates ? formatNumber(candidates) : "Automatic"],
+            hasVectors && ["Quantization", quantization === "off" ? "Off" : "Automatic"],
             ["Embedder", embedder ? html`<code>${embedder.url}</code>` : NONE],
             embedder?.model && ["Model", html`<code>${embedder.model}</code>`],
             embedder && [

@@ -34,6 +34,7 @@ export function fieldsOf(collection, params) {
     mode: choose("mode", modesOf(collection)),
     source: choose("source", sourcesOf(collection)),
     ...Object.fromEntries(texts.map((field) => [field, params.get(field) ?? ""])),
+    candidates: params.get("candidates") ?? "",
     weight: params.get("weight") ?? "1",
     limit: params.get("limit") ?? "10",
   };
@@ -47,7 +48,7 @@ export function searchOf(fields) {
   const used = [
     "mode",
     ...required,
-    ...(mode === "text" ? [] : ["source", "exact"]),
+    ...(mode === "text" ? [] : ["source", "exact", "candidates"]),
     ...(mode === "vector" ? [] : ["all_terms"]),
     ...(mode === "hybrid" ? ["weight"] : []),
     "filter",
@@ -67,6 +68,8 @@ export async function runSearch(read, collection, search) {
     filter: parseFilter(search.filter ?? ""),
     all_terms: search.all_terms && true,
     exact: search.exact && true,
+    candidates: search.candidates && Number(search.candidates),
+    explain: true,
     text_weight: search.weight && Number(search.weight),
     // A document is its own nearest neighbor, and is removed from the hits.
     limit: search.similar ? limit + 1 : limit,

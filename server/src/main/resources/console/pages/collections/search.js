@@ -26,6 +26,12 @@ const SCORES = {
   hybrid: "reciprocal rank fusion",
 };
 
+const METHODS = {
+  exact_scan: "Exact scan",
+  graph: "Graph search",
+  quantized_graph: "Quantized graph search",
+};
+
 /** The search form and its results. The URL holds the search, so it can be shared. */
 export function Search({ collection, params, linkTo }) {
   const fields = fieldsOf(collection, params);
@@ -89,7 +95,7 @@ export function Search({ collection, params, linkTo }) {
         description=${html`<span role="status">${data && summarize(collection, data)}</span>`}
         actions=${data && html`<${CopyButton} label="Copy request" text=${() => JSON.stringify(data.body)} />`}
       >
-        ${results}
+        ${data && !error && html`<${Explanation} ...${data.explanation} />`} ${results}
       <//>
     </div>
   `;
@@ -99,6 +105,16 @@ function summarize(collection, { hits, exact, header, search, elapsedMs }) {
   const score = SCORES[search.mode === "vector" ? collection.metric : search.mode];
   const count = plural(hits.length, exact ? "hit" : "approximate hit");
   return `${count} from ${header.node} in ${formatDuration(elapsedMs)}, scored by ${score}`;
+}
+
+function Explanation({ method, reason, candidates, vectors_compared: compared }) {
+  if (method === "text") return null;
+  const facts = [
+    METHODS[method] ?? method,
+    candidates > 0 && plural(candidates, "candidate"),
+    `${plural(compared, "vector")} compared`,
+  ];
+  return html`<p class="data-explanation muted">${facts.filter(Boolean).join(", ")}. ${reason}</p>`;
 }
 
 function SearchFields({ collection, draft, setter }) {
@@ -128,6 +144,12 @@ function SearchFields({ collection, draft, setter }) {
   const [sourceLabel, sourceAttributes] = inputs[source];
   const textHint = `Searches ${collection.text_fields.join(", ")}. Put phrases in double quotes.`;
   const number = { type: "number", required: true };
+  const candidates = {
+    type: "number",
+    min: 1,
+    max: 10_000,
+    placeholder: String(collection.candidates || "Automatic"),
+  };
   return html`
     <${Segmented}
       label="Kind of search"
@@ -141,6 +163,7 @@ function SearchFields({ collection, draft, setter }) {
     ${field("filter", "Filter", { mono: true, placeholder: exampleFilter(collection) })}
     <div class="data-pair">
       ${field("limit", "Maximum hits", { ...number, min: 1, max: 100 })}
+      ${mode !== "text" && field("candidates", "Candidates", candidates)}
       ${mode === "hybrid" && field("weight", "Text weight", { ...number, min: 0.01, step: "any" })}
     </div>
     <div class="data-value">
