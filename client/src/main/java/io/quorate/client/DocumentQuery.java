@@ -10,17 +10,28 @@ package io.quorate.client;
  *     necessarily the last
  * @param page the {@link DocumentPage#next} token of the previous page; empty for the first page
  * @param vectors whether to return the documents' vectors
+ * @param idsOnly whether to omit the documents' metadata and vectors
  */
 public record DocumentQuery(
-    Filter filter, String orderBy, boolean descending, int limit, String page, boolean vectors) {
+    Filter filter,
+    String orderBy,
+    boolean descending,
+    int limit,
+    String page,
+    boolean vectors,
+    boolean idsOnly) {
   /**
    * Validates the query.
    *
-   * @throws IllegalArgumentException if the limit is less than 1
+   * @throws IllegalArgumentException if the limit is less than 1, or both vectors and IDs only are
+   *     requested
    */
   public DocumentQuery {
     if (limit < 1) {
       throw new IllegalArgumentException("limit must be between 1 and 1000; found " + limit);
+    }
+    if (idsOnly && vectors) {
+      throw new IllegalArgumentException("withIdsOnly() and withVectors() are mutually exclusive");
     }
   }
 
@@ -29,7 +40,7 @@ public record DocumentQuery(
    * without vectors.
    */
   public static DocumentQuery where(Filter filter) {
-    return new DocumentQuery(filter, "", false, 100, "", false);
+    return new DocumentQuery(filter, "", false, 100, "", false, false);
   }
 
   /**
@@ -37,12 +48,12 @@ public record DocumentQuery(
    * first, followed by null, false, true, numbers and strings. A list sorts by its first element.
    */
   public DocumentQuery ascending(String field) {
-    return new DocumentQuery(filter, field, false, limit, page, vectors);
+    return new DocumentQuery(filter, field, false, limit, page, vectors, idsOnly);
   }
 
   /** Returns a copy that sorts by a field in descending order. */
   public DocumentQuery descending(String field) {
-    return new DocumentQuery(filter, field, true, limit, page, vectors);
+    return new DocumentQuery(filter, field, true, limit, page, vectors, idsOnly);
   }
 
   /**
@@ -52,7 +63,7 @@ public record DocumentQuery(
    * @throws IllegalArgumentException if the page size is less than 1
    */
   public DocumentQuery withLimit(int maxDocuments) {
-    return new DocumentQuery(filter, orderBy, descending, maxDocuments, page, vectors);
+    return new DocumentQuery(filter, orderBy, descending, maxDocuments, page, vectors, idsOnly);
   }
 
   /**
@@ -61,11 +72,16 @@ public record DocumentQuery(
    * @param pageToken the {@link DocumentPage#next} token of that page
    */
   public DocumentQuery after(String pageToken) {
-    return new DocumentQuery(filter, orderBy, descending, limit, pageToken, vectors);
+    return new DocumentQuery(filter, orderBy, descending, limit, pageToken, vectors, idsOnly);
   }
 
   /** {@return a copy that also returns the documents' vectors} */
   public DocumentQuery withVectors() {
-    return new DocumentQuery(filter, orderBy, descending, limit, page, true);
+    return new DocumentQuery(filter, orderBy, descending, limit, page, true, idsOnly);
+  }
+
+  /** {@return a copy whose documents have neither metadata nor vectors} */
+  public DocumentQuery withIdsOnly() {
+    return new DocumentQuery(filter, orderBy, descending, limit, page, vectors, true);
   }
 }

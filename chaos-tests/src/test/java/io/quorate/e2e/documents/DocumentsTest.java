@@ -80,7 +80,7 @@ class DocumentsTest {
     assertEquals(first, books.get("a").orElseThrow().metadata());
     assertEquals(1, books.count(Filter.lt("author.born", 1800)));
     assertEquals(1, books.async().count(Filter.contains("parts.title", "gine")).join());
-    var byAge = new DocumentQuery(Filter.all(), "author.born", false, 10, "", false);
+    var byAge = DocumentQuery.where(Filter.all()).ascending("author.born");
     assertEquals(List.of("b", "a"), ids(books.query(byAge).documents()));
     assertEquals(List.of("a"), ids(books.search("engines", 5)));
 

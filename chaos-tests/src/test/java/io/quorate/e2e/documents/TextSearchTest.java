@@ -110,7 +110,7 @@ class TextSearchTest {
     target.create(source.describe().orElseThrow().options());
     var page = "";
     do {
-      var found = source.query(new DocumentQuery(Filter.all(), "", false, 100, page, true));
+      var found = source.query(DocumentQuery.where(Filter.all()).withVectors().after(page));
       found.documents().forEach(target::upsert);
       page = found.next().orElse("");
     } while (!page.isEmpty());

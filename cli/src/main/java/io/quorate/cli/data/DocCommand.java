@@ -390,7 +390,8 @@ public final class DocCommand extends CommandGroup {
       var predicate = filter == null ? Filter.all() : DocumentParser.filter(filter);
       var found =
           read.applyTo(client.collection(collection))
-              .query(new DocumentQuery(predicate, orderBy, descending, limit, page, vectors));
+              .query(
+                  new DocumentQuery(predicate, orderBy, descending, limit, page, vectors, false));
       var documents = found.documents().stream().map(ApiRecords::document).toList();
       if (output().json()) {
         var header = ApiRecords.header(found.header());

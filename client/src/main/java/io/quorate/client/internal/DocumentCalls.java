@@ -343,7 +343,8 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
             .setDescending(query.descending())
             .setLimit(query.limit())
             .setPage(ByteString.copyFrom(Base64.getUrlDecoder().decode(query.page())))
-            .setVectors(query.vectors());
+            .setVectors(query.vectors())
+            .setIdsOnly(query.idsOnly());
     return kv.read(callOptions, ReadRequest.newBuilder().setQueryDocuments(message), scope)
         .thenApply(DocumentCalls::page);
   }
