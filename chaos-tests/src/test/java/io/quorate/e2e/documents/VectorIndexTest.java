@@ -1,11 +1,16 @@
 package io.quorate.e2e.documents;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.cli.ExitCode;
+import io.quorate.cli.Main;
+import io.quorate.cli.Terminal;
 import io.quorate.client.CollectionChanges;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
@@ -20,7 +25,10 @@ import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
 import io.quorate.embedded.EmbeddedNode;
 import io.quorate.embedded.Quorate;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -299,6 +307,34 @@ class VectorIndexTest {
       wanted += near.size();
     }
     assertTrue(found >= 0.95 * wanted, found + " of " + wanted);
+  }
+
+  @Test
+  void theRecallCommandComparesNumbersOfCandidates() {
+    fill(DistanceMetric.EUCLIDEAN);
+    var out = new ByteArrayOutputStream();
+    var terminal =
+        new Terminal(
+            InputStream.nullInputStream(),
+            new PrintStream(out, true, UTF_8),
+            System.err,
+            Map.of("QUORATE_ENDPOINTS", node.address()),
+            false);
+
+    var command = "collection recall documents --samples 30 --candidates 1000,1,2";
+    assertEquals(ExitCode.OK, Main.run(terminal, command.split(" ", -1)));
+
+    assertLinesMatch(
+        List.of(
+            "documents on n1: 2,500 documents, 30 stored vectors as queries",
+            "CANDIDATES +RECALL@10 +P50 +P95 +COMPARED +METHOD",
+            "11 +0[.].* graph",
+            "\\d+ \\(default\\) .* graph",
+            "1000 +1.000 .* graph",
+            "exact +1.000 .* 2,500 +exact scan",
+            "Stored vectors overestimate recall.*",
+            "The default reaches a recall of 0.95; no change is needed."),
+        out.toString(UTF_8).lines().toList());
   }
 
   /**

@@ -39,6 +39,7 @@ import picocli.CommandLine.Parameters;
       CollectionCommand.CollectionAlterCommand.class,
       CollectionCommand.CollectionListCommand.class,
       CollectionCommand.CollectionDescribeCommand.class,
+      CollectionRecallCommand.class,
       CollectionCommand.CollectionDropCommand.class
     })
 public final class CollectionCommand extends CommandGroup {

@@ -62,7 +62,10 @@ final class ValidatingDocumentSource implements DocumentSource {
             : read;
     var vector = document.vector();
     var lacksVector = vector.length == 0 && collection.dimension() > 0;
-    if (vector.length > 0) checkVector(document, vector);
+    if (vector.length > 0) {
+      var problem = vectorProblem(vector, collection);
+      if (problem.isPresent()) throw invalid(document, problem.get());
+    }
     for (var field : document.metadata().entrySet()) {
       checkNumbers(document, field.getKey(), field.getValue(), true);
       if (lacksVector
@@ -94,10 +97,10 @@ final class ValidatingDocumentSource implements DocumentSource {
     }
   }
 
-  private void checkVector(Document document, float[] vector) {
+  /** Returns why a collection cannot accept a vector, as a phrase that starts with "has". */
+  static Optional<String> vectorProblem(float[] vector, CollectionOptions collection) {
     if (vector.length != collection.dimension()) {
-      throw invalid(
-          document,
+      return Optional.of(
           "has a vector of %d dimensions, but the collection %s"
               .formatted(
                   vector.length,
@@ -107,12 +110,12 @@ final class ValidatingDocumentSource implements DocumentSource {
     }
     var zero = true;
     for (var number : vector) {
-      if (!Float.isFinite(number)) throw invalid(document, "has " + number + " in its vector");
+      if (!Float.isFinite(number)) return Optional.of("has " + number + " in its vector");
       zero &= number == 0;
     }
-    if (zero && collection.metric() == DistanceMetric.COSINE) {
-      throw invalid(document, "has a zero vector, for which cosine similarity is undefined");
-    }
+    return zero && collection.metric() == DistanceMetric.COSINE
+        ? Optional.of("has a zero vector, for which cosine similarity is undefined")
+        : Optional.empty();
   }
 
   private boolean looksLikeVector(@Nullable Object value) {
