@@ -43,10 +43,12 @@ public final class QuorateEmbeddingStore implements EmbeddingStore<TextSegment> 
 
   private final DocumentCollection collection;
   private final String textField;
+  private final int candidates;
 
-  private QuorateEmbeddingStore(DocumentCollection collection, String textField) {
+  private QuorateEmbeddingStore(DocumentCollection collection, String textField, int candidates) {
     this.collection = collection;
     this.textField = textField;
+    this.candidates = candidates;
   }
 
   /**
@@ -56,6 +58,17 @@ public final class QuorateEmbeddingStore implements EmbeddingStore<TextSegment> 
    */
   public static Builder builder(DocumentCollection collection) {
     return new Builder(ensureNotNull(collection, "collection"));
+  }
+
+  /**
+   * Returns a view of this store whose searches use the given {@linkplain
+   * SearchOptions#withCandidates number of candidates}. A view is cheap enough to create for each
+   * search.
+   *
+   * @param count at most 10,000, or 0 for the collection's default; searches reject other values
+   */
+  public QuorateEmbeddingStore withCandidates(int count) {
+    return new QuorateEmbeddingStore(collection, textField, count);
   }
 
   @Override
@@ -132,7 +145,9 @@ public final class QuorateEmbeddingStore implements EmbeddingStore<TextSegment> 
   @Override
   public EmbeddingSearchResult<TextSegment> search(EmbeddingSearchRequest request) {
     SearchOptions options =
-        SearchOptions.nearest(Math.min(request.maxResults(), MAX_RESULTS)).withVectors();
+        SearchOptions.nearest(Math.min(request.maxResults(), MAX_RESULTS))
+            .withCandidates(candidates)
+            .withVectors();
     if (request.filter() != null) {
       options = options.where(FilterConverter.convert(request.filter()));
     }
@@ -245,7 +260,7 @@ public final class QuorateEmbeddingStore implements EmbeddingStore<TextSegment> 
             "there is no collection \"%s\" with vectors and the cosine metric; create it, or call createIfAbsent"
                 .formatted(collection.name()));
       }
-      return new QuorateEmbeddingStore(collection, textField);
+      return new QuorateEmbeddingStore(collection, textField, 0);
     }
   }
 }

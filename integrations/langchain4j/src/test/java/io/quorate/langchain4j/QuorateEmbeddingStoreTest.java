@@ -116,6 +116,16 @@ class QuorateEmbeddingStoreTest {
   }
 
   @Test
+  void aViewSendsItsCandidates() {
+    var store = emptyStore("candidates", 2);
+    store.add(EAST);
+    assertThatThrownBy(() -> search(store.withCandidates(10_001), 1))
+        .hasMessageContaining("candidates must be");
+    assertThat(search(store.withCandidates(50), 1)).hasSize(1);
+    assertThat(search(store, 1)).hasSize(1);
+  }
+
+  @Test
   void theLastOfSeveralEqualIdsWins() {
     var store = emptyStore("repeated", 2);
     store.addAll(

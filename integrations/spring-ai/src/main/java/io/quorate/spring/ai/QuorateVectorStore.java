@@ -41,13 +41,19 @@ public final class QuorateVectorStore extends AbstractObservationVectorStore
   private final String textField;
   private final boolean initializeSchema;
   private final List<String> indexedKeys;
+  private final int candidates;
 
-  private QuorateVectorStore(Builder builder) {
+  /** A private copy of the builder, from which views are created. It is never modified. */
+  private final Builder settings;
+
+  private QuorateVectorStore(Builder builder, int candidates) {
     super(builder);
     this.collection = builder.collection;
     this.textField = builder.textField;
     this.initializeSchema = builder.initializeSchema;
     this.indexedKeys = builder.indexedKeys;
+    this.candidates = candidates;
+    this.settings = builder;
   }
 
   /**
@@ -58,6 +64,17 @@ public final class QuorateVectorStore extends AbstractObservationVectorStore
    */
   public static Builder builder(DocumentCollection collection, EmbeddingModel model) {
     return new Builder(collection, model);
+  }
+
+  /**
+   * Returns a view of this store whose searches use the given {@linkplain
+   * SearchOptions#withCandidates number of candidates}. A view is cheap enough to create for each
+   * search.
+   *
+   * @param count at most 10,000, or 0 for the collection's default; searches reject other values
+   */
+  public QuorateVectorStore withCandidates(int count) {
+    return new QuorateVectorStore(settings, count);
   }
 
   /**
@@ -133,7 +150,8 @@ public final class QuorateVectorStore extends AbstractObservationVectorStore
     if (request.getTopK() == 0) {
       return List.of();
     }
-    SearchOptions options = SearchOptions.nearest(Math.min(request.getTopK(), MAX_RESULTS));
+    SearchOptions options =
+        SearchOptions.nearest(Math.min(request.getTopK(), MAX_RESULTS)).withCandidates(candidates);
     if (request.hasFilterExpression()) {
       options = options.where(FilterConverter.convert(request.getFilterExpression()));
     }
@@ -242,7 +260,14 @@ public final class QuorateVectorStore extends AbstractObservationVectorStore
 
     @Override
     public QuorateVectorStore build() {
-      return new QuorateVectorStore(this);
+      var copy = new Builder(collection, embeddingModel);
+      copy.observationRegistry = observationRegistry;
+      copy.customObservationConvention = customObservationConvention;
+      copy.batchingStrategy = batchingStrategy;
+      copy.textField = textField;
+      copy.initializeSchema = initializeSchema;
+      copy.indexedKeys = indexedKeys;
+      return new QuorateVectorStore(copy, 0);
     }
   }
 }

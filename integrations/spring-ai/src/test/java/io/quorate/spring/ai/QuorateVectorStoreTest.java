@@ -208,6 +208,15 @@ class QuorateVectorStoreTest extends BaseVectorStoreTests {
   }
 
   @Test
+  void aViewSendsItsCandidates() {
+    store.add(List.of(new Document("document")));
+    assertThatThrownBy(() -> store.withCandidates(10_001).similaritySearch("document"))
+        .hasMessageContaining("candidates must be");
+    assertThat(store.withCandidates(50).similaritySearch("document")).hasSize(1);
+    assertThat(store.similaritySearch("document")).hasSize(1);
+  }
+
+  @Test
   void emptyBatchesChangeNothing() {
     store.add(List.of(new Document("kept", "document", Map.of())));
     store.add(List.of());
