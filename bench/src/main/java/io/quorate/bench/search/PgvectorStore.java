@@ -20,12 +20,6 @@ import java.util.concurrent.LinkedBlockingQueue;
  * {@code bench/search} puts the server on the path and the JDBC driver on the class path.
  */
 final class PgvectorStore implements VectorStore {
-  private static final List<Integer> CANDIDATES =
-      List.of(10, 13, 16, 20, 25, 32, 40, 50, 64, 80, 100, 128, 160, 200, 256, 320, 400, 512, 640);
-
-  /** The amount by which a recall may be lower than another and still count as equal. */
-  private static final double RECALL_TOLERANCE = 0.003;
-
   private static final List<String> SETTINGS =
       List.of(
           "shared_buffers=4GB",
@@ -36,12 +30,10 @@ final class PgvectorStore implements VectorStore {
           "enable_seqscan=off",
           "jit=off");
 
+  /** The subquery converts the parameter once, instead of once for each row. */
   private static final String SEARCH =
-      "SELECT id, v <=> ?::real[]::vector AS distance FROM loaded ORDER BY distance LIMIT "
+      "SELECT id, v <=> (SELECT ?::real[]::vector) AS distance FROM loaded ORDER BY distance LIMIT "
           + VectorDataSet.K;
-
-  /** The number of candidates per search, and the recall that it gives. */
-  record Tuning(int candidates, double recall) {}
 
   private interface Work<T> {
     T apply(Connection connection) throws SQLException;
@@ -134,42 +126,15 @@ final class PgvectorStore implements VectorStore {
             });
   }
 
-  /**
-   * Selects the fewest candidates whose recall equals the target, or the highest recall of this
-   * store if that is lower. No search may be running.
-   */
-  Tuning matchRecall(VectorDataSet data, double targetRecall) throws Exception {
-    var low = 0;
-    var high = CANDIDATES.size() - 1;
-    var selected = tuning(data, CANDIDATES.get(high));
-    var required = Math.min(targetRecall, selected.recall()) - RECALL_TOLERANCE;
-    while (low < high) {
-      var middle = (low + high) / 2;
-      var tried = tuning(data, CANDIDATES.get(middle));
-      if (tried.recall() >= required) {
-        selected = tried;
-        high = middle;
-      } else {
-        low = middle + 1;
-      }
-    }
-    useCandidates(selected.candidates());
-    return selected;
-  }
-
-  private Tuning tuning(VectorDataSet data, int candidates) throws Exception {
-    useCandidates(candidates);
-    return new Tuning(candidates, data.recall(this::nearest));
-  }
-
-  private void useCandidates(int count) throws SQLException {
+  @Override
+  public VectorDataSet.Finder withCandidates(int count) throws SQLException {
     for (var connection : connections) {
       var _ = execute(connection, "SET hnsw.ef_search = " + count);
     }
+    return this::nearest;
   }
 
-  @Override
-  public List<Integer> nearest(float[] vector) throws Exception {
+  private List<Integer> nearest(float[] vector) throws Exception {
     return withConnection(
         connection -> {
           try (var statement = connection.prepareStatement(SEARCH)) {

@@ -173,11 +173,22 @@ final class QuorateVectorStore implements VectorStore {
     return retry(() -> documents.search(vector, VectorDataSet.K));
   }
 
-  /** Returns no hits for a search that compared all vectors, which says nothing about the index. */
+  /** Returns a search that lets the node choose the number of candidates. */
+  VectorDataSet.Finder withDefaults() {
+    return finder(SearchOptions.nearest(VectorDataSet.K));
+  }
+
   @Override
-  public List<Integer> nearest(float[] vector) {
-    var result = search(vector);
-    return result.exact() ? List.of() : numbers(result);
+  public VectorDataSet.Finder withCandidates(int count) {
+    return finder(SearchOptions.nearest(VectorDataSet.K).withCandidates(count));
+  }
+
+  private VectorDataSet.Finder finder(SearchOptions options) {
+    return vector -> {
+      var result = retry(() -> documents.search(vector, options));
+      // A search that compared all vectors says nothing about the index.
+      return result.exact() ? List.of() : numbers(result);
+    };
   }
 
   private static List<Integer> numbers(SearchResult result) {

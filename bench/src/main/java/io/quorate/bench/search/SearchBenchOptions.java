@@ -36,9 +36,8 @@ final class SearchBenchOptions {
   /** The output file for the results, or null for none. */
   @Nullable Path json;
 
-  int rounds = 5;
-  Duration round = Duration.ofSeconds(5);
-  Duration warmUp = Duration.ofSeconds(60);
+  int rounds = 3;
+  Duration round = Duration.ofSeconds(10);
 
   /**
    * Parses the arguments. Throws {@link IllegalArgumentException} with a message for the user if
@@ -61,7 +60,6 @@ final class SearchBenchOptions {
         case "--json" -> json = BenchArguments.json(value);
         case "--rounds" -> rounds = BenchArguments.rounds(value);
         case "--seconds" -> round = Duration.ofSeconds(BenchArguments.seconds(value));
-        case "--warm-up" -> warmUp = Duration.ofSeconds(BenchArguments.warmUp(value));
         default -> throw new IllegalArgumentException("unknown option: " + name);
       }
     }

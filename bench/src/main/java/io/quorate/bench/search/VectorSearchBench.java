@@ -24,10 +24,12 @@ import org.jspecify.annotations.Nullable;
 public final class VectorSearchBench {
   private static final double MIN_RECALL = 0.95;
 
-  /** A search or insert to measure. Each invocation is passed a unique sequence number. */
-  private interface Operation {
-    void run(VectorStore store, int number) throws Exception;
-  }
+  /**
+   * A search or insert to measure.
+   *
+   * @param key the prefix of its fields in the results
+   */
+  private record Load(String key, VectorStore store, ThroughputMeasurement.Task call) {}
 
   private final SearchBenchOptions options;
   private final VectorDataSet data;
@@ -88,6 +90,7 @@ public final class VectorSearchBench {
         .add("machine", machine.json());
     report("documents", data.size);
     report("dimension", data.dimension());
+    report("nodes", options.nodes);
     report("cgroup", quorate.hasCgroups());
     quorate.start();
     var writes = options.parts.contains("writes");
@@ -107,8 +110,11 @@ public final class VectorSearchBench {
     if (options.parts.contains("searches")) measureSearches();
     // Inserts come later, so that their indexing is not attributed to the searches.
     if (writes) {
-      var _ = measure("inserts", this::insert);
-      keys.measureDuringInserts(() -> insert(quorate, next.incrementAndGet()), data.dimension());
+      var loads = new ArrayList<Load>();
+      loads.add(new Load("quorate", quorate, inserts(quorate)));
+      if (pgvector != null) loads.add(new Load("peer", pgvector, inserts(pgvector)));
+      var _ = measure("inserts", loads);
+      keys.measureDuringInserts(inserts(quorate), data.dimension());
     }
     if (options.parts.contains("restart")) {
       quorate.dropInserted();
@@ -120,31 +126,43 @@ public final class VectorSearchBench {
   }
 
   private void measureSearches() throws Exception {
-    var recall = measureRecall("");
-    var details = Json.fields().add("quorate_recall", recall);
+    var details = Json.fields().add("quorate_default_recall", measureRecall(""));
+    var loads = new ArrayList<Load>();
+    loads.add(tunedSearches("quorate", quorate, details));
+    loads.add(new Load("quorate_default", quorate, searches(quorate.withDefaults())));
     if (pgvector != null) {
       ProgressLog.line("pgvector: loading");
       pgvector.load(data);
-      var tuning = pgvector.matchRecall(data, recall);
-      System.out.printf(
-          "pgvector: recall@%d %.3f with %d candidates%n",
-          VectorDataSet.K, tuning.recall(), tuning.candidates());
-      details.add("peer_recall", tuning.recall()).add("peer_candidates", tuning.candidates());
+      loads.add(tunedSearches("peer", pgvector, details));
     }
-    var queries = data.queries;
-    measure("searches", (store, n) -> store.nearest(queries.get(n % queries.size())))
-        .addAll(details);
+    measure("searches", loads).addAll(details);
     check("exact_searches_correct", quorate.areExactSearchesCorrect());
+  }
+
+  /** Returns searches with the smallest sufficient candidate list, and records its size. */
+  private Load tunedSearches(String key, VectorStore store, Json.Fields details) throws Exception {
+    var tuning = CandidateTuning.of(store, data);
+    System.out.printf(
+        "%s: recall@%d %.4f with %d candidates%n",
+        store.name(), VectorDataSet.K, tuning.recall(), tuning.candidates());
+    details.add(key + "_recall", tuning.recall()).add(key + "_candidates", tuning.candidates());
+    check(key + "_reaches_target_recall", tuning.reachesTarget());
+    return new Load(key, store, searches(store.withCandidates(tuning.candidates())));
+  }
+
+  private ThroughputMeasurement.Task searches(VectorDataSet.Finder finder) {
+    return () -> finder.nearest(data.queries.get(next.incrementAndGet() % data.queries.size()));
   }
 
   /** Runs all queries one at a time, reports the results under a prefix, and returns the recall. */
   private double measureRecall(String prefix) throws Exception {
     var micros = LongStream.builder();
+    var finder = quorate.withDefaults();
     var recall =
         data.recall(
             query -> {
               var began = System.nanoTime();
-              var found = quorate.nearest(query);
+              var found = finder.nearest(query);
               micros.add((System.nanoTime() - began) / 1_000);
               return found;
             });
@@ -156,58 +174,62 @@ public final class VectorSearchBench {
     return recall;
   }
 
-  private void insert(VectorStore store, int number) throws Exception {
-    store.insert(number, data.perturbed(number));
+  private ThroughputMeasurement.Task inserts(VectorStore store) {
+    return () -> {
+      var number = next.incrementAndGet();
+      store.insert(number, data.perturbed(number));
+    };
   }
 
-  /** Measures an operation in alternating rounds, and returns its entry in the results. */
-  private Json.Fields measure(String label, Operation operation) throws Exception {
-    ProgressLog.line("%s, warm-up", label);
-    var _ = round(quorate, options.warmUp, operation);
+  /**
+   * Measures the loads in alternating rounds, and returns their entry in the results. The first
+   * load is Quorate's, and the last one is pgvector's if it takes part.
+   */
+  private Json.Fields measure(String label, List<Load> loads) throws Exception {
+    var warmUp = ThroughputMeasurement.warmUp(quorate, options.round, loads.getFirst().call());
+    var result = Json.fields().add("operation", label).add("quorate_warm_up", json(warmUp));
     if (pgvector != null) {
-      // Only its client is JIT-compiled.
-      var _ = round(pgvector, options.round, operation);
+      // One round is enough, because only its client is JIT-compiled.
+      var _ = round(loads.getLast());
     }
-    var quorateRounds = new ArrayList<ThroughputMeasurement>();
-    var peerRounds = new ArrayList<ThroughputMeasurement>();
+    var rounds = loads.stream().map(_ -> new ArrayList<ThroughputMeasurement>()).toList();
     for (var number = 1; number <= options.rounds; number++) {
       ProgressLog.line("%s, round %d of %d", label, number, options.rounds);
-      quorateRounds.add(round(quorate, options.round, operation));
-      if (pgvector != null) peerRounds.add(round(pgvector, options.round, operation));
+      for (var i = 0; i < loads.size(); i++) rounds.get(i).add(round(loads.get(i)));
     }
-    print(quorate, label, quorateRounds);
-    var result = Json.fields().add("operation", label).add("quorate_rounds", json(quorateRounds));
+    for (var i = 0; i < loads.size(); i++) {
+      print(loads.get(i).key(), label, rounds.get(i));
+      result.add(loads.get(i).key() + "_rounds", json(rounds.get(i)));
+    }
     if (pgvector != null) {
-      print(pgvector, label, peerRounds);
-      var ratio = perCpuSecond(quorateRounds) / perCpuSecond(peerRounds);
-      System.out.printf("%-10s %-9s %.2f x%n", "ratio", label, ratio);
-      result.add("peer", pgvector.name()).add("ratio", ratio).add("peer_rounds", json(peerRounds));
+      var ratio =
+          perCpuSecond(rounds.getFirst()).median() / perCpuSecond(rounds.getLast()).median();
+      System.out.printf("%-16s %-9s %.2f x%n", "ratio", label, ratio);
+      result.add("peer", pgvector.name()).add("ratio", ratio);
     }
     operations.add(result);
     return result;
   }
 
-  private ThroughputMeasurement round(VectorStore store, Duration time, Operation operation)
-      throws Exception {
-    return ThroughputMeasurement.of(
-        store, time, () -> operation.run(store, next.incrementAndGet()));
+  private ThroughputMeasurement round(Load load) throws Exception {
+    return ThroughputMeasurement.of(load.store(), options.round, load.call());
   }
 
   private static List<Json.Fields> json(List<ThroughputMeasurement> rounds) {
     return rounds.stream().map(ThroughputMeasurement::json).toList();
   }
 
-  private static void print(VectorStore store, String label, List<ThroughputMeasurement> rounds) {
+  private static void print(String key, String label, List<ThroughputMeasurement> rounds) {
     System.out.printf(
-        "%-10s %-9s %,8.0f per server CPU second, %,8.0f per second%n",
-        store.name(),
+        "%-16s %-9s %s per server CPU second, %,.0f per second%n",
+        key,
         label,
-        perCpuSecond(rounds),
+        perCpuSecond(rounds).text(),
         MedianAndRange.of(rounds, ThroughputMeasurement::perSecond).median());
   }
 
-  private static double perCpuSecond(List<ThroughputMeasurement> rounds) {
-    return MedianAndRange.of(rounds, ThroughputMeasurement::perCpuSecond).median();
+  private static MedianAndRange perCpuSecond(List<ThroughputMeasurement> rounds) {
+    return MedianAndRange.of(rounds, ThroughputMeasurement::perCpuSecond);
   }
 
   /**

@@ -11,10 +11,10 @@ interface VectorStore extends AutoCloseable {
   String name();
 
   /**
-   * Returns the IDs of the {@link VectorDataSet#K} stored vectors that are nearest to the given
-   * vector.
+   * Returns a search of the loaded vectors whose candidate list (HNSW's {@code ef}) has the given
+   * size. The search from an earlier call must no longer be in use.
    */
-  List<Integer> nearest(float[] vector) throws Exception;
+  VectorDataSet.Finder withCandidates(int count) throws Exception;
 
   /**
    * Inserts a vector and blocks until the insert is acknowledged. The vector goes into an indexed

@@ -28,7 +28,8 @@ final class WriteLatencyCheck {
   /** Measures the baseline latency on an idle cluster. Must be called first. */
   void measureBaseline() throws Exception {
     var _ =
-        ThroughputMeasurement.of(quorate, options.warmUp, () -> quorate.put("warm", new byte[100]));
+        ThroughputMeasurement.warmUp(
+            quorate, options.round, () -> quorate.put("warm", new byte[100]));
     baselineP99 = p99Millis(() -> Thread.sleep(duration));
   }
 
