@@ -504,6 +504,39 @@ class IndexedVectorsTest {
     };
   }
 
+  /** The index still names the first document of a vector after another one has taken it over. */
+  @Test
+  void findsAVectorThatMovedToAnotherDocument() throws IOException {
+    var moved = randomVector(new Random(1), 0, 1);
+    try (var engine = open("state")) {
+      put(engine, List.of(document("first", moved)));
+      try (var view = engine.view();
+          var index = index(view)) {
+        catchUp(index, view);
+      }
+      var distant = randomVector(new Random(2), 100, 1);
+      put(engine, List.of(document("first", distant), document("second", moved)));
+      try (var view = engine.view();
+          var index = index(view)) {
+        catchUp(index, view);
+        // A search would compare a pending document directly.
+        await()
+            .pollInSameThread()
+            .until(() -> !index.step(view) && !hasPendingUpdates(index, view));
+        var request = search(moved, false).toBuilder().setK(1).build();
+        var found = view.search(request, searchIndex(index), () -> {});
+        assertFalse(found.getExact());
+        assertEquals("second", found.getHits(0).getDocument().getId());
+      }
+    }
+  }
+
+  private static boolean hasPendingUpdates(VectorIndex index, StateView view) {
+    try (var searcher = Objects.requireNonNull(index.searcher(1, view.operations()))) {
+      return !searcher.pendingUpdates().isEmpty();
+    }
+  }
+
   /** Writes 400 documents with 64 dimensions. The field "even" is true in every other one. */
   private static void putFrom(Engine engine, int first, Random random) {
     var documents = new ArrayList<Document>();
