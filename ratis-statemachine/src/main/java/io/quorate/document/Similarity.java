@@ -109,12 +109,12 @@ final class Similarity {
    * Returns the similarity of a stored vector to the query vector. A higher score means a closer
    * vector.
    */
-  double score(Bytes stored) {
+  double score(byte[] stored) {
     double score =
         switch (metric) {
-          case COSINE -> cosine(stored.array());
-          case DOT -> dot(stored.array());
-          case EUCLIDEAN -> -distance(stored.array());
+          case COSINE -> cosine(stored);
+          case DOT -> dot(stored);
+          case EUCLIDEAN -> -distance(stored);
           case UNRECOGNIZED -> throw new IllegalStateException("collection has an unknown metric");
         };
     // Adding 0.0 turns -0.0 into 0.0, because -0.0 would sort as a lower score.

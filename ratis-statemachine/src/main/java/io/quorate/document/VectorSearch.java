@@ -140,11 +140,13 @@ final class VectorSearch {
       // Discard the partial results of an abandoned graph search.
       nearest.clear();
       Bytes prefix = Keyspace.vectors(collection.number());
+      byte[] vector = new byte[Float.BYTES * collection.options().getDimension()];
       state.scanPrefix(
           ColumnFamily.VECTOR,
           prefix,
           (key, value) -> {
-            consider(key.from(prefix.size()), value.bytes());
+            value.copyTo(vector);
+            consider(key.from(prefix.size()), vector);
             return true;
           });
     }
@@ -187,7 +189,7 @@ final class VectorSearch {
       case FILTER_TOO_SELECTIVE ->
           isFiltered
               ? "The graph search had to test so many documents against the filter that a scan is"
-                    + " faster."
+                  + " faster."
               : "The graph search met so many recently removed vectors that a scan is faster.";
       case TOO_FEW_HITS -> "The graph search found fewer than " + limit + " documents.";
       case GRAPH ->
@@ -268,7 +270,7 @@ final class VectorSearch {
           if (document.size() <= MAX_CACHED_RECORD_BYTES) {
             records.put(documentId, record);
           }
-          consider(documentId, vector);
+          consider(documentId, vector.array());
           continue;
         }
       }
@@ -329,7 +331,7 @@ final class VectorSearch {
 
   private boolean consider(Bytes id) {
     Bytes vector = state.get(ColumnFamily.VECTOR, Keyspace.vectors(collection.number()).concat(id));
-    return vector == null || consider(id, vector);
+    return vector == null || consider(id, vector.array());
   }
 
   /**
@@ -339,7 +341,7 @@ final class VectorSearch {
    * @return false if the vector is too far away, which also rules out documents with the same
    *     vector and a higher ID
    */
-  private boolean consider(Bytes id, Bytes vector) {
+  private boolean consider(Bytes id, byte[] vector) {
     DocumentQuery.pausePeriodically(++visited, pause);
     var candidate = new SearchHit(similarity.score(vector), id);
     if (nearest.size() == limit && SearchHit.ORDER.compare(candidate, nearest.last()) >= 0) {

@@ -456,6 +456,11 @@ public final class RocksStore implements StateReader, AutoCloseable {
     }
 
     @Override
+    public void copyTo(byte[] target) {
+      rows.value(target);
+    }
+
+    @Override
     public Bytes head(int length) {
       byte[] head = new byte[length];
       int size = rows.value(head);

@@ -74,6 +74,11 @@ public interface StateReader {
 
     Bytes bytes();
 
+    /** Copies the value to an array of the same size, which a scan can reuse for every record. */
+    default void copyTo(byte[] target) {
+      System.arraycopy(bytes().array(), 0, target, 0, target.length);
+    }
+
     /** Returns up to {@code length} leading bytes of the value. */
     Bytes head(int length);
   }
