@@ -3,12 +3,15 @@ package io.quorate.document;
 import io.quorate.command.Bytes;
 import io.quorate.proto.v1.Highlight;
 import io.quorate.proto.v1.IndexProgress;
+import io.quorate.proto.v1.RecallEstimate;
 import io.quorate.store.Hash128;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,6 +66,14 @@ public interface SearchIndex {
   /** Returns the indexing progress of each index of a collection. */
   default List<IndexProgress> progress(long collection) {
     return List.of();
+  }
+
+  /** Offers an approximate search for a recall measurement. The supplier is not retained. */
+  default void offerSample(RecallTarget target, Supplier<RecallSample> sample) {}
+
+  /** Returns the measured recall of a collection, or empty if there is no recent measurement. */
+  default Optional<RecallEstimate> recall(RecallTarget target) {
+    return Optional.empty();
   }
 
   /** A point-in-time snapshot of an index. Not thread-safe. */

@@ -1,5 +1,6 @@
 package io.quorate.document;
 
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,4 +28,11 @@ public interface SearchIndexSet {
    * far behind. A search then builds a temporary in-memory index of all documents.
    */
   SearchIndex.TextSnapshot emptyTextIndex();
+
+  /**
+   * Offers an approximate search for a recall measurement.
+   *
+   * @param sample a function that creates the sample, given the revision of the database snapshot
+   */
+  void offerSample(RecallTarget target, LongFunction<RecallSample> sample);
 }

@@ -98,7 +98,9 @@ record StoredCollection(long number, Collection options) {
   }
 
   Collection describe(StateReader state, SearchIndex indexes) {
-    return describe(state).toBuilder().addAllIndexing(indexes.progress(number)).build();
+    var description = describe(state).toBuilder().addAllIndexing(indexes.progress(number));
+    indexes.recall(RecallTarget.of(this)).ifPresent(description::setRecall);
+    return description.build();
   }
 
   /** Returns the reason why the document is invalid for this collection, or null if it is valid. */

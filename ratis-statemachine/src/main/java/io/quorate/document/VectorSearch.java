@@ -64,6 +64,7 @@ final class VectorSearch {
   /** The number of candidates that the request or the collection specifies, or 0. */
   private final int configuredCandidates;
 
+  private final boolean mayBeSampled;
   private final Runnable pause;
   private final SearchIndexSet indexes;
   private final TreeSet<SearchHit> nearest = new TreeSet<>(SearchHit.ORDER);
@@ -97,6 +98,7 @@ final class VectorSearch {
         request.getCandidates() > 0
             ? request.getCandidates()
             : collection.options().getCandidates();
+    this.mayBeSampled = RecallSample.isEligible(request);
     this.pause = pause;
     this.indexes = indexes;
   }
@@ -149,8 +151,14 @@ final class VectorSearch {
             consider(key.from(prefix.size()), vector);
             return true;
           });
+    } else if (mayBeSampled) {
+      indexes.offerSample(RecallTarget.of(collection), this::sample);
     }
     return nearest;
+  }
+
+  private RecallSample sample(long revision) {
+    return new RecallSample(collection, revision, similarity, isFiltered ? filter : null, nearest);
   }
 
   /** Returns whether the result is exact, meaning that no closer document was missed. */

@@ -2,6 +2,8 @@ package io.quorate.engine;
 
 import io.quorate.change.ChangeRecord;
 import io.quorate.document.IndexWithPendingUpdates;
+import io.quorate.document.RecallSample;
+import io.quorate.document.RecallTarget;
 import io.quorate.document.SearchIndex;
 import io.quorate.document.SearchIndex.DocumentUpdate;
 import io.quorate.document.SearchIndexSet;
@@ -9,6 +11,7 @@ import io.quorate.store.Hash128;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +43,11 @@ record SearchIndexCatchUp(StateView view, SearchIndex index) implements SearchIn
   @Override
   public SearchIndex.TextSnapshot emptyTextIndex() {
     return index.emptyTextIndex();
+  }
+
+  @Override
+  public void offerSample(RecallTarget target, LongFunction<RecallSample> sample) {
+    index.offerSample(target, () -> sample.apply(view.revision()));
   }
 
   private <P extends SearchIndex.IndexSnapshot> @Nullable IndexWithPendingUpdates<P> catchUpOrClose(

@@ -18,6 +18,7 @@ import io.quorate.digest.DigestVerification;
 import io.quorate.digest.RangeDigest;
 import io.quorate.document.DocumentQuery;
 import io.quorate.document.DocumentSearch;
+import io.quorate.document.RecallScan;
 import io.quorate.document.SearchIndex;
 import io.quorate.kv.KvCache;
 import io.quorate.kv.KvQuery;
@@ -47,6 +48,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
@@ -223,6 +225,13 @@ public final class StateView implements AutoCloseable {
 
   public SearchResult search(SearchDocuments request, SearchIndex index, Runnable pause) {
     return DocumentSearch.search(reader, request, new SearchIndexCatchUp(this, index), pause);
+  }
+
+  /**
+   * Continues a recall measurement on this snapshot, as described in {@link RecallScan#advance}.
+   */
+  public boolean advance(RecallScan scan, BooleanSupplier shouldPause) {
+    return scan.advance(state, shouldPause);
   }
 
   /** Runs a function with direct read access to the snapshot. Used for building search indexes. */

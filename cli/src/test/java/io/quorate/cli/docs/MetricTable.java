@@ -9,6 +9,7 @@ import io.quorate.proto.v1.BackupStatus;
 import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.RecallEstimate;
 import io.quorate.proto.v1.ReplicaStatus;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
@@ -111,6 +112,7 @@ public final class MetricTable {
       metrics.replication().heartbeats(() -> 0);
       metrics.proposals(() -> 0, () -> true);
       metrics.cursors(() -> 0);
+      metrics.recall(() -> Map.of("books", RecallEstimate.getDefaultInstance()));
       metrics.watches(() -> 0, () -> 0, () -> 0, Map.of("overloaded", () -> 0));
       metrics.accessControl(Map.of("unauthenticated", () -> 0), () -> 0);
       metrics.openViews(() -> 0);

@@ -2,7 +2,7 @@ package io.quorate.server.config;
 
 import static io.quorate.server.config.SettingTypes.oneOf;
 
-/** The settings of the console, the log and tracing. */
+/** The settings of the console, the log, recall measurement and tracing. */
 public final class MonitoringSettings {
   static final SettingGroup GROUP = new SettingGroup();
 
@@ -22,6 +22,14 @@ public final class MonitoringSettings {
           "The format of the server's log on standard output: text, or json for one JSON object"
               + " per line. An embedded node logs through its application and ignores this"
               + " setting.");
+
+  public static final Setting<Boolean> MEASURE_RECALL =
+      GROUP.constant(
+          "search.measure_recall",
+          SettingTypes.BOOLEAN,
+          true,
+          "Whether to measure the recall of vector searches by repeating a sample of them exactly"
+              + " in the background, with at most 2% of one core.");
 
   public static final Setting<String> TRACING_ENDPOINT =
       GROUP.constant(

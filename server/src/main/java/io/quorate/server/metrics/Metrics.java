@@ -3,11 +3,14 @@ package io.quorate.server.metrics;
 import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.quorate.engine.Engine;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.RecallEstimate;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.WriteApi;
@@ -21,8 +24,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 /**
@@ -282,6 +287,36 @@ public final class Metrics implements AutoCloseable {
                 count,
                 "code",
                 code));
+  }
+
+  /**
+   * Registers the gauges for the measured recall of vector searches.
+   *
+   * @param estimates supplies the estimates by collection name
+   */
+  public void recall(Supplier<Map<String, RecallEstimate>> estimates) {
+    MultiGauge recall =
+        meters.multiGauge(
+            "quorate.search.recall",
+            "Mean recall of recently sampled approximate vector searches, from 0 to 1");
+    MultiGauge samples =
+        meters.multiGauge(
+            "quorate.search.recall.samples",
+            "Number of searches that `quorate_search_recall` is based on");
+    meters.beforeScrape(
+        () -> {
+          Map<String, RecallEstimate> now = estimates.get();
+          recall.register(rows(now, RecallEstimate::getValue), true);
+          samples.register(rows(now, RecallEstimate::getSamples), true);
+        });
+  }
+
+  private static List<MultiGauge.Row<Number>> rows(
+      Map<String, RecallEstimate> estimates, Function<RecallEstimate, Number> value) {
+    return estimates.entrySet().stream()
+        .map(
+            it -> MultiGauge.Row.of(Tags.of("collection", it.getKey()), value.apply(it.getValue())))
+        .toList();
   }
 
   public void cursors(IntSupplier open) {

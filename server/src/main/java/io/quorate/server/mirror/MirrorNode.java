@@ -112,7 +112,13 @@ public final class MirrorNode extends AbstractNode {
       var readSource = new MirrorReads.Source(directory.nodeId(), state, source);
       var pipeline =
           ReadPipeline.open(
-              config, readSource, state.local(), state::onCorruption, metrics, resources);
+              config,
+              readSource,
+              state.local(),
+              state.indexes(),
+              state::onCorruption,
+              metrics,
+              resources);
       this.reads = new MirrorReads(state, pipeline.reader());
       this.watches = pipeline.watches();
       this.activity = metrics.newActivityHistory();

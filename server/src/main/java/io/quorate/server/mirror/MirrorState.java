@@ -159,6 +159,10 @@ final class MirrorState implements AutoCloseable {
     replaced.deleteUnused();
   }
 
+  SearchIndexes indexes() {
+    return indexes;
+  }
+
   LocalState local() {
     return local;
   }

@@ -35,6 +35,7 @@ class IdleNodeTest {
           "quorate-hooks",
           "quorate-key-expiry",
           "quorate-mirror",
+          "quorate-recall",
           "quorate-revocation",
           "quorate-scan-expiry",
           "quorate-scrub",

@@ -2,6 +2,7 @@ package io.quorate.server.node.group;
 
 import io.quorate.engine.Engine;
 import io.quorate.server.concurrent.CloseableStack;
+import io.quorate.server.config.MonitoringSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.RequestSettings;
 import io.quorate.server.metrics.Metrics;
@@ -10,6 +11,7 @@ import io.quorate.server.request.read.ReadService;
 import io.quorate.server.request.read.ReadSource;
 import io.quorate.server.request.watch.WatchManager;
 import io.quorate.server.rpc.AsyncCalls;
+import io.quorate.server.storage.index.SearchIndexes;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.CorruptStateException;
 import java.util.function.Consumer;
@@ -21,6 +23,7 @@ public record ReadPipeline(ReadService reader, WatchManager watches) {
       NodeConfig config,
       ReadSource source,
       LocalState state,
+      SearchIndexes indexes,
       Consumer<CorruptStateException> onCorruption,
       Metrics metrics,
       CloseableStack resources) {
@@ -40,6 +43,10 @@ public record ReadPipeline(ReadService reader, WatchManager watches) {
                 System::nanoTime));
     WatchManager watches =
         resources.add(new WatchManager(reader, state, name, config, WatchManager.Tuning.DEFAULT));
+    if (config.get(MonitoringSettings.MEASURE_RECALL)) {
+      indexes.measureRecall();
+      metrics.recall(indexes::recallEstimates);
+    }
     metrics.contents(state);
     metrics.openViews(() -> state.query(Engine::openViews).orElse(0));
     metrics.cursors(reader::pinnedScans);

@@ -75,7 +75,7 @@ final class RequestPipeline {
             core.replicator, core.peerConnections, readIndex, leaderChanges, System::nanoTime);
     var reads =
         ReadPipeline.open(
-            core.config, source, core.state, onCorruption, core.metrics, core.resources);
+            core.config, source, core.state, indexes, onCorruption, core.metrics, core.resources);
     this.reader = reads.reader();
     this.watches = reads.watches();
     // A node without data must not serve reads until a full sync or log replication populates it.

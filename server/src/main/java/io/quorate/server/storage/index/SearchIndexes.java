@@ -1,16 +1,22 @@
 package io.quorate.server.storage.index;
 
 import io.quorate.document.DistinctVectors;
+import io.quorate.document.RecallSample;
+import io.quorate.document.RecallTarget;
 import io.quorate.document.SearchIndex;
 import io.quorate.document.TextFields;
 import io.quorate.proto.v1.IndexProgress;
+import io.quorate.proto.v1.RecallEstimate;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.CorruptStateException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,6 +43,8 @@ public final class SearchIndexes implements AutoCloseable {
 
   private final IndexManager<DistinctVectors, VectorIndex> vectors;
   private final IndexManager<TextFields, TextIndex> text;
+  private final RecallMonitor recall;
+  private volatile boolean measuresRecall;
 
   /**
    * Starts maintaining the vector and full-text indexes for the documents of a Raft group.
@@ -70,6 +78,17 @@ public final class SearchIndexes implements AutoCloseable {
             state,
             diskIsFull,
             onCorruption);
+    this.recall = new RecallMonitor(state, RecallMonitor.Timing.DEFAULT, onCorruption);
+  }
+
+  /** Starts to measure the recall of a sample of the approximate searches. */
+  public void measureRecall() {
+    measuresRecall = true;
+  }
+
+  /** Returns the measured recall of each collection that has one, by name. Thread-safe. */
+  public Map<String, RecallEstimate> recallEstimates() {
+    return recall.estimates();
   }
 
   /**
@@ -112,6 +131,18 @@ public final class SearchIndexes implements AutoCloseable {
       public List<IndexProgress> progress(long collection) {
         return Stream.of(vectors, text).flatMap(manager -> manager.progress(collection)).toList();
       }
+
+      @Override
+      public void offerSample(RecallTarget target, Supplier<RecallSample> sample) {
+        if (measuresRecall) {
+          recall.offer(generation, target, sample);
+        }
+      }
+
+      @Override
+      public Optional<RecallEstimate> recall(RecallTarget target) {
+        return recall.estimate(generation, target);
+      }
     };
   }
 
@@ -150,6 +181,7 @@ public final class SearchIndexes implements AutoCloseable {
    */
   @Override
   public void close() {
+    recall.close();
     vectors.close();
     text.close();
   }

@@ -139,6 +139,17 @@ class SearchIndexesTest {
   }
 
   @Test
+  void measuresRecallOnlyWhenAskedTo() {
+    try (var indexes = open()) {
+      await().atMost(TIMEOUT).until(() -> !search(indexes).getExact());
+      indexes.measureRecall();
+      assertFalse(search(indexes).getExact());
+      await().atMost(TIMEOUT).until(() -> indexes.recallEstimates().containsKey(NAME));
+      assertEquals(1, indexes.recallEstimates().get(NAME).getSamples());
+    }
+  }
+
+  @Test
   void opensAnExistingIndexOnAFullDisk() {
     awaitIndex();
     isFull = true;
