@@ -485,3 +485,30 @@ tests:
               description: Run quorate status to see the reason. Do not restart the node until the files are fixed.
               runbook_url: docs/runbooks/warnings.md#tls-files-were-rejected
       - {eval_time: 18m, alertname: QuorateTlsReloadFailing}
+
+  - name: books has low recall until it is fixed; rare has too few samples, and good is good enough
+    interval: 1m
+    input_series:
+      - series: 'quorate_search_recall{cluster="c", node="n1", collection="books"}'
+        values: '0.6x20 0.99x5'
+      - series: 'quorate_search_recall_samples{cluster="c", node="n1", collection="books"}'
+        values: '20x26'
+      - series: 'quorate_search_recall{cluster="c", node="n1", collection="rare"}'
+        values: '0.5x26'
+      - series: 'quorate_search_recall_samples{cluster="c", node="n1", collection="rare"}'
+        values: '2x26'
+      - series: 'quorate_search_recall{cluster="c", node="n1", collection="good"}'
+        values: '0.95x26'
+      - series: 'quorate_search_recall_samples{cluster="c", node="n1", collection="good"}'
+        values: '200x26'
+    alert_rule_test:
+      - {eval_time: 14m, alertname: QuorateSearchRecallLow}
+      - eval_time: 16m
+        alertname: QuorateSearchRecallLow
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: c, node: n1, collection: books}
+            exp_annotations:
+              summary: Searches of books on n1 find only 60% of the nearest documents
+              description: Run quorate collection recall to see how many candidates the collection needs.
+              runbook_url: docs/runbooks/search.md#low-recall
+      - {eval_time: 23m, alertname: QuorateSearchRecallLow}

@@ -191,6 +191,18 @@ groups:
           description: "quorate backup list shows which times can be restored."
           runbook_url: docs/runbooks/backups.md#archive-is-behind
 
+  - name: quorate-search
+    rules:
+      - alert: QuorateSearchRecallLow
+        # With 20 samples, a single search cannot lower the mean by more than 0.05.
+        expr: min by (cluster, node, collection) (quorate_search_recall and quorate_search_recall_samples >= 20) < 0.9
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Searches of {{ $labels.collection }} on {{ $labels.node }} find only {{ $value | humanizePercentage }} of the nearest documents"
+          description: "Run quorate collection recall to see how many candidates the collection needs."
+          runbook_url: docs/runbooks/search.md#low-recall
+
   - name: quorate-certificates
     rules:
       - alert: QuorateCertificateExpiring
