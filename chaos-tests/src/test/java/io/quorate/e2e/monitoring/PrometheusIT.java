@@ -13,8 +13,13 @@ import io.quorate.chaos.TestLog;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterBuilder;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.client.CollectionOptions;
+import io.quorate.client.DistanceMetric;
+import io.quorate.client.Document;
+import io.quorate.client.DocumentCollection;
 import io.quorate.client.Grant;
 import io.quorate.client.Permission;
+import io.quorate.client.SearchOptions;
 import io.quorate.harness.os.Shell;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -22,9 +27,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.DoubleSummaryStatistics;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +42,10 @@ import org.junit.jupiter.api.io.TempDir;
 class PrometheusIT {
   private static final String USER = "prometheus";
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration RECALL_TIMEOUT = Duration.ofMinutes(3);
+  private static final String DEGRADED = "degraded";
+  private static final int DIMENSION = 64;
+  private static final int K = 10;
 
   @BeforeAll
   static void requirePrometheus() {
@@ -64,9 +77,11 @@ class PrometheusIT {
     createUser(cluster);
     try (var prometheus = new PrometheusServer(cluster)) {
       cluster.startMirrors("m1");
+      checkRecall(cluster, prometheus);
       checkMetrics(cluster);
       checkCounts(cluster, prometheus);
       checkDashboard(cluster, prometheus);
+      cluster.client().collection(DEGRADED).drop();
       checkAlerts(cluster, prometheus);
     } catch (Exception | Error e) {
       ClusterBuilder.fail(cluster, e);
@@ -82,6 +97,68 @@ class PrometheusIT {
     auth.createUser(USER, List.of("monitoring"));
     var files = cluster.security().certificates();
     files.write(USER, files.authority().issueClient(USER, Instant.now().plusSeconds(3_600)));
+  }
+
+  /** Degrades an index with too few candidates, and compares the metric with the true recall. */
+  private static void checkRecall(Cluster cluster, PrometheusServer prometheus) throws Exception {
+    var random = new Random(1);
+    var collection = cluster.client().collection(DEGRADED);
+    collection.create(
+        CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN).withCandidates(K));
+    for (var from = 0; from < 3_000; from += 1_000) {
+      collection.insert(
+          IntStream.range(from, from + 1_000)
+              .mapToObj(i -> Document.of("d" + i, gaussian(random), Map.of()))
+              .toList());
+    }
+    Await.until(
+        "the index is complete",
+        RECALL_TIMEOUT,
+        () ->
+            collection.describe().orElseThrow().indexing().stream()
+                .anyMatch(index -> index.documents() == 3_000),
+        () -> collection.describe().toString());
+
+    var truth = new DoubleSummaryStatistics();
+    String metric = "quorate_search_recall and quorate_search_recall_samples >= 100";
+    Await.until(
+        "the metric is based on 100 samples",
+        RECALL_TIMEOUT,
+        () -> {
+          for (var i = 0; i < 5; i++) {
+            truth.accept(recall(collection, gaussian(random)));
+          }
+          return truth.getCount() >= 300 && !prometheus.query(metric).isEmpty();
+        },
+        truth::toString);
+    // The sampling error has a standard deviation of about 0.02, so one reading could be too far
+    // off.
+    String accurate = "abs((%s) - %s) < 0.05".formatted(metric, truth.getAverage());
+    Await.until(
+        accurate,
+        RECALL_TIMEOUT,
+        () -> {
+          var _ = collection.search(gaussian(random), K);
+          return !prometheus.query(accurate).isEmpty();
+        },
+        () -> collection.describe().toString());
+    TestLog.line("true recall: %s; measured: %s", truth, prometheus.query(metric));
+    awaitAlert(prometheus, "QuorateSearchRecallLow", "collection", DEGRADED);
+  }
+
+  private static double recall(DocumentCollection collection, float[] query) {
+    var options = SearchOptions.nearest(K).withIdsOnly();
+    double lowest = collection.search(query, options.withExactSearch()).hits().getLast().score();
+    var hits = collection.search(query, options).hits();
+    return hits.stream().filter(hit -> hit.score() >= lowest).count() / (double) K;
+  }
+
+  private static float[] gaussian(Random random) {
+    var vector = new float[DIMENSION];
+    for (var i = 0; i < DIMENSION; i++) {
+      vector[i] = (float) random.nextGaussian();
+    }
+    return vector;
   }
 
   private static void checkMetrics(Cluster cluster) throws Exception {
