@@ -154,6 +154,19 @@ class Embedder:
 
 
 @dataclass(frozen=True)
+class RecallEstimate:
+    """The recall that the responding node has measured for recent approximate searches.
+
+    Attributes:
+        value: The mean fraction of an exact search's hits that were found, from 0 to 1.
+        samples: The number of searches that the mean is based on, from 1 to 200.
+    """
+
+    value: float
+    samples: int
+
+
+@dataclass(frozen=True)
 class CollectionInfo:
     """The definition of a collection, and its number of documents."""
 
@@ -167,10 +180,12 @@ class CollectionInfo:
     candidates: int
     quantization: str
     documents: int
+    recall: RecallEstimate | None
 
     @classmethod
     def _from_json(cls, fields: Json) -> Self:
         embedder = fields.get("embedder")
+        recall = fields.get("recall")
         return cls(
             fields["name"],
             fields.get("dimension", 0),
@@ -182,6 +197,7 @@ class CollectionInfo:
             fields.get("candidates", 0),
             fields.get("quantization", "auto"),
             fields.get("documents", 0),
+            recall and RecallEstimate(recall["value"], recall["samples"]),
         )
 
 

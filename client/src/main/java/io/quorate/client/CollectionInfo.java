@@ -2,6 +2,7 @@ package io.quorate.client;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Describes a collection that exists or was just dropped. Immutable.
@@ -13,6 +14,8 @@ import java.util.List;
  * @param documents the number of documents
  * @param indexing the progress of the collection's search indexes on the responding node
  * @param buildingIndexes the indexed fields whose indexes are still being built
+ * @param recall the measured recall of recent approximate searches on the responding node; empty if
+ *     that node has measured none
  */
 public record CollectionInfo(
     String name,
@@ -21,7 +24,8 @@ public record CollectionInfo(
     long createRevision,
     long documents,
     List<IndexProgress> indexing,
-    List<String> buildingIndexes) {
+    List<String> buildingIndexes,
+    Optional<RecallEstimate> recall) {
   /** Creates a description, copying the lists. */
   public CollectionInfo {
     indexing = List.copyOf(indexing);
@@ -37,4 +41,13 @@ public record CollectionInfo(
    *     index is complete
    */
   public record IndexProgress(String kind, long documents, Duration remaining) {}
+
+  /**
+   * Reports the recall that a node has measured by repeating a sample of approximate searches
+   * exactly. Immutable.
+   *
+   * @param value the mean fraction of the exact search's hits that were found, from 0 to 1
+   * @param samples the number of searches that the mean is based on, from 1 to 200
+   */
+  public record RecallEstimate(double value, int samples) {}
 }

@@ -21,7 +21,7 @@ export function FieldNames({ names, building = [] }) {
 
 /** Shows the definition of a collection and the state of its indexes. */
 export function Definition({ collection }) {
-  const { candidates, quantization, embedder, header } = collection;
+  const { candidates, quantization, embedder, header, recall } = collection;
   const hasVectors = collection.dimension > 0;
   const progress = ({ kind, documents, remaining_ms: remainingMs }) => [
     kind === "vectors" ? "Vector index" : "Full-text index",
@@ -55,6 +55,10 @@ export function Definition({ collection }) {
             ["Filter indexes", indexes],
             ["Text fields", html`<${FieldNames} names=${collection.text_fields} />`],
             ...collection.indexing.map(progress),
+            recall && [
+              "Measured recall",
+              `${recall.value.toFixed(3)} in ${plural(recall.samples, "sample")} on ${header.node}`,
+            ],
           ]}
         />
       <//>

@@ -11,6 +11,7 @@ import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Highlight;
 import io.quorate.proto.v1.IndexProgress;
 import io.quorate.proto.v1.KeyValue;
+import io.quorate.proto.v1.RecallEstimate;
 import io.quorate.server.http.v1.CollectionRoutes;
 import io.quorate.server.http.v1.CollectionRoutes.CollectionInfo;
 import io.quorate.server.http.v1.DocumentReadRoutes.SearchExplanation;
@@ -86,7 +87,8 @@ final class ApiRecords {
         options.candidates(),
         CollectionRoutes.Quantization.valueOf(options.quantization().name()),
         collection.documents(),
-        collection.indexing().stream().map(ApiRecords::encode).toList());
+        collection.indexing().stream().map(ApiRecords::encode).toList(),
+        collection.recall().map(ApiRecords::encode).orElse(null));
   }
 
   static ByteString encode(Bytes bytes) {
@@ -125,6 +127,13 @@ final class ApiRecords {
         .fragments()
         .forEach(it -> message.addFragmentsBuilder().setText(it.text()).setMatch(it.match()));
     return message.build();
+  }
+
+  private static RecallEstimate encode(io.quorate.client.CollectionInfo.RecallEstimate recall) {
+    return RecallEstimate.newBuilder()
+        .setValue(recall.value())
+        .setSamples(recall.samples())
+        .build();
   }
 
   private static IndexProgress encode(io.quorate.client.CollectionInfo.IndexProgress index) {

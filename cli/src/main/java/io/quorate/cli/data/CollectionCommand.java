@@ -300,6 +300,16 @@ public final class CollectionCommand extends CommandGroup {
                 output.line(
                     "embedder: %s, model \"%s\", field %s"
                         .formatted(embedder.url(), embedder.model(), embedder.field())));
+    collection
+        .recall()
+        .ifPresent(
+            recall ->
+                output.line(
+                    String.format(
+                        Locale.ROOT,
+                        "recall: %.3f in %s on the responding node",
+                        recall.value(),
+                        PluralFormatter.of(recall.samples(), "sample"))));
     for (var index : collection.indexing()) {
       if (index.documents() < collection.documents()) {
         output.line(

@@ -115,7 +115,12 @@ public final class DocumentCodec {
                         index.getDocuments(),
                         Duration.ofMillis(index.getRemainingMs())))
             .toList(),
-        collection.getBuildingIndexesList());
+        collection.getBuildingIndexesList(),
+        collection.hasRecall()
+            ? Optional.of(
+                new CollectionInfo.RecallEstimate(
+                    collection.getRecall().getValue(), collection.getRecall().getSamples()))
+            : Optional.empty());
   }
 
   static PutDocuments put(String collection, List<Document> documents) {

@@ -17,6 +17,7 @@ import io.quorate.proto.v1.ListCollections;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.RecallEstimate;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.http.route.ApiCall;
@@ -142,7 +143,8 @@ public final class CollectionRoutes {
       @JsonPropertyDescription(CANDIDATES) int candidates,
       Quantization quantization,
       @JsonPropertyDescription("the number of documents") long documents,
-      List<IndexProgress> indexing) {
+      List<IndexProgress> indexing,
+      @Nullable RecallEstimate recall) {
     public static CollectionInfo of(Collection collection) {
       EmbedderConfig embedder = collection.getEmbedder();
       return new CollectionInfo(
@@ -158,7 +160,8 @@ public final class CollectionRoutes {
           collection.getCandidates(),
           Quantization.of(collection),
           collection.getDocuments(),
-          collection.getIndexingList());
+          collection.getIndexingList(),
+          collection.hasRecall() ? collection.getRecall() : null);
     }
   }
 
