@@ -5,6 +5,7 @@ import itertools
 import os
 import queue
 import ssl
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -222,6 +223,19 @@ def test_search_settings_and_explanations(client: Client, name: str) -> None:
         assert (hits.explanation.method, hits.explanation.vectors_compared) == ("exact_scan", 4)
     with pytest.raises(quorate.InvalidArgumentError, match="candidates must be"):
         client.search(name, vector=[1, 0], candidates=10_001)
+
+
+def test_a_collection_reports_its_measured_recall(client: Client, name: str) -> None:
+    assert client.create_collection(name, dimension=2, metric="euclidean").recall is None
+    for y in range(2):
+        client.insert(name, [Document(f"{x},{y}", {}, [x, y]) for x in range(1000)])
+    deadline = time.monotonic() + 3 * WAIT
+    while not (info := client.get_collection(name)) or not info.recall:
+        assert time.monotonic() < deadline
+        client.search(name, vector=[500, 0])
+        time.sleep(0.05)
+    assert 0 < info.recall.value <= 1 <= info.recall.samples
+    client.drop_collection(name)
 
 
 def test_a_retried_insert_survives_an_embedder_failure(

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { serve } from "./serve.js";
-import { assertAccessible, consensusCluster, test } from "./support.js";
+import { assertAccessible, consensusCluster, test, until } from "./support.js";
 
 const ARTICLES = [
   ["election", [1, 0, 0], "en", "When the leader dies, the followers elect another one."],
@@ -109,4 +109,23 @@ test("runs vector, text and hybrid searches", async (open) => {
   await page.getByRole("definition").getByText("123", { exact: true }).waitFor();
   await page.goto(page.url().replace("name=articles", "name=."));
   await page.getByText('Collection "." does not exist').waitFor();
+});
+
+test("shows the measured recall of a collection", async (open) => {
+  const cluster = await consensusCluster();
+  const { leader } = await cluster.roles();
+  const api = (method, route, body) =>
+    cluster.api(method, `/v1/collections/points${route}`, body, leader);
+  await api("PUT", "", { dimension: 2, metric: "euclidean" });
+  for (const y of [0, 1]) {
+    const documents = Array.from({ length: 1000 }, (_, x) => ({ id: `${x},${y}`, vector: [x, y] }));
+    await api("POST", "/documents", { documents });
+  }
+  await until("the recall is measured", async () => {
+    await api("POST", "/search", { vector: [500, 0] });
+    return (await api("GET", "")).recall;
+  });
+  const page = await open(cluster, leader, { route: "#/collections?name=points&view=definition" });
+  await page.getByText(new RegExp(`^[01]\\.\\d{3} in \\d+ samples? on ${leader}$`)).waitFor();
+  await api("DELETE", "");
 });

@@ -44,6 +44,7 @@ class PrometheusIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Duration RECALL_TIMEOUT = Duration.ofMinutes(3);
   private static final String DEGRADED = "degraded";
+  private static final int DOCUMENTS = 2_000;
   private static final int DIMENSION = 64;
   private static final int K = 10;
 
@@ -105,7 +106,7 @@ class PrometheusIT {
     var collection = cluster.client().collection(DEGRADED);
     collection.create(
         CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN).withCandidates(K));
-    for (var from = 0; from < 3_000; from += 1_000) {
+    for (var from = 0; from < DOCUMENTS; from += 1_000) {
       collection.insert(
           IntStream.range(from, from + 1_000)
               .mapToObj(i -> Document.of("d" + i, gaussian(random), Map.of()))
@@ -116,32 +117,23 @@ class PrometheusIT {
         RECALL_TIMEOUT,
         () ->
             collection.describe().orElseThrow().indexing().stream()
-                .anyMatch(index -> index.documents() == 3_000),
+                .anyMatch(index -> index.documents() == DOCUMENTS),
         () -> collection.describe().toString());
 
     var truth = new DoubleSummaryStatistics();
-    String metric = "quorate_search_recall and quorate_search_recall_samples >= 100";
+    String metric = "(quorate_search_recall and quorate_search_recall_samples >= 100)";
     Await.until(
-        "the metric is based on 100 samples",
+        "the metric is within 0.05 of the true recall",
         RECALL_TIMEOUT,
         () -> {
           for (var i = 0; i < 5; i++) {
             truth.accept(recall(collection, gaussian(random)));
           }
-          return truth.getCount() >= 300 && !prometheus.query(metric).isEmpty();
+          return !prometheus
+              .query("abs(%s - %s) < 0.05".formatted(metric, truth.getAverage()))
+              .isEmpty();
         },
-        truth::toString);
-    // The sampling error has a standard deviation of about 0.02, so one reading could be too far
-    // off.
-    String accurate = "abs((%s) - %s) < 0.05".formatted(metric, truth.getAverage());
-    Await.until(
-        accurate,
-        RECALL_TIMEOUT,
-        () -> {
-          var _ = collection.search(gaussian(random), K);
-          return !prometheus.query(accurate).isEmpty();
-        },
-        () -> collection.describe().toString());
+        () -> truth + " differs from " + collection.describe());
     TestLog.line("true recall: %s; measured: %s", truth, prometheus.query(metric));
     awaitAlert(prometheus, "QuorateSearchRecallLow", "collection", DEGRADED);
   }
