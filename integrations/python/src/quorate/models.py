@@ -273,7 +273,7 @@ class SearchExplanation:
         method: "exact_scan", "graph", "quantized_graph", or "text" if no vectors were searched.
         reason: Why the node chose that method. The wording may change.
         vectors_compared: The number of comparisons, including those of an abandoned graph search.
-        candidates: The size of the candidate list, or 0 if no graph was searched.
+        candidates: The initial size of the candidate list, or 0 if no graph was searched.
     """
 
     method: str

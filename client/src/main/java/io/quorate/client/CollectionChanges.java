@@ -84,7 +84,10 @@ public record CollectionChanges(
         addIndexes, dropIndexes, embedder, removeEmbedder, OptionalInt.of(count), quantization);
   }
 
-  /** Returns a copy that sets the quantization. Each node updates its index in the background. */
+  /**
+   * Returns a copy that sets the quantization. {@code OFF} takes effect immediately, and {@code
+   * AUTO} as index segments are merged.
+   */
   public CollectionChanges withQuantization(Quantization setting) {
     return new CollectionChanges(
         addIndexes, dropIndexes, embedder, removeEmbedder, candidates, Optional.of(setting));

@@ -8,7 +8,7 @@ package io.quorate.client;
  * @param reason why the node chose that method, in English; the wording may change
  * @param vectorsCompared the number of vector comparisons, including those of an abandoned graph
  *     search
- * @param candidates the size of the candidate list, or 0 if no graph was searched
+ * @param candidates the initial size of the candidate list, or 0 if no graph was searched
  */
 public record SearchExplanation(
     Method method, String reason, long vectorsCompared, int candidates) {

@@ -2,6 +2,7 @@ package io.quorate.document;
 
 import io.quorate.command.Bytes;
 import io.quorate.proto.v1.DistanceMetric;
+import io.quorate.proto.v1.Quantization;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
 import io.quorate.store.Keyspace;
@@ -23,7 +24,12 @@ import org.jspecify.annotations.Nullable;
  * @param documents the number of documents in the collection, including those without a vector
  */
 public record DistinctVectors(
-    long collection, String name, int dimension, DistanceMetric metric, long documents)
+    long collection,
+    String name,
+    int dimension,
+    DistanceMetric metric,
+    Quantization quantization,
+    long documents)
     implements IndexedContent {
 
   static DistinctVectors of(StoredCollection collection, StateReader state) {
@@ -32,6 +38,7 @@ public record DistinctVectors(
         collection.options().getName(),
         collection.options().getDimension(),
         collection.options().getMetric(),
+        collection.options().getQuantization(),
         collection.documents(state));
   }
 

@@ -103,14 +103,35 @@ public interface SearchIndex {
    */
   record Neighbor(Hash128 vector, @Nullable Bytes documentId) {}
 
+  /**
+   * How a vector search trades speed for recall.
+   *
+   * @param candidates the size of the candidate list (HNSW's ef)
+   * @param maxCandidates the size to which the list may grow if many vectors are almost equally
+   *     near
+   * @param mayQuantize whether quantized vectors may be compared
+   */
+  record Effort(int candidates, int maxCandidates, boolean mayQuantize) {}
+
+  /** How a search used quantized vectors. If its segments differ, the last constant applies. */
+  enum QuantizationUse {
+    /** The segments are small, or quantization is turned off. */
+    NOT_NEEDED,
+    /** A segment is not quantized, because a sample showed errors that are too large. */
+    REJECTED,
+    /** The errors were too large for this query, so a segment was searched again without them. */
+    ABANDONED,
+    USED
+  }
+
   /** A snapshot of a vector index, which supports approximate nearest-neighbor search. */
   interface VectorSnapshot extends IndexSnapshot {
     /**
-     * Returns the minimum number of candidates that a search should consider. Vectors with more
+     * Returns the number of candidates with which a search should start. Vectors with more
      * dimensions need more candidates for the same recall.
      */
     static int candidates(int dimension) {
-      return 64 + dimension / 8;
+      return 112 + dimension / 16;
     }
 
     /**
@@ -119,17 +140,16 @@ public interface SearchIndex {
      * closer vectors, and may include vectors that no document has anymore. The caller must rescore
      * all of them.
      *
-     * @param candidates the number of candidates to consider; more candidates improve recall
      * @param filter a filter on vector hashes, or null to accept all vectors
      */
     List<Neighbor> nearest(
-        float[] query, int limit, int candidates, @Nullable Predicate<Hash128> filter);
+        float[] query, int limit, Effort effort, @Nullable Predicate<Hash128> filter);
 
     /** Returns how many vectors {@link #nearest} has compared, even if the filter aborted it. */
     long comparisons();
 
-    /** Returns whether {@link #nearest} compares quantized vectors. */
-    boolean isQuantized();
+    /** Returns how {@link #nearest} has used quantized vectors. */
+    QuantizationUse quantizationUse();
   }
 
   /** A snapshot of a full-text index. */

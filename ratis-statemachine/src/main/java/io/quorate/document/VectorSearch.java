@@ -3,6 +3,7 @@ package io.quorate.document;
 import io.quorate.command.Bytes;
 import io.quorate.command.Filter;
 import io.quorate.command.InvalidCommandException;
+import io.quorate.document.SearchIndex.QuantizationUse;
 import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.proto.v1.Quantization;
 import io.quorate.proto.v1.SearchDocuments;
@@ -42,6 +43,9 @@ final class VectorSearch {
   /** The maximum size of a document record that is cached for the rest of the search. */
   private static final int MAX_CACHED_RECORD_BYTES = 4 << 10;
 
+  /** The factor by which a search may exceed the automatic number of candidates. */
+  private static final int MAX_WIDENING = 6;
+
   /** How the search was executed. All paths but the graph searches are exact. */
   private enum Path {
     FIELD_INDEX,
@@ -50,8 +54,7 @@ final class VectorSearch {
     UNREADABLE_INDEX,
     FILTER_TOO_SELECTIVE,
     TOO_FEW_HITS,
-    GRAPH,
-    QUANTIZED_GRAPH
+    GRAPH
   }
 
   private final StateReader state;
@@ -76,6 +79,7 @@ final class VectorSearch {
   private int visited;
   private long graphComparisons;
   private Path path = Path.NO_INDEX;
+  private QuantizationUse quantizationUse = QuantizationUse.NOT_NEEDED;
 
   /** The size of the candidate list, or 0 if no graph was searched. */
   private int candidates;
@@ -163,7 +167,7 @@ final class VectorSearch {
 
   /** Returns whether the result is exact, meaning that no closer document was missed. */
   boolean isExact() {
-    return path != Path.GRAPH && path != Path.QUANTIZED_GRAPH;
+    return path != Path.GRAPH;
   }
 
   /** Describes how {@link #find} was executed. */
@@ -172,7 +176,7 @@ final class VectorSearch {
         .setMethod(
             isExact()
                 ? SearchMethod.SEARCH_METHOD_EXACT_SCAN
-                : path == Path.GRAPH
+                : quantizationUse != QuantizationUse.USED
                     ? SearchMethod.SEARCH_METHOD_GRAPH
                     : SearchMethod.SEARCH_METHOD_QUANTIZED_GRAPH)
         .setReason(reason())
@@ -200,14 +204,30 @@ final class VectorSearch {
                   + " faster."
               : "The graph search met so many recently removed vectors that a scan is faster.";
       case TOO_FEW_HITS -> "The graph search found fewer than " + limit + " documents.";
-      case GRAPH ->
-          collection.options().getQuantization() == Quantization.QUANTIZATION_OFF
-              ? "The node has a vector index, and quantization is turned off."
-              : "The node has a vector index, and none of its segments is quantized.";
-      case QUANTIZED_GRAPH ->
+      case GRAPH -> graphReason();
+    };
+  }
+
+  private String graphReason() {
+    if (!mayQuantize()) {
+      return "The node has a vector index, and quantization is turned off.";
+    }
+    return switch (quantizationUse) {
+      case NOT_NEEDED -> "The node has a vector index, and none of its segments is quantized.";
+      case REJECTED ->
+          "The node has a vector index. It is not quantized, because a sample showed that the"
+              + " errors would exceed the differences between neighbors.";
+      case ABANDONED ->
+          "The node's quantized vectors could not tell this query's neighbors apart, so the graph"
+              + " was searched again at full precision.";
+      case USED ->
           "The node has a vector index with quantized segments. The hits were rescored at full"
               + " precision.";
     };
+  }
+
+  private boolean mayQuantize() {
+    return collection.options().getQuantization() != Quantization.QUANTIZATION_OFF;
   }
 
   double distance(SearchHit found) {
@@ -229,7 +249,8 @@ final class VectorSearch {
       if (nearest.size() < limit) {
         return Path.TOO_FEW_HITS;
       }
-      return snapshot.index().isQuantized() ? Path.QUANTIZED_GRAPH : Path.GRAPH;
+      quantizationUse = snapshot.index().quantizationUse();
+      return Path.GRAPH;
     } catch (FilterTooSelectiveException e) {
       return Path.FILTER_TOO_SELECTIVE;
     } catch (UncheckedIOException e) {
@@ -251,7 +272,10 @@ final class VectorSearch {
             .nearest(
                 similarity.normalize(),
                 limit,
-                candidates,
+                new SearchIndex.Effort(
+                    candidates,
+                    configuredCandidates > 0 ? candidates : MAX_WIDENING * candidates,
+                    mayQuantize()),
                 isFiltered || !snapshot.removedVectors().isEmpty()
                     ? new CandidateFilter(snapshot.removedVectors())
                     : null);
@@ -310,6 +334,7 @@ final class VectorSearch {
     private final Set<Hash128> removedVectors;
     private final long limit = 1000 + collection.documents(state) / 8;
     private int evaluations;
+    private int rejections;
 
     CandidateFilter(Set<Hash128> removedVectors) {
       this.removedVectors = removedVectors;
@@ -321,9 +346,6 @@ final class VectorSearch {
         return true;
       }
       DocumentQuery.pausePeriodically(++evaluations, pause);
-      if (evaluations > limit) {
-        throw new FilterTooSelectiveException();
-      }
       boolean[] found = {false};
       DistinctVectors.documentIds(
           state,
@@ -333,6 +355,9 @@ final class VectorSearch {
             found[0] = !isFiltered || filter.matches(record(id).fields(state));
             return !found[0];
           });
+      if (!found[0] && ++rejections > limit) {
+        throw new FilterTooSelectiveException();
+      }
       return found[0];
     }
   }

@@ -11,6 +11,7 @@ import io.quorate.command.InvalidCommandException;
 import io.quorate.document.DistinctVectors;
 import io.quorate.document.IndexedContent;
 import io.quorate.document.SearchIndex;
+import io.quorate.document.SearchIndex.QuantizationUse;
 import io.quorate.proto.v1.AlterCollection;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.DistanceMetric;
@@ -102,7 +103,7 @@ class SearchExplanationTest extends EngineFixture {
     create(2_000);
     assertScans(SearchIndex.NONE, "still being built", 2_000);
     assertExplains(index, SearchMethod.SEARCH_METHOD_GRAPH, "vector index", GRAPH_COMPARISONS + 10);
-    index.isQuantized = true;
+    index.quantizationUse = QuantizationUse.USED;
     assertExplains(
         index, SearchMethod.SEARCH_METHOD_QUANTIZED_GRAPH, "rescored", GRAPH_COMPARISONS + 10);
     index.maxHits = 3;
@@ -173,7 +174,7 @@ class SearchExplanationTest extends EngineFixture {
   private final class FakeIndex implements SearchIndex, SearchIndex.VectorSnapshot {
     int candidates;
     int maxHits = Integer.MAX_VALUE;
-    boolean isQuantized;
+    QuantizationUse quantizationUse = QuantizationUse.NOT_NEEDED;
     boolean isDamaged;
     private long changes;
 
@@ -195,8 +196,8 @@ class SearchExplanationTest extends EngineFixture {
 
     @Override
     public List<Neighbor> nearest(
-        float[] query, int limit, int candidates, @Nullable Predicate<Hash128> filter) {
-      this.candidates = candidates;
+        float[] query, int limit, Effort effort, @Nullable Predicate<Hash128> filter) {
+      this.candidates = effort.candidates();
       if (isDamaged) {
         throw new UncheckedIOException(new IOException("damaged"));
       }
@@ -216,8 +217,8 @@ class SearchExplanationTest extends EngineFixture {
     }
 
     @Override
-    public boolean isQuantized() {
-      return isQuantized;
+    public QuantizationUse quantizationUse() {
+      return quantizationUse;
     }
 
     @Override

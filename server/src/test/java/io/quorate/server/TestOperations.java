@@ -2,6 +2,7 @@ package io.quorate.server;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.Command.ClientOperation;
+import io.quorate.proto.v1.AlterCollection;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Compare;
 import io.quorate.proto.v1.Document;
@@ -111,6 +112,10 @@ public final class TestOperations {
 
   public static ClientOperation createCollection(Collection collection) {
     return of(it -> it.getCreateCollectionBuilder().setCollection(collection));
+  }
+
+  public static ClientOperation alterCollection(AlterCollection changes) {
+    return of(it -> it.setAlterCollection(changes));
   }
 
   public static ClientOperation alterCollection(

@@ -244,7 +244,8 @@ public final class DocumentReadRoutes {
           String reason,
       @JsonPropertyDescription("the number of comparisons, including an abandoned graph search")
           long vectorsCompared,
-      @JsonPropertyDescription("the size of the candidate list, or 0 if no graph was searched")
+      @JsonPropertyDescription(
+              "the initial size of the candidate list, or 0 if no graph was searched")
           int candidates) {
     static SearchExplanation of(io.quorate.proto.v1.SearchExplanation explanation) {
       return new SearchExplanation(

@@ -212,7 +212,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
    */
   abstract void reindex(StateView view, Bytes key) throws IOException;
 
-  abstract C auxiliaryData(DirectoryReader of);
+  abstract C auxiliaryData(DirectoryReader of) throws IOException;
 
   /** Returns whether searches may use the index before its checksums have been verified. */
   boolean canServeUnverified() {
@@ -278,9 +278,9 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     return progress;
   }
 
-  /** Sets the approximate number of documents in the collection, for progress reports. */
-  final void setDocumentCount(long count) {
-    documents = count;
+  /** Adopts the collection's current settings and its approximate number of documents. */
+  void update(IndexedContent current) {
+    documents = current.documents();
   }
 
   /**
@@ -390,7 +390,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     lastSweptKey = null;
     sweptKeyCount = 0;
     sweepStartNanos = System.nanoTime();
-    position = position.unknown();
+    position = IndexPosition.NONE;
   }
 
   boolean isSweeping() {
@@ -472,7 +472,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   }
 
   /** Makes the current reader and the pending documents available to searches. */
-  private void publish() {
+  private void publish() throws IOException {
     IndexSnapshot<C> last = currentSnapshot;
     C auxiliary = auxiliaryData(reader);
     if (last == null
@@ -697,7 +697,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
       if (!unrefreshedKeys.isEmpty()) {
         // Indexing stopped in the middle of a batch, so the index does not match any single version
         // of the data.
-        position = position.unknown();
+        position = IndexPosition.NONE;
       } else if (caughtUpPosition != null && caughtUpPosition.changes() > position.changes()) {
         position = caughtUpPosition;
         commit();

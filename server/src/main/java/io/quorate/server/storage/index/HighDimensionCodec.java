@@ -1,6 +1,5 @@
 package io.quorate.server.storage.index;
 
-import java.util.function.BooleanSupplier;
 import org.apache.lucene.codecs.KnnVectorsFormat;
 import org.apache.lucene.codecs.lucene104.Lucene104Codec;
 
@@ -11,8 +10,8 @@ import org.apache.lucene.codecs.lucene104.Lucene104Codec;
 final class HighDimensionCodec extends Lucene104Codec {
   private final KnnVectorsFormat vectors;
 
-  HighDimensionCodec(long minQuantizedBytes, BooleanSupplier deferGraphs) {
-    this.vectors = new WideVectors(minQuantizedBytes, deferGraphs);
+  HighDimensionCodec(WideVectors vectors) {
+    this.vectors = vectors;
   }
 
   @Override

@@ -434,7 +434,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
       }
       I index = indexes.get(each.collection());
       if (index != null) {
-        index.setDocumentCount(each.documents());
+        index.update(each);
       }
     }
     deleteAllBut(wanted.values().stream().map(each -> directory.resolve(each.label())).toList());

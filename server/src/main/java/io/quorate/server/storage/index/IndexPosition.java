@@ -18,14 +18,13 @@ import org.apache.lucene.store.FSDirectory;
  * @param asOf the change counter of the newest state that the index may contain data from
  * @param epoch the epoch of that state
  * @param applied the last log position applied to that state
- * @param scale the factor applied to vectors before they are indexed, or 0 if not chosen yet
  */
-record IndexPosition(long changes, long asOf, long epoch, TermIndex applied, float scale) {
+record IndexPosition(long changes, long asOf, long epoch, TermIndex applied) {
   /** The format version of the index fields. An index with a different version is rebuilt. */
-  private static final String FORMAT = "1";
+  private static final String FORMAT = "2";
 
-  /** The position of an empty search index, which reflects none of the node's data yet. */
-  static final IndexPosition NONE = new IndexPosition(0, 0, 0, TermIndex.NONE, 0);
+  /** The position of an index that is empty, or whose contents match no version of the data. */
+  static final IndexPosition NONE = new IndexPosition(0, 0, 0, TermIndex.NONE);
 
   /**
    * Reads from an open Lucene index which version of the data that index reflects.
@@ -72,8 +71,7 @@ record IndexPosition(long changes, long asOf, long epoch, TermIndex applied, flo
         Long.parseLong(data.get("changes")),
         Long.parseLong(data.get("as_of")),
         Long.parseLong(data.get("epoch")),
-        new TermIndex(Long.parseLong(data.get("term")), Long.parseLong(data.get("index"))),
-        Float.parseFloat(data.get("scale")));
+        new TermIndex(Long.parseLong(data.get("term")), Long.parseLong(data.get("index"))));
   }
 
   /**
@@ -90,7 +88,6 @@ record IndexPosition(long changes, long asOf, long epoch, TermIndex applied, flo
                 "epoch", Long.toString(epoch),
                 "term", Long.toString(applied.term()),
                 "index", Long.toString(applied.index()),
-                "scale", Float.toString(scale),
                 "progress", progress)
             .entrySet());
   }
@@ -100,19 +97,7 @@ record IndexPosition(long changes, long asOf, long epoch, TermIndex applied, flo
    * and whose content was read from the given view.
    */
   IndexPosition at(StateView view, long upTo) {
-    return new IndexPosition(upTo, view.operations(), view.epoch(), view.applied(), scale);
-  }
-
-  IndexPosition scaled(float factor) {
-    return new IndexPosition(changes, asOf, epoch, applied, factor);
-  }
-
-  /**
-   * Returns a position that matches no version of the data, for an index whose contents are
-   * unknown. The vector scaling factor is kept.
-   */
-  IndexPosition unknown() {
-    return NONE.scaled(scale);
+    return new IndexPosition(upTo, view.operations(), view.epoch(), view.applied());
   }
 
   boolean isUnknown() {

@@ -2,10 +2,12 @@ package io.quorate.server.storage.index;
 
 import io.quorate.command.Bytes;
 import io.quorate.document.DistinctVectors;
+import io.quorate.document.IndexedContent;
 import io.quorate.document.SearchIndex;
 import io.quorate.document.SearchIndex.DocumentUpdate;
 import io.quorate.engine.StateView;
 import io.quorate.proto.v1.DistanceMetric;
+import io.quorate.proto.v1.Quantization;
 import io.quorate.store.Hash128;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,10 +26,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The HNSW vector index of a collection. It stores each distinct vector once, keyed by its hash.
+ *
+ * <p>Lucene compares Euclidean distances for every metric, because differences of floats stay
+ * precise for close vectors, whereas their cosines round to 1. For the cosine metric, the index
+ * holds unit vectors. For the dot metric, see {@link InnerProducts}.
  */
-final class VectorIndex extends CollectionIndex<List<List<UnreachableVectorFinder.EntryPoint>>> {
-  static final String VECTOR = "vector";
-
+final class VectorIndex extends CollectionIndex<List<SegmentGraph>> {
   /**
    * The name of the Lucene field that stores the ID of the document that a vector belongs to, if
    * only one document had that vector when it was indexed. A search must still verify that the
@@ -59,6 +63,7 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectorFinde
 
   private final DistinctVectors vectors;
   private final DeferredGraphMergePolicy merges;
+  private final WideVectors format;
   private final UnreachableVectorFinder unreachable;
 
   VectorIndex(DistinctVectors vectors, Path directory) throws IOException {
@@ -80,14 +85,19 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectorFinde
       long minQuantizedBytes,
       DeferredGraphMergePolicy merges)
       throws IOException {
+    this(vectors, directory, merges, new WideVectors(minQuantizedBytes, merges::isBulkLoading));
+  }
+
+  private VectorIndex(
+      DistinctVectors vectors, Path directory, DeferredGraphMergePolicy merges, WideVectors format)
+      throws IOException {
     super(
         directory,
-        new IndexWriterConfig()
-            .setCodec(new HighDimensionCodec(minQuantizedBytes, merges::isBulkLoading))
-            .setMergePolicy(merges));
+        new IndexWriterConfig().setCodec(new HighDimensionCodec(format)).setMergePolicy(merges));
     this.vectors = vectors;
     this.merges = merges;
-    this.unreachable = new UnreachableVectorFinder(similarity(), IndexPosition.progress(writer));
+    this.format = format;
+    this.unreachable = new UnreachableVectorFinder(IndexPosition.progress(writer));
   }
 
   private static DeferredGraphMergePolicy mergePolicy(int dimension) {
@@ -103,6 +113,13 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectorFinde
     return vectors;
   }
 
+  @Override
+  void update(IndexedContent current) {
+    super.update(current);
+    format.setMayQuantize(
+        ((DistinctVectors) current).quantization() != Quantization.QUANTIZATION_OFF);
+  }
+
   /**
    * Returns a vector searcher for the caller's view of the data, or null if the index cannot serve
    * that view. The caller must close the searcher.
@@ -111,9 +128,10 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectorFinde
    * @param changes the number of changes applied in the caller's view
    */
   SearchIndex.@Nullable VectorSnapshot searcher(long generation, long changes) {
-    IndexSnapshot<List<List<UnreachableVectorFinder.EntryPoint>>> snapshot =
-        acquireSnapshot(generation, changes);
-    return snapshot == null ? null : new VectorSearcher(snapshot, similarity(), this::markDamaged);
+    IndexSnapshot<List<SegmentGraph>> snapshot = acquireSnapshot(generation, changes);
+    return snapshot == null
+        ? null
+        : new VectorSearcher(snapshot, vectors.metric(), this::markDamaged);
   }
 
   @Override
@@ -161,42 +179,20 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectorFinde
   }
 
   private void add(Bytes key, float[] components, BytesRef holder) throws IOException {
-    if (position.scale() == 0) {
-      position = position.scaled(vectors.metric() == DistanceMetric.COSINE ? 1 : scale(components));
-    }
     Document document = newDocument(key);
+    double length = LengthRange.length(components);
+    var range = LengthRange.of(length);
+    double factor =
+        vectors.metric() == DistanceMetric.DOT
+            ? InnerProducts.addLength(document, length)
+            : LengthRange.STORED_LENGTH / range.unit();
     document.add(
         new KnnFloatVectorField(
-            VECTOR, VectorSearcher.scaled(components, position.scale()), similarity()));
+            range.field(),
+            LengthRange.scaled(components, factor),
+            VectorSimilarityFunction.EUCLIDEAN));
     document.add(new BinaryDocValuesField(HOLDER, holder));
     writer.addDocument(document);
-  }
-
-  /**
-   * Chooses the factor by which all vectors are scaled, based on the first vector. Lucene's scores
-   * lose precision near 0 and overflow beyond 10^38, so vectors are scaled to a length of about 1.
-   * The Euclidean score {@code 1 / (1 + distance^2)} cannot distinguish small distances, so that
-   * metric uses a greater length. The factor is a power of two, which makes scaling exact.
-   */
-  private float scale(float[] first) {
-    int length = vectors.metric() == DistanceMetric.EUCLIDEAN ? 16 : 0;
-    double squares = 0;
-    for (float component : first) {
-      squares += (double) component * component;
-    }
-    return squares == 0
-        ? 0
-        : (float)
-            Math.scalb(1.0, Math.clamp(length - Math.getExponent(Math.sqrt(squares)), -120, 120));
-  }
-
-  private VectorSimilarityFunction similarity() {
-    return switch (vectors.metric()) {
-      // Vectors are normalized to unit length, so their dot product equals their cosine similarity.
-      case COSINE -> VectorSimilarityFunction.DOT_PRODUCT;
-      case DOT -> VectorSimilarityFunction.MAXIMUM_INNER_PRODUCT;
-      case EUCLIDEAN, UNRECOGNIZED -> VectorSimilarityFunction.EUCLIDEAN;
-    };
   }
 
   /** Hits are checked and scored against the state, so a corrupt index can only lower recall. */
@@ -242,7 +238,7 @@ final class VectorIndex extends CollectionIndex<List<List<UnreachableVectorFinde
   }
 
   @Override
-  List<List<UnreachableVectorFinder.EntryPoint>> auxiliaryData(DirectoryReader of) {
-    return unreachable.all(of);
+  List<SegmentGraph> auxiliaryData(DirectoryReader of) throws IOException {
+    return unreachable.graphs(of);
   }
 }

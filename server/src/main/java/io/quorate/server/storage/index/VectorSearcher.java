@@ -1,32 +1,42 @@
 package io.quorate.server.storage.index;
 
+import static io.quorate.server.storage.index.LengthRange.STORED_LENGTH;
+
 import io.quorate.command.Bytes;
 import io.quorate.document.SearchIndex;
 import io.quorate.document.SearchIndex.DocumentUpdate;
+import io.quorate.document.SearchIndex.Effort;
 import io.quorate.document.SearchIndex.Neighbor;
+import io.quorate.document.SearchIndex.QuantizationUse;
+import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.store.Hash128;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import org.apache.lucene.index.BinaryDocValues;
-import org.apache.lucene.index.LeafReaderContext;
-import org.apache.lucene.index.ReaderUtil;
-import org.apache.lucene.index.VectorSimilarityFunction;
-import org.apache.lucene.search.AcceptDocs;
-import org.apache.lucene.search.DocIdSetIterator;
+import org.apache.lucene.index.SegmentInfo;
+import org.apache.lucene.index.SegmentReader;
 import org.apache.lucene.search.ScoreDoc;
 import org.apache.lucene.util.Bits;
+import org.apache.lucene.util.VectorUtil;
+import org.apache.lucene.util.quantization.QuantizedByteVectorValues;
 import org.jspecify.annotations.Nullable;
 
 /** Runs approximate nearest-neighbor searches on a snapshot of a vector index. */
 final class VectorSearcher implements SearchIndex.VectorSnapshot {
-  /** The relative rounding error of Lucene's scores. */
-  private static final float SCORE_TOLERANCE = 1e-5f;
+  /** The relative rounding error of a sum of floats. */
+  private static final double ROUNDING_ERROR = 2e-6;
+
+  /**
+   * The maximum length of a scaled query, at which its squared distances still fit in a float. A
+   * longer query is equally far from all vectors of a range.
+   */
+  private static final double MAX_QUERY_LENGTH = 0x1p52;
 
   /**
    * The safety margin, in standard deviations, that is added to the number of nearest neighbors
@@ -34,13 +44,17 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
    */
   private static final int DEVIATIONS = 16;
 
-  /** The minimum number of extra neighbors that are returned if scores are approximate. */
-  private static final int MIN_OVERSAMPLING = 10;
+  /**
+   * A vector and the bounds of its score, which is comparable across graphs: the inner product with
+   * the query's direction, or else the negated squared distance.
+   */
+  private record Hit(SegmentReader segment, int document, double min, double max) {}
 
-  private final IndexSnapshot<List<List<UnreachableVectorFinder.EntryPoint>>> index;
-  private final VectorSimilarityFunction similarity;
+  private final IndexSnapshot<List<SegmentGraph>> index;
+  private final DistanceMetric metric;
   private final Runnable onDamaged;
-  private final List<SegmentGraphSearcher> searches = new ArrayList<>();
+  private long comparisons;
+  private QuantizationUse quantizationUse = QuantizationUse.NOT_NEEDED;
 
   /**
    * Creates a searcher over an index snapshot.
@@ -48,49 +62,35 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
    * @param onDamaged the callback to invoke if the index cannot be read
    */
   VectorSearcher(
-      IndexSnapshot<List<List<UnreachableVectorFinder.EntryPoint>>> index,
-      VectorSimilarityFunction similarity,
-      Runnable onDamaged) {
+      IndexSnapshot<List<SegmentGraph>> index, DistanceMetric metric, Runnable onDamaged) {
     this.index = index;
-    this.similarity = similarity;
+    this.metric = metric;
     this.onDamaged = onDamaged;
   }
 
   @Override
   public List<Neighbor> nearest(
-      float[] target, int limit, int candidates, @Nullable Predicate<Hash128> filter) {
+      float[] query, int limit, Effort effort, @Nullable Predicate<Hash128> filter) {
     try {
-      float[] scaled = scaled(target, index.position().scale());
-      var all = new ArrayList<ScoreDoc>();
-      for (LeafReaderContext segment : index.reader().leaves()) {
-        int minCandidates = limit + UnreachableVectorFinder.candidates(segment, target.length);
-        var search =
-            new SegmentGraphSearcher(
-                segment,
-                similarity,
-                index.auxiliaryData().get(segment.ord),
-                scaled,
-                candidates(segment, minCandidates, candidates));
-        searches.add(search);
-        for (ScoreDoc hit :
-            search.nearest(
-                limit, filter == null ? search.live() : new LazyFilter(segment, filter))) {
-          all.add(new ScoreDoc(hit.doc + segment.docBase, hit.score));
-        }
-      }
-      all.sort((one, other) -> Float.compare(other.score, one.score));
-      int wanted = oversampled(limit);
-      var near = new LinkedHashMap<Hash128, Neighbor>();
-      float last = 0;
-      for (ScoreDoc hit : all) {
-        if (near.size() >= wanted && hit.score < last * (1 - SCORE_TOLERANCE)) {
+      double length = LengthRange.length(query);
+      var graphs = new ArrayList<>(index.auxiliaryData());
+      graphs.sort(Comparator.comparingDouble(graph -> -maxScore(graph, length)));
+      var hits = new ArrayList<Hit>();
+      for (SegmentGraph graph : graphs) {
+        if (maxScore(graph, length) < threshold(hits, limit)) {
           break;
         }
-        Neighbor next = near(hit.doc);
-        near.putIfAbsent(next.vector(), next);
-        last = near.size() <= wanted ? hit.score : last;
+        var search = new GraphSearch(graph, query, length, limit, effort, filter);
+        hits.addAll(search.nearest(effort.mayQuantize()));
+        hits.sort(Comparator.comparingDouble(hit -> -hit.min()));
+        double threshold = threshold(hits, limit);
+        hits.removeIf(hit -> hit.max() < threshold);
       }
-      return List.copyOf(near.values());
+      var neighbors = new ArrayList<Neighbor>();
+      for (Hit hit : hits) {
+        neighbors.add(neighbor(hit));
+      }
+      return neighbors;
     } catch (IOException e) {
       onDamaged.run();
       throw new UncheckedIOException(e);
@@ -101,47 +101,152 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
     }
   }
 
-  /**
-   * Returns how many neighbors the caller must rescore from the stored vectors to find the {@code
-   * limit} nearest ones. Quantization errors can move a neighbor down by a few ranks.
-   */
-  private int oversampled(int limit) {
-    return isQuantized() ? limit + Math.max(MIN_OVERSAMPLING, limit / 2) : limit;
+  /** Returns the highest score that a query of the given length can have in a graph. */
+  private static double maxScore(SegmentGraph graph, double length) {
+    InnerProducts products = graph.innerProducts();
+    return products == null
+        ? -Math.pow(graph.range().distanceTo(length), 2)
+        : (products.maxScore() + ROUNDING_ERROR) * graph.range().unit();
+  }
+
+  /** Returns the score below which a vector cannot be among the first of some ordered hits. */
+  private static double threshold(List<Hit> hits, int limit) {
+    return hits.size() < limit ? Double.NEGATIVE_INFINITY : hits.get(limit - 1).min();
+  }
+
+  /** The search of one graph. */
+  private final class GraphSearch {
+    private final SegmentGraph graph;
+    private final SegmentInfo segment;
+    private final double scale;
+    private final float[] target;
+    private final int limit;
+    private final int candidates;
+    private final int maxCandidates;
+    private final @Nullable Bits accepted;
+
+    GraphSearch(
+        SegmentGraph graph,
+        float[] query,
+        double length,
+        int limit,
+        Effort effort,
+        @Nullable Predicate<Hash128> filter) {
+      this.graph = graph;
+      this.segment = graph.info();
+      this.scale =
+          metric == DistanceMetric.DOT && length > 0
+              ? STORED_LENGTH / length
+              : Math.min(STORED_LENGTH / graph.range().unit(), MAX_QUERY_LENGTH / length);
+      this.target = LengthRange.scaled(query, scale);
+      this.limit = limit;
+      int minCandidates = limit + UnreachableVectorFinder.candidates(graph.segment(), query.length);
+      this.candidates = candidates(graph.segment(), minCandidates, effort.candidates());
+      this.maxCandidates = candidates(graph.segment(), minCandidates, effort.maxCandidates());
+      this.accepted =
+          filter == null ? graph.segment().getLiveDocs() : new LazyFilter(graph.segment(), filter);
+    }
+
+    /** Uses quantized vectors, unless they cannot tell the nearest ones from many others. */
+    List<Hit> nearest(boolean mayQuantize) throws IOException {
+      if (mayQuantize && WideVectors.isQuantized(segment)) {
+        List<Hit> hits = search(true);
+        int rank = QuantizationSample.lastRescoredRank(limit);
+        if (hits.size() < rank || hits.get(rank - 1).max() < threshold(hits, limit)) {
+          record(QuantizationUse.USED);
+          return hits;
+        }
+        record(QuantizationUse.ABANDONED);
+      } else if (WideVectors.isQuantizationRejected(segment)) {
+        record(QuantizationUse.REJECTED);
+      }
+      return search(false);
+    }
+
+    private List<Hit> search(boolean isQuantized) throws IOException {
+      var searcher =
+          new SegmentGraphSearcher(graph, target, isQuantized, candidates, maxCandidates);
+      List<ScoreDoc> found;
+      try {
+        found = searcher.nearest(limit, accepted);
+      } finally {
+        comparisons += searcher.comparisons();
+      }
+      double[] errors = isQuantized ? quantizationErrors(found) : new double[found.size()];
+      var hits = new ArrayList<Hit>(found.size());
+      for (int i = 0; i < errors.length; i++) {
+        hits.add(hit(searcher.document(found.get(i).doc), found.get(i).score, errors[i]));
+      }
+      return hits;
+    }
+
+    /** Returns the margin of error of each squared distance; see {@link QuantizationSample}. */
+    private double[] quantizationErrors(List<ScoreDoc> found) throws IOException {
+      QuantizedByteVectorValues vectors = graph.quantizedVectors();
+      double factor =
+          WideVectors.quantizationError(segment)
+              * Math.sqrt(VectorUtil.squareDistance(target, vectors.getCentroid()));
+      double[] errors = new double[found.size()];
+      for (int i = 0; i < errors.length; i++) {
+        // For the Euclidean distance, this term is the squared distance from the centroid.
+        float squaredRadius = vectors.getCorrectiveTerms(found.get(i).doc).additionalCorrection();
+        errors[i] = factor * Math.sqrt(squaredRadius);
+      }
+      return errors;
+    }
+
+    private Hit hit(int document, float graphScore, double quantizationError) {
+      double score;
+      double error;
+      if (metric == DistanceMetric.DOT) {
+        score = graphScore * graph.range().unit();
+        error =
+            (ROUNDING_ERROR + quantizationError / (2 * STORED_LENGTH * STORED_LENGTH))
+                * graph.range().max();
+      } else {
+        score = -SegmentGraphSearcher.squaredDistance(graphScore) / (scale * scale);
+        error = ROUNDING_ERROR * -score + quantizationError / (scale * scale);
+      }
+      return new Hit(graph.segment(), document, score - error, score + error);
+    }
+  }
+
+  private void record(QuantizationUse use) {
+    if (use.compareTo(quantizationUse) > 0) {
+      quantizationUse = use;
+    }
   }
 
   @Override
   public long comparisons() {
-    return searches.stream().mapToLong(SegmentGraphSearcher::comparisons).sum();
+    return comparisons;
   }
 
   @Override
-  public boolean isQuantized() {
-    return index.reader().leaves().stream().anyMatch(WideVectors::isQuantized);
+  public QuantizationUse quantizationUse() {
+    return quantizationUse;
   }
 
   /**
-   * Returns the number of nearest-neighbor candidates to collect from one segment: a share of the
-   * total in proportion to the segment's size, plus a margin. The result is at least {@code
-   * minCandidates}, because even a small segment may contain all of the nearest vectors.
+   * Returns the number of nearest-neighbor candidates to collect from each graph of a segment: a
+   * share of the total in proportion to the segment's size, plus a margin. The result is at least
+   * {@code minCandidates}, because even a small segment may contain all of the nearest vectors.
    */
-  private int candidates(LeafReaderContext segment, int minCandidates, int totalCandidates) {
-    double share = segment.reader().numDocs() / (double) Math.max(1, index.reader().numDocs());
+  private int candidates(SegmentReader segment, int minCandidates, int totalCandidates) {
+    double share = segment.numDocs() / (double) Math.max(1, index.reader().numDocs());
     double expected = share * totalCandidates;
     double margin = DEVIATIONS * Math.sqrt(expected * (1 - share));
     return (int) Math.min(totalCandidates, Math.max(minCandidates, expected + margin));
   }
 
-  private Neighbor near(int document) throws IOException {
-    List<LeafReaderContext> segments = index.reader().leaves();
-    LeafReaderContext segment = segments.get(ReaderUtil.subIndex(document, segments));
-    int segmentDocId = document - segment.docBase;
-    BinaryDocValues holders = segment.reader().getBinaryDocValues(VectorIndex.HOLDER);
+  private static Neighbor neighbor(Hit hit) throws IOException {
+    BinaryDocValues holders = hit.segment().getBinaryDocValues(VectorIndex.HOLDER);
     Bytes holder =
-        holders != null && holders.advanceExact(segmentDocId)
+        holders != null && holders.advanceExact(hit.document())
             ? SegmentKeyReader.bytes(holders.binaryValue())
             : null;
     return new Neighbor(
-        VectorIndex.hash(new SegmentKeyReader(segment).of(segmentDocId)),
+        VectorIndex.hash(new SegmentKeyReader(hit.segment().getContext()).of(hit.document())),
         holder == null || holder.isEmpty() ? null : holder);
   }
 
@@ -164,23 +269,11 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
     }
   }
 
-  static float[] scaled(float[] vector, float factor) {
-    if (factor == 1 || factor == 0) {
-      return vector;
-    }
-    float[] scaled = new float[vector.length];
-    for (int i = 0; i < scaled.length; i++) {
-      // Clamp each component, so that computing a similarity score cannot overflow a float.
-      scaled[i] = Math.clamp(vector[i] * factor, -1e15f, 1e15f);
-    }
-    return scaled;
-  }
-
   /** A lazy filter that is evaluated only for the documents that a graph search visits. */
-  private static final class LazyFilter extends AcceptDocs implements Bits {
+  private static final class LazyFilter implements Bits {
     private final SegmentKeyReader keys;
     private final @Nullable Bits live;
-    private final LeafReaderContext leaf;
+    private final SegmentReader segment;
     private final Predicate<Hash128> filter;
 
     /**
@@ -189,16 +282,11 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
      */
     private final Map<Integer, Boolean> cache = new HashMap<>();
 
-    LazyFilter(LeafReaderContext leaf, Predicate<Hash128> filter) {
-      this.leaf = leaf;
-      this.live = leaf.reader().getLiveDocs();
-      this.keys = new SegmentKeyReader(leaf);
+    LazyFilter(SegmentReader segment, Predicate<Hash128> filter) {
+      this.segment = segment;
+      this.live = segment.getLiveDocs();
+      this.keys = new SegmentKeyReader(segment.getContext());
       this.filter = filter;
-    }
-
-    @Override
-    public Bits bits() {
-      return this;
     }
 
     @Override
@@ -219,18 +307,7 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
 
     @Override
     public int length() {
-      return leaf.reader().maxDoc();
-    }
-
-    @Override
-    public int cost() {
-      return leaf.reader().numDocs();
-    }
-
-    @Override
-    public DocIdSetIterator iterator() {
-      throw new UnsupportedOperationException(
-          "graph searches only use random access to the filter");
+      return segment.maxDoc();
     }
   }
 }

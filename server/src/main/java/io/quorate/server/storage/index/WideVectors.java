@@ -2,19 +2,29 @@ package io.quorate.server.storage.index;
 
 import io.quorate.command.Limits;
 import java.io.IOException;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import org.apache.lucene.codecs.KnnFieldVectorsWriter;
 import org.apache.lucene.codecs.KnnVectorsFormat;
 import org.apache.lucene.codecs.KnnVectorsReader;
 import org.apache.lucene.codecs.KnnVectorsWriter;
+import org.apache.lucene.codecs.hnsw.FlatVectorScorerUtil;
 import org.apache.lucene.codecs.lucene104.Lucene104HnswScalarQuantizedVectorsFormat;
+import org.apache.lucene.codecs.lucene104.Lucene104ScalarQuantizedVectorsFormat;
+import org.apache.lucene.codecs.lucene99.Lucene99FlatVectorsFormat;
 import org.apache.lucene.codecs.lucene99.Lucene99HnswVectorsFormat;
-import org.apache.lucene.index.LeafReaderContext;
+import org.apache.lucene.codecs.lucene99.Lucene99HnswVectorsWriter;
+import org.apache.lucene.index.FieldInfo;
+import org.apache.lucene.index.MergeState;
 import org.apache.lucene.index.SegmentInfo;
 import org.apache.lucene.index.SegmentReadState;
-import org.apache.lucene.index.SegmentReader;
 import org.apache.lucene.index.SegmentWriteState;
+import org.apache.lucene.index.Sorter;
 import org.apache.lucene.store.IOContext;
+import org.apache.lucene.util.IORunnable;
+import org.apache.lucene.util.IOUtils;
 import org.apache.lucene.util.quantization.QuantizedByteVectorValues.ScalarEncoding;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lucene's HNSW vector format, with the dimension limit raised to the maximum that a collection
@@ -22,8 +32,7 @@ import org.apache.lucene.util.quantization.QuantizedByteVectorValues.ScalarEncod
  * the format name stored in index files, so that name must not change.
  *
  * <p>A quantized segment has all files of a full-precision segment, plus the quantized vectors and
- * a segment attribute that marks it. Versions without quantization can therefore read it too. See
- * docs/design/documents.md.
+ * a segment attribute that marks it. See docs/design/documents.md.
  */
 public final class WideVectors extends KnnVectorsFormat {
   /**
@@ -38,10 +47,17 @@ public final class WideVectors extends KnnVectorsFormat {
   private static final int MAX_CONNECTIONS = 16;
   private static final int BEAM_WIDTH = 100;
 
-  /** The segment attribute that names the format of the quantized vectors, if there are any. */
-  private static final String QUANTIZATION = "QuorateWide.quantization";
+  /**
+   * The {@link QuantizationSample#ambiguousFraction} above which a segment is not quantized,
+   * because too many searches would have to be repeated at full precision.
+   */
+  private static final double MAX_AMBIGUOUS_FRACTION = 0.25;
 
-  private static final String LUCENE104_8_BIT = "lucene104-uint8";
+  /** The attribute of a quantized segment: its {@link QuantizationSample#relativeError}. */
+  private static final String QUANTIZATION_ERROR = "QuorateWide.quantizationError";
+
+  /** The attribute of a segment that is not quantized because of its sample. */
+  private static final String QUANTIZATION_REJECTED = "QuorateWide.quantizationRejected";
 
   /** The segment attribute that marks a segment whose graph a later merge will build. */
   private static final String GRAPH_DEFERRED = "QuorateWide.graphDeferred";
@@ -57,6 +73,7 @@ public final class WideVectors extends KnnVectorsFormat {
           ScalarEncoding.UNSIGNED_BYTE, MAX_CONNECTIONS, BEAM_WIDTH);
   private final long minQuantizedBytes;
   private final BooleanSupplier deferGraphs;
+  private volatile boolean mayQuantize = true;
 
   /** Creates the format. Lucene's service loader calls this constructor. */
   public WideVectors() {
@@ -80,13 +97,22 @@ public final class WideVectors extends KnnVectorsFormat {
     return segment.getAttribute(GRAPH_DEFERRED) != null;
   }
 
-  /** Returns whether graph searches of a segment compute approximate scores. */
-  static boolean isQuantized(LeafReaderContext segment) {
-    return isQuantized(((SegmentReader) segment.reader()).getSegmentInfo().info);
+  static boolean isQuantized(SegmentInfo segment) {
+    return segment.getAttribute(QUANTIZATION_ERROR) != null;
   }
 
-  private static boolean isQuantized(SegmentInfo segment) {
-    return LUCENE104_8_BIT.equals(segment.getAttribute(QUANTIZATION));
+  /** Returns the {@link QuantizationSample#relativeError} of a quantized segment. */
+  static double quantizationError(SegmentInfo segment) {
+    return Double.parseDouble(segment.getAttribute(QUANTIZATION_ERROR));
+  }
+
+  static boolean isQuantizationRejected(SegmentInfo segment) {
+    return segment.getAttribute(QUANTIZATION_REJECTED) != null;
+  }
+
+  /** Sets whether later merges may quantize their segments. Thread-safe. */
+  void setMayQuantize(boolean mayQuantize) {
+    this.mayQuantize = mayQuantize;
   }
 
   @Override
@@ -97,17 +123,40 @@ public final class WideVectors extends KnnVectorsFormat {
       return withoutGraph.fieldsWriter(state);
     }
     // The size of a flushed segment is not known yet, but the indexing buffer keeps it small.
-    if (!isMerge || !shouldQuantize(state)) {
-      return fullPrecision.fieldsWriter(state);
-    }
-    state.segmentInfo.putAttribute(QUANTIZATION, LUCENE104_8_BIT);
-    return quantized.fieldsWriter(state);
+    return isMerge && mayQuantize && isLarge(state)
+        ? new SamplingWriter(state)
+        : fullPrecision.fieldsWriter(state);
   }
 
-  private boolean shouldQuantize(SegmentWriteState state) {
-    int dimension = state.fieldInfos.fieldInfo(VectorIndex.VECTOR).getVectorDimension();
+  private boolean isLarge(SegmentWriteState state) {
+    int dimension = 0;
+    for (FieldInfo field : state.fieldInfos) {
+      dimension = Math.max(dimension, field.getVectorDimension());
+    }
     return dimension >= MIN_QUANTIZED_DIMENSION
         && (long) state.segmentInfo.maxDoc() * dimension * Float.BYTES >= minQuantizedBytes;
+  }
+
+  private KnnVectorsWriter writerFor(QuantizationSample sample, SegmentWriteState state)
+      throws IOException {
+    if (sample.ambiguousFraction() > MAX_AMBIGUOUS_FRACTION) {
+      state.segmentInfo.putAttribute(QUANTIZATION_REJECTED, "true");
+      return fullPrecision.fieldsWriter(state);
+    }
+    state.segmentInfo.putAttribute(QUANTIZATION_ERROR, Double.toString(sample.relativeError()));
+    if (sample.ambiguousFraction() == 0) {
+      return quantized.fieldsWriter(state);
+    }
+    // Some searches will be repeated at full precision, and need a graph that was built that way.
+    // Building it takes four times as much page cache.
+    return new Lucene99HnswVectorsWriter(
+        state,
+        MAX_CONNECTIONS,
+        BEAM_WIDTH,
+        new Lucene99FlatVectorsFormat(FlatVectorScorerUtil.getLucene99FlatVectorsScorer()),
+        new Lucene104ScalarQuantizedVectorsFormat(ScalarEncoding.UNSIGNED_BYTE).fieldsWriter(state),
+        1,
+        null);
   }
 
   @Override
@@ -118,5 +167,48 @@ public final class WideVectors extends KnnVectorsFormat {
   @Override
   public int getMaxDimensions(String field) {
     return Limits.DIMENSION;
+  }
+
+  /** Postpones the choice of a merge's format until Lucene provides the vectors. */
+  private final class SamplingWriter extends KnnVectorsWriter {
+    private final SegmentWriteState state;
+    private @Nullable KnnVectorsWriter writer;
+
+    SamplingWriter(SegmentWriteState state) {
+      this.state = state;
+    }
+
+    @Override
+    public IORunnable mergeOneField(FieldInfo field, MergeState merge) throws IOException {
+      if (writer == null) {
+        writer = writerFor(QuantizationSample.of(merge), state);
+      }
+      return writer.mergeOneField(field, merge);
+    }
+
+    @Override
+    public void finish() throws IOException {
+      Objects.requireNonNull(writer).finish();
+    }
+
+    @Override
+    public void close() throws IOException {
+      IOUtils.close(writer);
+    }
+
+    @Override
+    public long ramBytesUsed() {
+      return writer == null ? 0 : writer.ramBytesUsed();
+    }
+
+    @Override
+    public KnnFieldVectorsWriter<?> addField(FieldInfo field) {
+      throw new UnsupportedOperationException("only merges are sampled");
+    }
+
+    @Override
+    public void flush(int maxDoc, Sorter.DocMap sortMap) {
+      throw new UnsupportedOperationException("only merges are sampled");
+    }
   }
 }

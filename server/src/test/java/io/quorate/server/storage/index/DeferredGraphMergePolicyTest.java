@@ -23,6 +23,8 @@ import org.apache.lucene.store.Directory;
 import org.junit.jupiter.api.Test;
 
 class DeferredGraphMergePolicyTest {
+  private static final String FIELD = "vector";
+
   /** Lucene itself omits the graph of a segment with fewer than about 650 vectors. */
   private static final int FLUSH_SIZE = 700;
 
@@ -37,7 +39,8 @@ class DeferredGraphMergePolicyTest {
     return new IndexWriter(
         directory,
         new IndexWriterConfig()
-            .setCodec(new HighDimensionCodec(Long.MAX_VALUE, policy::isBulkLoading))
+            .setCodec(
+                new HighDimensionCodec(new WideVectors(Long.MAX_VALUE, policy::isBulkLoading)))
             .setMaxFullFlushMergeWaitMillis(0)
             .setMergePolicy(policy)
             .setMergeScheduler(scheduler));
@@ -48,7 +51,7 @@ class DeferredGraphMergePolicyTest {
     var vector = new float[2];
     for (var i = 0; i < FLUSH_SIZE; i++) {
       vector = new float[] {random.nextFloat(), random.nextFloat()};
-      writer.addDocument(List.of(new KnnFloatVectorField(VectorIndex.VECTOR, vector)));
+      writer.addDocument(List.of(new KnnFloatVectorField(FIELD, vector)));
     }
     writer.flush();
     writer.maybeMerge();
@@ -62,7 +65,7 @@ class DeferredGraphMergePolicyTest {
   }
 
   private static Segment describe(SegmentReader segment) {
-    var field = segment.getFieldInfos().fieldInfo(VectorIndex.VECTOR);
+    var field = segment.getFieldInfos().fieldInfo(FIELD);
     var sizes = segment.getVectorReader().getOffHeapByteSize(field);
     return new Segment(segment.maxDoc(), sizes.getOrDefault("vex", 0L) > 0);
   }
@@ -101,7 +104,7 @@ class DeferredGraphMergePolicyTest {
   void aSegmentWithoutAGraphIsSearchableAndGetsOneAfterARestart() throws IOException {
     try (var writer = open(new SerialMergeScheduler())) {
       policy.setBulkLoading(true);
-      var query = new KnnFloatVectorQuery(VectorIndex.VECTOR, flush(writer), 1);
+      var query = new KnnFloatVectorQuery(FIELD, flush(writer), 1);
       try (var reader = DirectoryReader.open(writer)) {
         assertEquals(FLUSH_SIZE - 1, new IndexSearcher(reader).search(query, 1).scoreDocs[0].doc);
       }

@@ -1,5 +1,8 @@
 package io.quorate.server.storage.index;
 
+import static io.quorate.proto.v1.Quantization.QUANTIZATION_OFF;
+import static io.quorate.proto.v1.SearchMethod.SEARCH_METHOD_GRAPH;
+import static io.quorate.proto.v1.SearchMethod.SEARCH_METHOD_QUANTIZED_GRAPH;
 import static java.util.Objects.requireNonNull;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -18,12 +21,15 @@ import io.quorate.document.IndexedContent;
 import io.quorate.document.SearchIndex;
 import io.quorate.engine.Engine;
 import io.quorate.engine.StateView;
+import io.quorate.proto.v1.AlterCollection;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Field;
 import io.quorate.proto.v1.Fields;
+import io.quorate.proto.v1.Hit;
 import io.quorate.proto.v1.SearchDocuments;
+import io.quorate.proto.v1.SearchExplanation;
 import io.quorate.proto.v1.Value;
 import io.quorate.server.TestOperations;
 import io.quorate.server.storage.state.LocalState;
@@ -33,20 +39,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.apache.lucene.index.CorruptIndexException;
 import org.apache.lucene.index.DirectoryReader;
 import org.apache.lucene.index.IndexWriter;
 import org.apache.lucene.index.IndexWriterConfig;
 import org.apache.lucene.index.SegmentInfos;
+import org.apache.lucene.index.SegmentReader;
 import org.apache.lucene.store.FSDirectory;
 import org.apache.lucene.util.StringHelper;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +58,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests a vector index by running its indexing steps manually against a real storage engine. */
@@ -61,10 +66,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 class IndexedVectorsTest {
   private static final String NAME = "documents";
   private static final int DIMENSION = 16;
+  private static final SearchIndex.Effort EFFORT = new SearchIndex.Effort(64, 64, true);
 
   @TempDir Path directory;
 
-  private static void apply(Engine engine, Command command) {
+  static void apply(Engine engine, Command command) {
     long index = Math.max(0, engine.applied().index()) + 1;
     var _ = engine.apply(1, index, new Entry(index, index, List.of(ProposedCommand.of(command))));
   }
@@ -102,13 +108,25 @@ class IndexedVectorsTest {
   }
 
   /** Runs indexing steps until the index reflects all documents in the given view. */
-  private static void catchUp(VectorIndex index, StateView view) throws IOException {
+  static void catchUp(VectorIndex index, StateView view) throws IOException {
     index.attach(view, 1);
     do {
       if (index.nextChangeToRead() > 0 && index.nextChangeToRead() <= view.operations()) {
         index.onChanges(view.changes(index.nextChangeToRead(), 10_000));
       }
     } while (index.step(view) || !index.isComplete());
+  }
+
+  /** Lets an index that has all vectors serve searches, without the waits of {@link #catchUp}. */
+  static void prepare(VectorIndex index, StateView view) throws IOException {
+    index.attach(view, 1);
+    while (index.isSweeping()) {
+      index.step(view);
+    }
+    try (var reader = DirectoryReader.open(index.writer)) {
+      index.improve(reader, Long.MAX_VALUE);
+    }
+    index.step(view);
   }
 
   private static float[] randomVector(Random random, float center, float spread) {
@@ -133,7 +151,7 @@ class IndexedVectorsTest {
           var index = index(view)) {
         catchUp(index, view);
         try (var searcher = Objects.requireNonNull(index.searcher(1, view.operations()))) {
-          assertEquals(1, searcher.nearest(vector, 1, 10, null).size());
+          assertEquals(1, searcher.nearest(vector, 1, EFFORT, null).size());
         }
       }
     }
@@ -166,7 +184,7 @@ class IndexedVectorsTest {
           catchUp(index, before);
           try (var searcher = Objects.requireNonNull(index.searcher(1, before.operations()))) {
             assertNull(
-                searcher.nearest(shared, 1, 10, null).getFirst().documentId(),
+                searcher.nearest(shared, 1, EFFORT, null).getFirst().documentId(),
                 "two documents share the vector");
           }
         }
@@ -203,34 +221,29 @@ class IndexedVectorsTest {
   @Test
   void omitsDeletedUnreachableVectors() throws IOException {
     var random = new Random(7);
-    try (var engine = open("state")) {
-      var crowd = new ArrayList<Document>();
-      var far = new ArrayList<Document>();
-      for (var i = 0; i < 400; i++) {
-        crowd.add(document("crowd" + i, randomVector(random, 0, 1)));
-        far.add(document("far" + i, randomVector(random, 50, 1e-4f)));
-      }
-      put(engine, List.of(document("first", randomVector(random, 1 << 16, 1))));
-      try (var first = engine.view();
-          var index = index(first)) {
-        catchUp(index, first);
-      }
-      put(engine, crowd);
-      put(engine, far);
+    try (var engine = open("state", 64)) {
+      var spokes = putHubAndSpokes(engine, random);
       try (var before = engine.view();
           var index = index(before)) {
         catchUp(index, before);
         assertFalse(unreachable(index, before).isEmpty(), "expected some unreachable vectors");
-        var ids = Stream.concat(far.stream(), crowd.stream().skip(200)).map(Document::getId);
+        // Few enough that Lucene does not rewrite the segment.
+        var deleted = spokes.subList(0, 40);
+        var ids = deleted.stream().map(Document::getId).toList();
         apply(
             engine,
             TestOperations.deleteDocuments(
-                NAME, ids.toList(), TestOperations.NONE, Fields.getDefaultInstance()));
+                NAME, ids, TestOperations.NONE, Fields.getDefaultInstance()));
         try (var view = engine.view()) {
-          catchUp(index, view);
+          while (index.position.changes() < view.operations()) {
+            catchUp(index, view);
+          }
           try (var searcher = Objects.requireNonNull(index.searcher(1, view.operations()))) {
-            for (var near : searcher.nearest(randomVector(random, 50, 1e-4f), 10, 64, null)) {
-              assertTrue(Objects.requireNonNull(near.documentId()).utf8().startsWith("crowd"));
+            for (var spoke : spokes) {
+              var vector = new float[64];
+              IntStream.range(0, vector.length).forEach(i -> vector[i] = spoke.getVector(i));
+              var nearest = searcher.nearest(vector, 1, EFFORT, null).getFirst().documentId();
+              assertEquals(!deleted.contains(spoke), Bytes.utf8(spoke.getId()).equals(nearest));
             }
           }
         }
@@ -239,45 +252,21 @@ class IndexedVectorsTest {
   }
 
   /**
-   * If such vectors were scaled to a length of about 1, rounding would give them identical Lucene
-   * scores.
+   * Writes vectors that are all closer to one central vector than to each other. Most of them lose
+   * their incoming edges, because the hub has room for only a few.
    */
-  @Test
-  void distinguishesNearbyVectorsFarFromTheOrigin() throws IOException {
-    var seed = System.nanoTime();
-    var random = new Random(seed);
-    try (var engine = open("state")) {
-      var all = new ArrayList<Document>();
-      for (var i = 0; i < 12_000; i++) {
-        all.add(document("d" + i, randomVector(random, 50, 1e-2f)));
-      }
-      for (var i = 0; i < all.size(); i += 1000) {
-        put(engine, all.subList(i, i + 1000));
-      }
-      try (var view = engine.view();
-          var index = index(view)) {
-        catchUp(index, view);
-        var found = 0;
-        try (var searcher = Objects.requireNonNull(index.searcher(1, view.operations()))) {
-          for (var i = 0; i < 50; i++) {
-            var target = randomVector(random, 50, 1e-2f);
-            var nearest =
-                all.stream()
-                    .sorted(Comparator.comparingDouble(each -> distance(each, target)))
-                    .limit(10)
-                    .map(each -> Bytes.utf8(each.getId()))
-                    .collect(Collectors.toSet());
-            found +=
-                (int)
-                    searcher.nearest(target, 10, 66, null).stream()
-                        .limit(10)
-                        .filter(each -> nearest.contains(each.documentId()))
-                        .count();
-          }
-        }
-        assertTrue(found >= 450, "found %d of 500, seed %d".formatted(found, seed));
-      }
+  private static List<Document> putHubAndSpokes(Engine engine, Random random) {
+    var hub = new float[64];
+    hub[0] = 1000;
+    var spokes = new ArrayList<Document>();
+    for (var i = 0; i < 800; i++) {
+      var spoke = randomVector(random, hub.length);
+      spoke[0] += hub[0];
+      spokes.add(document("spoke" + i, spoke));
     }
+    put(engine, List.of(document("hub", hub)));
+    put(engine, spokes);
+    return spokes;
   }
 
   private static double distance(Document document, float[] from) {
@@ -292,49 +281,35 @@ class IndexedVectorsTest {
   @Test
   void remembersTheUnreachableVectorsAfterARestart() throws IOException {
     var random = new Random(7);
-    try (var engine = open("state")) {
-      put(engine, List.of(document("first", randomVector(random, 1 << 16, 1))));
-      try (var first = engine.view();
-          var index = index(first)) {
-        catchUp(index, first);
-      }
-      var documents = new ArrayList<Document>();
-      for (var i = 0; i < 400; i++) {
-        documents.add(document("crowd" + i, randomVector(random, 0, 1)));
-        documents.add(document("far" + i, randomVector(random, 50, 1e-4f)));
-      }
-      put(engine, documents);
+    try (var engine = open("state", 64)) {
+      putHubAndSpokes(engine, random);
       try (var view = engine.view()) {
-        List<String> found;
+        List<Integer> found;
         try (var index = index(view)) {
           catchUp(index, view);
-          found = describe(unreachable(index, view));
+          found = unreachable(index, view);
           assertFalse(found.isEmpty(), "expected some unreachable vectors");
         }
-        // A restart that ends before the results are restored must not discard them.
+        // A restart that ends immediately must not discard them.
         index(view).close();
         try (var index = index(view);
             var reader = DirectoryReader.open(index.writer)) {
           // A negative time limit lets the index check no vector.
           assertTrue(index.improve(reader, -1));
-          var restored = index.auxiliaryData(reader).stream().flatMap(List::stream).toList();
-          assertEquals(found, describe(restored));
+          assertEquals(found, entryPoints(index.auxiliaryData(reader)));
         }
       }
     }
   }
 
-  private static List<String> describe(List<UnreachableVectorFinder.EntryPoint> entryPoints) {
-    return entryPoints.stream()
-        .map(each -> each.ordinal + " " + each.document + " " + Arrays.toString(each.components))
-        .toList();
-  }
-
-  private static List<UnreachableVectorFinder.EntryPoint> unreachable(
-      VectorIndex index, StateView view) throws IOException {
+  private static List<Integer> unreachable(VectorIndex index, StateView view) throws IOException {
     var snapshot = Objects.requireNonNull(index.acquireSnapshot(1, view.operations()));
     snapshot.reader().decRef();
-    return snapshot.auxiliaryData().stream().flatMap(List::stream).toList();
+    return entryPoints(snapshot.auxiliaryData());
+  }
+
+  private static List<Integer> entryPoints(List<SegmentGraph> graphs) {
+    return graphs.stream().flatMap(graph -> graph.entryPoints().stream()).toList();
   }
 
   @Test
@@ -463,12 +438,23 @@ class IndexedVectorsTest {
     }
   }
 
-  /** Adds the missing vectors to the index, and merges it into one quantized segment. */
-  private void quantize(StateView view) throws IOException {
-    var vectors = (DistinctVectors) view.read(IndexedContent::all).getFirst();
-    try (var index = new VectorIndex(vectors, directory.resolve("index"), 0)) {
-      for (var key : index.keys(view, null, Integer.MAX_VALUE)) {
-        index.reindex(view, key);
+  /**
+   * Adds the missing vectors to an index as a bulk load does, and merges it into one segment.
+   *
+   * @param minQuantizedBytes the size from which the segment may be quantized
+   */
+  static void buildInOneMerge(
+      DistinctVectors vectors, StateView view, Path directory, long minQuantizedBytes)
+      throws IOException {
+    try (var index = new VectorIndex(vectors, directory, minQuantizedBytes)) {
+      index.update(vectors);
+      index.scheduleMerges(true);
+      var keys = index.keys(view, null, Integer.MAX_VALUE);
+      for (var half : List.of(keys.subList(0, keys.size() / 2), keys)) {
+        for (var key : half) {
+          index.reindex(view, key);
+        }
+        index.writer.flush();
       }
       index.writer.forceMerge(1);
     }
@@ -478,14 +464,17 @@ class IndexedVectorsTest {
       throws IOException {
     var snapshot = Objects.requireNonNull(index.acquireSnapshot(1, view.operations()));
     try {
-      return snapshot.reader().leaves().stream().map(WideVectors::isQuantized).toList();
+      return snapshot.reader().leaves().stream()
+          .map(leaf -> ((SegmentReader) leaf.reader()).getSegmentInfo().info)
+          .map(WideVectors::isQuantized)
+          .toList();
     } finally {
       snapshot.reader().decRef();
     }
   }
 
   /** Returns search indexes that consist of one vector index. */
-  private static SearchIndex searchIndex(VectorIndex index) {
+  static SearchIndex searchIndex(VectorIndex index) {
     return new SearchIndex() {
       @Override
       public @Nullable VectorSnapshot vectorIndex(long collection, long changes) {
@@ -571,7 +560,8 @@ class IndexedVectorsTest {
       }
       putFrom(engine, 400, random);
       try (var view = engine.view()) {
-        quantize(view);
+        var vectors = (DistinctVectors) view.read(IndexedContent::all).getFirst();
+        buildInOneMerge(vectors, view, directory.resolve("index"), 0);
         try (var index = index(view)) {
           catchUp(index, view);
           assertEquals(List.of(true), quantizedSegments(index, view));
@@ -589,9 +579,117 @@ class IndexedVectorsTest {
             }
           }
           assertTrue(missed <= 20, "missed %d of 1,000 hits".formatted(missed));
-          try (var searcher = Objects.requireNonNull(index.searcher(1, view.operations()))) {
-            assertTrue(searcher.nearest(randomVector(random, 64), 10, 72, null).size() >= 20);
-          }
+        }
+      }
+    }
+  }
+
+  @Test
+  void turningQuantizationOffAffectsSearchesAtOnceAndSegmentsAtTheirNextMerge() throws IOException {
+    var random = new Random(7);
+    var request = search(randomVector(random, 64), false).toBuilder().setExplain(true).build();
+    try (var engine = open("state", 64)) {
+      putFrom(engine, 0, random);
+      assertEquals(SEARCH_METHOD_QUANTIZED_GRAPH, mergeAndExplain(engine, request).getMethod());
+      var off = AlterCollection.newBuilder().setName(NAME).setQuantization(QUANTIZATION_OFF);
+      apply(engine, TestOperations.alterCollection(off.build()));
+      try (var view = engine.view();
+          var index = index(view)) {
+        prepare(index, view);
+        assertEquals(List.of(true), quantizedSegments(index, view));
+        var found = view.search(request, searchIndex(index), () -> {});
+        assertEquals(SEARCH_METHOD_GRAPH, found.getExplanation().getMethod());
+        var exact = view.search(request, SearchIndex.NONE, () -> {});
+        assertEquals(exact.getHitsList(), found.getHitsList());
+      }
+      putFrom(engine, 400, random);
+      assertEquals(SEARCH_METHOD_GRAPH, mergeAndExplain(engine, request).getMethod());
+      try (var view = engine.view();
+          var index = index(view)) {
+        prepare(index, view);
+        assertEquals(List.of(false), quantizedSegments(index, view));
+      }
+    }
+  }
+
+  /** A cluster that is a large part of the data prevents quantization; a small one does not. */
+  @ParameterizedTest
+  @CsvSource({"400, a sample showed", "60, searched again at full precision"})
+  void explainsWhyATightClusterIsSearchedAtFullPrecision(int size, String reason)
+      throws IOException {
+    var random = new Random(7);
+    var center = randomVector(random, 64);
+    var cluster = new ArrayList<Document>();
+    for (var i = 0; i < size; i++) {
+      var vector = randomVector(random, 64);
+      IntStream.range(0, 64).forEach(at -> vector[at] = center[at] + vector[at] / 1000);
+      cluster.add(document("copy" + i, vector));
+    }
+    try (var engine = open("state", 64, DistanceMetric.COSINE)) {
+      putFrom(engine, 0, random);
+      put(engine, cluster);
+      var request = search(center, false).toBuilder().setExplain(true).build();
+      var explanation = mergeAndExplain(engine, request);
+      assertEquals(SEARCH_METHOD_GRAPH, explanation.getMethod());
+      assertTrue(explanation.getReason().contains(reason), explanation::getReason);
+    }
+  }
+
+  private SearchExplanation mergeAndExplain(Engine engine, SearchDocuments request)
+      throws IOException {
+    try (var view = engine.view()) {
+      var vectors = (DistinctVectors) view.read(IndexedContent::all).getFirst();
+      buildInOneMerge(vectors, view, directory.resolve("index"), 0);
+      try (var index = index(view)) {
+        prepare(index, view);
+        return view.search(request, searchIndex(index), () -> {}).getExplanation();
+      }
+    }
+  }
+
+  /** Also deletes all vectors of most lengths, whose Lucene fields remain after the merge. */
+  @ParameterizedTest
+  @EnumSource(names = {"DOT", "EUCLIDEAN"})
+  void findsVectorsOfEveryLengthThatAFloatAllows(DistanceMetric metric) throws IOException {
+    var random = new Random(7);
+    var vectors = new ArrayList<float[]>();
+    for (var length : List.of(0f, 1e-43f, 1e-30f, 1f, 1e20f, 5e37f)) {
+      for (var i = 0; i < 12; i++) {
+        var vector = randomVector(random, 64);
+        IntStream.range(0, 64).forEach(at -> vector[at] *= length);
+        vectors.add(vector);
+      }
+    }
+    var ids = IntStream.range(0, vectors.size()).mapToObj(Integer::toString).toList();
+    try (var engine = open("state", 64, metric)) {
+      put(engine, ids.stream().map(id -> document(id, vectors.get(ids.indexOf(id)))).toList());
+      assertFindsTheExactScores(engine, vectors);
+      apply(
+          engine,
+          TestOperations.deleteDocuments(
+              NAME, ids.subList(24, ids.size()), TestOperations.NONE, Fields.getDefaultInstance()));
+      assertFindsTheExactScores(engine, vectors.subList(0, 24));
+    }
+  }
+
+  private void assertFindsTheExactScores(Engine engine, List<float[]> queries) throws IOException {
+    try (var view = engine.view()) {
+      var vectors = (DistinctVectors) view.read(IndexedContent::all).getFirst();
+      try (var index = new VectorIndex(vectors, directory.resolve("index"), 0)) {
+        while (index.position.changes() < view.operations()) {
+          catchUp(index, view);
+        }
+        index.writer.forceMerge(1);
+      }
+      try (var index = index(view)) {
+        catchUp(index, view);
+        for (var query : queries) {
+          var found = view.search(search(query, false), searchIndex(index), () -> {});
+          var exact = view.search(search(query, true), SearchIndex.NONE, () -> {});
+          assertFalse(found.getExact());
+          assertEquals(
+              exact.getHitsList().stream().map(Hit::getScore).toList(),
+              found.getHitsList().stream().map(Hit::getScore).toList());
         }
       }
     }

@@ -325,7 +325,7 @@ class RecallMonitorTest {
   private record Vectors(List<Hash128> all, long changes) implements SearchIndex.VectorSnapshot {
     @Override
     public List<SearchIndex.Neighbor> nearest(
-        float[] query, int limit, int candidates, @Nullable Predicate<Hash128> filter) {
+        float[] query, int limit, SearchIndex.Effort effort, @Nullable Predicate<Hash128> filter) {
       return all.stream().map(vector -> new SearchIndex.Neighbor(vector, null)).toList();
     }
 
@@ -335,8 +335,8 @@ class RecallMonitorTest {
     }
 
     @Override
-    public boolean isQuantized() {
-      return false;
+    public SearchIndex.QuantizationUse quantizationUse() {
+      return SearchIndex.QuantizationUse.NOT_NEEDED;
     }
 
     @Override

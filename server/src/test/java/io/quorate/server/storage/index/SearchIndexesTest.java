@@ -257,7 +257,7 @@ class SearchIndexesTest {
     try (var found = Files.list(directory.resolve("vectors"));
         var files = FSDirectory.open(found.findFirst().orElseThrow());
         var writer = new IndexWriter(files, new IndexWriterConfig())) {
-      IndexPosition.of(writer).unknown().write(writer, "");
+      IndexPosition.NONE.write(writer, "");
     }
     awaitIndex();
     isFull = true;
