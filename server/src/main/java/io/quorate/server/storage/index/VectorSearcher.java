@@ -141,6 +141,10 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
       this.target = LengthRange.scaled(query, scale);
       this.limit = limit;
       int minCandidates = limit + UnreachableVectorFinder.candidates(graph.segment(), query.length);
+      if (effort.mayQuantize() && WideVectors.isQuantized(segment)) {
+        // A shorter list cannot show that the quantization errors are too large.
+        minCandidates = Math.max(minCandidates, QuantizationSample.lastRescoredRank(limit));
+      }
       this.candidates = candidates(graph.segment(), minCandidates, effort.candidates());
       this.maxCandidates = candidates(graph.segment(), minCandidates, effort.maxCandidates());
       this.accepted =

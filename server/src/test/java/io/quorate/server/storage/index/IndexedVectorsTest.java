@@ -619,12 +619,7 @@ class IndexedVectorsTest {
       throws IOException {
     var random = new Random(7);
     var center = randomVector(random, 64);
-    var cluster = new ArrayList<Document>();
-    for (var i = 0; i < size; i++) {
-      var vector = randomVector(random, 64);
-      IntStream.range(0, 64).forEach(at -> vector[at] = center[at] + vector[at] / 1000);
-      cluster.add(document("copy" + i, vector));
-    }
+    var cluster = tightCluster(center, size, random);
     try (var engine = open("state", 64, DistanceMetric.COSINE)) {
       putFrom(engine, 0, random);
       put(engine, cluster);
@@ -632,6 +627,73 @@ class IndexedVectorsTest {
       var explanation = mergeAndExplain(engine, request);
       assertEquals(SEARCH_METHOD_GRAPH, explanation.getMethod());
       assertTrue(explanation.getReason().contains(reason), explanation::getReason);
+    }
+  }
+
+  private static List<Document> tightCluster(float[] center, int size, Random random) {
+    var cluster = new ArrayList<Document>();
+    for (var i = 0; i < size; i++) {
+      var vector = randomVector(random, 64);
+      IntStream.range(0, 64).forEach(at -> vector[at] = center[at] + vector[at] / 1000);
+      cluster.add(document("copy" + i, vector));
+    }
+    return cluster;
+  }
+
+  /** A segment's share of the candidates must not be too small to detect the cluster. */
+  @Test
+  void searchesATightClusterAtFullPrecisionInOneOfSeveralSegments() throws IOException {
+    var random = new Random(7);
+    var center = randomVector(random, 64);
+    try (var engine = open("state", 64)) {
+      put(engine, tightCluster(center, 250, random));
+      IntStream.range(0, 4).forEach(i -> putFrom(engine, 400 * i, random));
+      var request = search(center, false).toBuilder().setK(100).setExplain(true).build();
+      assertEquals(SEARCH_METHOD_GRAPH, mergeAndExplain(engine, request).getMethod());
+      IntStream.range(4, 21).forEach(i -> putFrom(engine, 400 * i, random));
+      try (var view = engine.view();
+          var index = index(view)) {
+        index.scheduleMerges(true);
+        for (var key : index.keys(view, null, Integer.MAX_VALUE)) {
+          index.reindex(view, key);
+        }
+        var reader = DirectoryReader.open(index.writer);
+        var snapshot =
+            new IndexSnapshot<>(
+                reader, 1, index.position, 0, List.of(), index.auxiliaryData(reader));
+        try (var searcher = new VectorSearcher(snapshot, DistanceMetric.EUCLIDEAN, () -> {})) {
+          searcher.nearest(center, 100, new SearchIndex.Effort(300, 300, true), null);
+          assertEquals(SearchIndex.QuantizationUse.ABANDONED, searcher.quantizationUse());
+        }
+      }
+    }
+  }
+
+  /** The cluster makes the merge build its graph at full precision. */
+  @ParameterizedTest
+  @CsvSource({"DOT, 1", "EUCLIDEAN, 60"})
+  void quantizesASegmentWithAnEmptyLengthRange(DistanceMetric metric, int clusterSize)
+      throws IOException {
+    var random = new Random(7);
+    var request = search(randomVector(random, 64), false).toBuilder().setExplain(true).build();
+    var distant = LengthRange.scaled(randomVector(random, 64), 1000);
+    try (var engine = open("state", 64, metric)) {
+      put(engine, List.of(document("distant", distant), document("zero", new float[64])));
+      put(engine, tightCluster(randomVector(random, 64), clusterSize, random));
+      for (var round = 0; round < 3; round++) {
+        putFrom(engine, 400 * round, random);
+        assertEquals(SEARCH_METHOD_QUANTIZED_GRAPH, mergeAndExplain(engine, request).getMethod());
+        try (var view = engine.view();
+            var index = index(view)) {
+          var keys = index.keys(view, null, Integer.MAX_VALUE);
+          put(engine, List.of(document("distant", new float[64])));
+          try (var after = engine.view()) {
+            for (var key : keys) {
+              index.reindex(after, key);
+            }
+          }
+        }
+      }
     }
   }
 
