@@ -56,6 +56,9 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
   private long comparisons;
   private QuantizationUse quantizationUse = QuantizationUse.NOT_NEEDED;
 
+  /** Whether the caller's filter is running or has thrown an exception. */
+  private boolean isInFilter;
+
   /**
    * Creates a searcher over an index snapshot.
    *
@@ -71,6 +74,7 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
   @Override
   public List<Neighbor> nearest(
       float[] query, int limit, Effort effort, @Nullable Predicate<Hash128> filter) {
+    isInFilter = false;
     try {
       double length = LengthRange.length(query);
       var graphs = new ArrayList<>(index.auxiliaryData());
@@ -94,8 +98,11 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
     } catch (IOException e) {
       onDamaged.run();
       throw new UncheckedIOException(e);
-    } catch (IndexOutOfBoundsException | IllegalArgumentException e) {
-      // Lucene fails this way on a corrupt graph whose checksum has not been verified yet.
+    } catch (RuntimeException e) {
+      if (isInFilter) {
+        throw e;
+      }
+      // Lucene fails in many ways on a corrupt file whose checksum has not been verified yet.
       onDamaged.run();
       throw new UncheckedIOException(new IOException(e));
     }
@@ -274,7 +281,7 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
   }
 
   /** A lazy filter that is evaluated only for the documents that a graph search visits. */
-  private static final class LazyFilter implements Bits {
+  private final class LazyFilter implements Bits {
     private final SegmentKeyReader keys;
     private final @Nullable Bits live;
     private final SegmentReader segment;
@@ -298,15 +305,20 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
       try {
         Boolean known = cache.get(document);
         if (known == null) {
-          known =
-              (live == null || live.get(document))
-                  && filter.test(VectorIndex.hash(keys.of(document)));
+          known = (live == null || live.get(document)) && test(VectorIndex.hash(keys.of(document)));
           cache.put(document, known);
         }
         return known;
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
+    }
+
+    private boolean test(Hash128 vector) {
+      isInFilter = true;
+      boolean isAccepted = filter.test(vector);
+      isInFilter = false;
+      return isAccepted;
     }
 
     @Override

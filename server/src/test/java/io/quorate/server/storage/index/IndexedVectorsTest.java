@@ -33,18 +33,22 @@ import io.quorate.proto.v1.SearchExplanation;
 import io.quorate.proto.v1.Value;
 import io.quorate.server.TestOperations;
 import io.quorate.server.storage.state.LocalState;
+import io.quorate.store.Hash128;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.apache.lucene.codecs.CodecUtil;
 import org.apache.lucene.index.CorruptIndexException;
 import org.apache.lucene.index.DirectoryReader;
 import org.apache.lucene.index.IndexWriter;
@@ -344,6 +348,59 @@ class IndexedVectorsTest {
           Objects.requireNonNull(index.searcher(1, view.operations())).close();
           assertThrows(CorruptIndexException.class, () -> catchUp(index, view));
         }
+      }
+    }
+  }
+
+  /** With several length ranges, the vector files end with a map from vectors to documents. */
+  @Test
+  void aSearchThatReadsACorruptDocumentMapFallsBackToAScan() throws IOException {
+    var random = new Random(7);
+    var request = search(randomVector(random, 64), false).toBuilder().setK(800).build();
+    try (var engine = open("state", 64)) {
+      var documents = new ArrayList<Document>();
+      for (var i = 0; i < 800; i++) {
+        var vector = randomVector(random, 64);
+        var factor = (1 + i % 2) / LengthRange.length(vector);
+        documents.add(document("d" + i, LengthRange.scaled(vector, factor)));
+      }
+      put(engine, documents);
+      mergeAndExplain(engine, request);
+      try (var files = Files.newDirectoryStream(directory.resolve("index"), "*.{vec,veq}")) {
+        for (var file : files) {
+          var bytes = Files.readAllBytes(file);
+          var end = bytes.length - CodecUtil.footerLength();
+          Arrays.fill(bytes, end - 100, end, (byte) -1);
+          Files.write(file, bytes);
+        }
+      }
+      try (var view = engine.view();
+          var index = index(view)) {
+        index.attach(view, 1);
+        index.step(view);
+        assertEquals(800, view.search(request, searchIndex(index), () -> {}).getHitsCount());
+        assertTrue(index.isDamaged());
+      }
+    }
+  }
+
+  @Test
+  void anExceptionFromAFilterDoesNotMarkTheIndexAsDamaged() throws IOException {
+    var vector = randomVector(new Random(1), 0, 1);
+    try (var engine = open("state")) {
+      put(engine, List.of(document("a", vector)));
+      try (var view = engine.view();
+          var index = index(view)) {
+        prepare(index, view);
+        Predicate<Hash128> filter =
+            _ -> {
+              throw new IllegalArgumentException();
+            };
+        try (var searcher = requireNonNull(index.searcher(1, view.operations()))) {
+          assertThrows(
+              IllegalArgumentException.class, () -> searcher.nearest(vector, 1, EFFORT, filter));
+        }
+        assertFalse(index.isDamaged());
       }
     }
   }
