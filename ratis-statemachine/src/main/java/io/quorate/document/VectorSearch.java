@@ -3,6 +3,7 @@ package io.quorate.document;
 import io.quorate.command.Bytes;
 import io.quorate.command.Filter;
 import io.quorate.command.InvalidCommandException;
+import io.quorate.command.Limits;
 import io.quorate.document.SearchIndex.QuantizationUse;
 import io.quorate.proto.v1.DistanceMetric;
 import io.quorate.proto.v1.Quantization;
@@ -44,7 +45,7 @@ final class VectorSearch {
   private static final int MAX_CACHED_RECORD_BYTES = 4 << 10;
 
   /** The factor by which a search may exceed the automatic number of candidates. */
-  private static final int MAX_WIDENING = 6;
+  private static final int MAX_WIDENING = 16;
 
   /** How the search was executed. All paths but the graph searches are exact. */
   private enum Path {
@@ -258,24 +259,23 @@ final class VectorSearch {
     }
   }
 
-  private int automaticCandidates() {
-    return Math.max(
-        3 * limit, SearchIndex.VectorSnapshot.candidates(collection.options().getDimension()));
-  }
-
   private void find(IndexWithPendingUpdates<SearchIndex.VectorSnapshot> snapshot) {
-    candidates =
-        configuredCandidates > 0 ? Math.max(limit, configuredCandidates) : automaticCandidates();
+    int automatic =
+        Math.max(
+            3 * limit, SearchIndex.VectorSnapshot.candidates(collection.options().getDimension()));
+    candidates = configuredCandidates > 0 ? Math.max(limit, configuredCandidates) : automatic;
+    // A higher number must never find less than the automatic one, and a lower one asks for speed.
+    int maxCandidates =
+        candidates < automatic
+            ? candidates
+            : Math.max(candidates, Math.min(Limits.CANDIDATES, MAX_WIDENING * automatic));
     List<SearchIndex.Neighbor> neighbors =
         snapshot
             .index()
             .nearest(
                 similarity.normalize(),
                 limit,
-                new SearchIndex.Effort(
-                    candidates,
-                    configuredCandidates > 0 ? candidates : MAX_WIDENING * candidates,
-                    mayQuantize()),
+                new SearchIndex.Effort(candidates, maxCandidates, mayQuantize()),
                 isFiltered || !snapshot.removedVectors().isEmpty()
                     ? new CandidateFilter(snapshot.removedVectors())
                     : null);

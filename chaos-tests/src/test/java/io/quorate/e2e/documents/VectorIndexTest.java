@@ -329,7 +329,7 @@ class VectorIndexTest {
             "documents on n1: 2,500 documents, 30 stored vectors as queries",
             "CANDIDATES +RECALL@10 +P50 +P95 +COMPARED +METHOD",
             "11 +0[.].* graph",
-            "\\d+ or more \\(default\\) .* graph",
+            "\\d+ \\(default\\) .* graph",
             "1000 +1.000 .* graph",
             "exact +1.000 .* 2,500 +exact scan",
             "Stored vectors overestimate recall.*",

@@ -244,10 +244,8 @@ final class CollectionRecallCommand extends ClientCommand {
                   + " not indexed yet, so the results may change.");
     }
     var table = new Table("CANDIDATES", "RECALL@" + k, "P50", "P95", "COMPARED", "METHOD");
-    // The automatic number grows during a search, so it is not comparable with a fixed number.
-    var defaultSuffix = info.options().candidates() == 0 ? " or more (default)" : " (default)";
     for (var row : report.rows()) {
-      addRow(table, row.candidates() + (row.isDefault() ? defaultSuffix : ""), row);
+      addRow(table, row.candidates() + (row.isDefault() ? " (default)" : ""), row);
     }
     addRow(table, "exact", report.exact());
     output().text(table.toString());

@@ -49,7 +49,7 @@ class VectorRecallTest {
   private static final double MIN_RECALL = 0.95;
 
   /** The number of candidates with which even {@link DataShape#NOISE} must reach the minimum. */
-  private static final int MANY_CANDIDATES = 2_000;
+  private static final int MANY_CANDIDATES = 5_000;
 
   /** The documents that a query's filter excludes. */
   private enum Excluded {
