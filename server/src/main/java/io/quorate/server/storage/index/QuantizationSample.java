@@ -66,20 +66,18 @@ record QuantizationSample(double relativeError, double ambiguousFraction) {
     var random = new Random(field.name.hashCode());
     var probes = new ArrayList<Probe>();
     var centroid = new float[field.getVectorDimension()];
-    var sum = new double[centroid.length];
     int count = 0;
     FloatVectorValues vectors = MergedVectorValues.mergeFloatVectorValues(field, merge);
     for (DocIndexIterator at = vectors.iterator(); hasNext(at); count++) {
       float[] vector = vectors.vectorValue(at.index());
-      for (int i = 0; i < sum.length; i++) {
-        sum[i] += vector[i];
-      }
+      // Lucene adds floats too, which displaces the centroid of data that is far from the origin.
+      VectorUtil.add(centroid, vector);
       if (random.nextInt(merge.segmentInfo.maxDoc()) < SIZE) {
         probes.add(new Probe(vector.clone(), centroid));
       }
     }
-    for (int i = 0; i < sum.length; i++) {
-      centroid[i] = (float) (sum[i] / count);
+    for (int i = 0; i < centroid.length; i++) {
+      centroid[i] /= count;
     }
     vectors = MergedVectorValues.mergeFloatVectorValues(field, merge);
     for (DocIndexIterator at = vectors.iterator(); !probes.isEmpty() && hasNext(at); ) {
