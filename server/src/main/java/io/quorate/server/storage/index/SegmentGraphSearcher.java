@@ -36,7 +36,7 @@ final class SegmentGraphSearcher {
   private static final int MIN_HITS = 10;
 
   /** The ratio of squared distances below which {@link WideningCollector} continues a search. */
-  private static final float ALMOST_AS_NEAR = 1.25f;
+  private static final float ALMOST_AS_NEAR = 1.35f;
 
   private static final KnnSearchStrategy FROM_ENTRY = KnnSearchStrategy.Hnsw.DEFAULT;
 
