@@ -265,7 +265,7 @@ final class DocumentImporter {
   }
 
   private boolean hasSameVector(Document wanted, Document stored) {
-    return embeds && wanted.vector().length == 0
+    return (embeds && wanted.vector().length == 0)
         ? stored.vector().length > 0
         : Arrays.equals(wanted.vector(), stored.vector());
   }

@@ -246,7 +246,8 @@ class IndexedVectorsTest {
             for (var spoke : spokes) {
               var vector = new float[64];
               IntStream.range(0, vector.length).forEach(i -> vector[i] = spoke.getVector(i));
-              var nearest = searcher.nearest(vector, 1, EFFORT, null).getFirst().documentId();
+              var hits = searcher.nearest(vector, 1, EFFORT, null);
+              var nearest = requireNonNull(hits.getFirst().documentId());
               assertEquals(!deleted.contains(spoke), Bytes.utf8(spoke.getId()).equals(nearest));
             }
           }
@@ -772,7 +773,7 @@ class IndexedVectorsTest {
   void findsVectorsOfEveryLengthThatAFloatAllows(DistanceMetric metric) throws IOException {
     var random = new Random(7);
     var vectors = new ArrayList<float[]>();
-    for (var length : List.of(0f, 1e-43f, 1e-30f, 1f, 1e20f, 5e37f)) {
+    for (var length : List.of(0f, 70 * Float.MIN_VALUE, 1e-30f, 1f, 1e20f, 5e37f)) {
       for (var i = 0; i < 12; i++) {
         var vector = randomVector(random, 64);
         IntStream.range(0, 64).forEach(at -> vector[at] *= length);

@@ -26,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -145,7 +146,7 @@ class SearchIndexesTest {
       indexes.measureRecall();
       assertFalse(search(indexes).getExact());
       await().atMost(TIMEOUT).until(() -> indexes.recallEstimates().containsKey(NAME));
-      assertEquals(1, indexes.recallEstimates().get(NAME).getSamples());
+      assertEquals(1, Objects.requireNonNull(indexes.recallEstimates().get(NAME)).getSamples());
     }
   }
 
