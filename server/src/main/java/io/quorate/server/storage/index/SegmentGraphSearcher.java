@@ -96,13 +96,16 @@ final class SegmentGraphSearcher {
    * Returns candidates that include the {@code limit} nearest vectors, nearest first.
    *
    * @param documents the accepted Lucene documents, or null for all
+   * @param minScore the score of the last result from other graphs, or negative infinity
    */
-  List<ScoreDoc> nearest(int limit, @Nullable Bits documents) throws IOException {
+  List<ScoreDoc> nearest(int limit, @Nullable Bits documents, float minScore) throws IOException {
     Bits accepted = scorer.getAcceptOrds(documents);
     int hits = Math.max(limit, MIN_HITS);
     KnnCollector first = collector(FROM_ENTRY);
     ScoreDoc[] found =
-        walk(maxCandidates > candidates ? new WideningCollector(first, hits) : first, accepted);
+        walk(
+            maxCandidates > candidates ? new WideningCollector(first, hits, minScore) : first,
+            accepted);
     List<Integer> missed = missed(found, hits);
     if (missed.isEmpty()) {
       return Arrays.asList(found);
@@ -133,7 +136,7 @@ final class SegmentGraphSearcher {
   /** Returns the nearest vectors that {@link #nearest} misses, by comparing all vectors. */
   List<Integer> missedNeighbors() throws IOException {
     Bits live = graph.segment().getLiveDocs();
-    List<ScoreDoc> found = nearest(MIN_HITS, live);
+    List<ScoreDoc> found = nearest(MIN_HITS, live, Float.NEGATIVE_INFINITY);
     var exact = new TopKnnCollector(MIN_HITS, Integer.MAX_VALUE);
     scan(exact, scorer.getAcceptOrds(live));
     return Arrays.stream(exact.topDocs().scoreDocs)
@@ -207,12 +210,14 @@ final class SegmentGraphSearcher {
    */
   private final class WideningCollector extends KnnCollector.Decorator {
     private final int limit;
+    private final float minScore;
     private final FloatHeap results;
     private final FloatHeap widest = new FloatHeap(maxCandidates);
 
-    WideningCollector(KnnCollector collector, int limit) {
+    WideningCollector(KnnCollector collector, int limit, float minScore) {
       super(collector);
       this.limit = limit;
+      this.minScore = minScore;
       this.results = new FloatHeap(limit);
     }
 
@@ -229,7 +234,7 @@ final class SegmentGraphSearcher {
         return Float.NEGATIVE_INFINITY;
       }
       InnerProducts products = graph.innerProducts();
-      float last = results.peek();
+      float last = Math.max(minScore, results.peek());
       float almost =
           products == null
               ? last / ALMOST_AS_NEAR

@@ -81,10 +81,11 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
       graphs.sort(Comparator.comparingDouble(graph -> -maxScore(graph, length)));
       var hits = new ArrayList<Hit>();
       for (SegmentGraph graph : graphs) {
-        if (maxScore(graph, length) < threshold(hits, limit)) {
+        double minScore = threshold(hits, limit);
+        if (maxScore(graph, length) < minScore) {
           break;
         }
-        var search = new GraphSearch(graph, query, length, limit, effort, filter);
+        var search = new GraphSearch(graph, query, length, limit, effort, minScore, filter);
         hits.addAll(search.nearest(effort.mayQuantize()));
         hits.sort(Comparator.comparingDouble(hit -> -hit.min()));
         double threshold = threshold(hits, limit);
@@ -128,6 +129,7 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
     private final double scale;
     private final float[] target;
     private final int limit;
+    private final float minGraphScore;
     private final int candidates;
     private final int maxCandidates;
     private final @Nullable Bits accepted;
@@ -138,6 +140,7 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
         double length,
         int limit,
         Effort effort,
+        double minScore,
         @Nullable Predicate<Hash128> filter) {
       this.graph = graph;
       this.segment = graph.info();
@@ -147,6 +150,11 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
               : Math.min(STORED_LENGTH / graph.range().unit(), MAX_QUERY_LENGTH / length);
       this.target = LengthRange.scaled(query, scale);
       this.limit = limit;
+      this.minGraphScore =
+          (float)
+              (metric == DistanceMetric.DOT
+                  ? minScore / graph.range().unit()
+                  : 1 / (1 - minScore * scale * scale));
       int minCandidates = limit + UnreachableVectorFinder.candidates(graph.segment(), query.length);
       if (effort.mayQuantize() && WideVectors.isQuantized(segment)) {
         // A shorter list cannot show that the quantization errors are too large.
@@ -179,7 +187,7 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
           new SegmentGraphSearcher(graph, target, isQuantized, candidates, maxCandidates);
       List<ScoreDoc> found;
       try {
-        found = searcher.nearest(limit, accepted);
+        found = searcher.nearest(limit, accepted, minGraphScore);
       } finally {
         comparisons += searcher.comparisons();
       }
