@@ -12,6 +12,9 @@ import org.apache.lucene.util.quantization.QuantizedByteVectorValues;
 final class PrefetchingScorer extends RandomVectorScorer.AbstractRandomVectorScorer {
   private static final int CACHE_LINE_BYTES = 64;
 
+  /** Few enough vectors to stay in the cache until they are scored. */
+  private static final int BATCH_SIZE = 32;
+
   private final RandomVectorScorer scorer;
   private final RandomAccessInput file;
   private final long recordBytes;
@@ -34,11 +37,19 @@ final class PrefetchingScorer extends RandomVectorScorer.AbstractRandomVectorSco
 
   @Override
   public float bulkScore(int[] ordinals, float[] scores, int count) throws IOException {
-    for (int offset = 0; offset < recordBytes; offset += CACHE_LINE_BYTES) {
-      for (int i = 0; i < count; i++) {
-        sum += file.readByte(ordinals[i] * recordBytes + offset);
+    float max = Float.NEGATIVE_INFINITY;
+    for (int first = 0; first < count; first += BATCH_SIZE) {
+      int end = Math.min(count, first + BATCH_SIZE);
+      for (int offset = 0; offset < recordBytes; offset += CACHE_LINE_BYTES) {
+        for (int i = first; i < end; i++) {
+          sum += file.readByte(ordinals[i] * recordBytes + offset);
+        }
+      }
+      for (int i = first; i < end; i++) {
+        scores[i] = scorer.score(ordinals[i]);
+        max = Math.max(max, scores[i]);
       }
     }
-    return scorer.bulkScore(ordinals, scores, count);
+    return max;
   }
 }
