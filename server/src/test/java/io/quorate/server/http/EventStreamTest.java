@@ -139,8 +139,9 @@ class EventStreamTest {
       FakeStream stalled = streams.getLast();
       await().until(() -> stalled.closed);
       assertTrue(stalled.responses.size() > 500, "the server read ahead of its client");
-      streams.getFirst().send(() -> LARGE_PUT);
-      assertEquals("put", idle.nextChange().get("type").asText());
+      // A large event would itself run into the short timeout if this thread were slow to read it.
+      streams.getFirst().send(() -> PROGRESS);
+      assertEquals("c", idle.next().get("cursor").asText());
     }
   }
 
