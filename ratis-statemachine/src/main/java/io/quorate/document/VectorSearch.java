@@ -214,7 +214,7 @@ final class VectorSearch {
       return "The node has a vector index, and quantization is turned off.";
     }
     return switch (quantizationUse) {
-      case NOT_NEEDED -> "The node has a vector index, and none of its segments is quantized.";
+      case NOT_NEEDED -> "The node has a vector index, and no searched segment is quantized.";
       case REJECTED ->
           "The node has a vector index. It is not quantized, because a sample showed that the"
               + " errors would exceed the differences between neighbors.";
