@@ -107,7 +107,7 @@ public final class ReleaseBuilder {
           JDK
               + " uses this machine's CA certificates, which the packages would include; build a"
               + " release with a JDK from its vendor's archive";
-      if (!version.endsWith("-SNAPSHOT")) throw new IOException(message);
+      if (isTaggedRelease()) throw new IOException(message);
       System.err.println("WARNING: " + message);
     }
     var linked = target.resolve("runtime");
@@ -121,6 +121,19 @@ public final class ReleaseBuilder {
             "--output=" + linked));
     // Copying replaces the symbolic links in legal/, which jdeb does not support.
     copy(linked, runtime);
+  }
+
+  /**
+   * Returns whether the commit has the tag of this version. The version alone does not identify a
+   * build for publishing, because the nightly tests and users build the same version.
+   */
+  private boolean isTaggedRelease() throws IOException, InterruptedException {
+    var describe =
+        new ProcessBuilder("git", "describe", "--tags", "--exact-match", "--match=v" + version)
+            .directory(project.toFile())
+            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+            .redirectError(ProcessBuilder.Redirect.DISCARD);
+    return describe.start().waitFor() == 0;
   }
 
   /** Returns the copied libraries. */
