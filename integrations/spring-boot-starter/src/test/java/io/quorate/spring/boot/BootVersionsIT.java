@@ -8,10 +8,12 @@ import io.quorate.testkit.ClusterControl;
 import io.quorate.testkit.QuorateCluster;
 import java.io.IOException;
 import java.net.URI;
+import java.net.URISyntaxException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,6 +42,8 @@ class BootVersionsIT {
   void theExampleWritesAKeyAndReportsHealthAndMetrics(
       String version, ClusterControl cluster, QuorateClient client) throws Exception {
     build(version);
+    assertPackagesThisBuildOf(QuorateClient.class);
+    assertPackagesThisBuildOf(QuorateProperties.class);
     Process application =
         start(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -93,6 +97,15 @@ class BootVersionsIT {
             "package");
     int status = maven.waitFor();
     assertThat(status).as(output()).isZero();
+  }
+
+  /** The local repository may also hold jars from earlier builds, even of the same version. */
+  private void assertPackagesThisBuildOf(Class<?> type) throws IOException, URISyntaxException {
+    Path jar = Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI());
+    try (var application = FileSystems.newFileSystem(project.resolve("target/application.jar"))) {
+      Path packaged = application.getPath("BOOT-INF/lib", jar.getFileName().toString());
+      assertThat(Files.mismatch(packaged, jar)).as("first difference from %s", jar).isEqualTo(-1);
+    }
   }
 
   private Process start(String... command) throws IOException {
