@@ -6,7 +6,7 @@
 
   <groupId>io.quorate</groupId>
   <artifactId>quorate</artifactId>
-  <version>1.0.0-SNAPSHOT</version>
+  <version>1.0.0-rc.1</version>
   <packaging>pom</packaging>
   <name>Quorate</name>
   <description>A replicated key-value, document and vector store</description>
@@ -40,7 +40,7 @@
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2026-12-30T00:00:00Z</project.build.outputTimestamp>
     <!-- The modules that support Java 17 override this. -->
     <maven.compiler.release>25</maven.compiler.release>
     <!-- JVM arguments for tests, in addition to the C1-only flag. The Java 17 modules clear this property, because JDK 17 does not
