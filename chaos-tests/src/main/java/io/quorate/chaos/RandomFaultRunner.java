@@ -19,8 +19,8 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * Runs a soak test: random workloads under random nemeses (fault injectors), until the time limit
- * expires or a checker finds a violation. Usage: {@code chaos-tests/lab/soak --hours 2 [--seed N]
+ * Runs random workloads under random nemeses (fault injectors), until the time limit expires or a
+ * checker finds a violation. Usage: {@code chaos-tests/lab/random-faults --hours 2 [--seed N]
  * [--workloads a,b] [--nemeses c,d+e] [--nodes 3] [--preset ci]}. The directory of a failed round
  * is kept.
  *
@@ -28,19 +28,19 @@ import java.util.TreeMap;
  * are sampled without replacement, so every nemesis has run after about eight rounds. Each round
  * prints the arguments that reproduce it.
  */
-public final class SoakRunner {
+public final class RandomFaultRunner {
   private static final int NEMESES_PER_ROUND = 6;
   private static final int WORKLOADS_PER_ROUND = 3;
 
   /**
-   * The interval, in soak test rounds, between rounds that inject disk faults. Disk faults are not
-   * injected in every round because they need loop devices, which are slow and limited in number.
+   * The interval, in rounds, between rounds that inject disk faults. Disk faults are not injected
+   * in every round because they need loop devices, which are slow and limited in number.
    */
   private static final int ROUNDS_PER_DISK_ROUND = 4;
 
   /**
-   * The number of non-disk nemeses to add to a soak test round that injects disk faults, so that
-   * disk faults can overlap with other kinds of faults.
+   * The number of non-disk nemeses to add to a round that injects disk faults, so that disk faults
+   * can overlap with other kinds of faults.
    */
   private static final int EXTRA_NEMESES_PER_DISK_ROUND = 3;
 
@@ -59,19 +59,17 @@ public final class SoakRunner {
   private final Map<String, Integer> faultCounts = new TreeMap<>();
   private final Map<String, Integer> checkedOperations = new TreeMap<>();
 
-  private SoakRunner(Map<String, String> options) {
+  private RandomFaultRunner(Map<String, String> options) {
     this.options = options;
   }
 
-  /**
-   * Runs the soak test. Exits with status 1 if a round failed, or 2 if the arguments are invalid.
-   */
+  /** Runs the rounds. Exits with status 1 if a round failed, or 2 if the arguments are invalid. */
   public static void main(String[] arguments) throws Exception {
     if (List.of(arguments).equals(List.of("--help"))) {
       System.out.println("Options, each of which requires a value: " + String.join(", ", OPTIONS));
       return;
     }
-    System.exit(new SoakRunner(ScriptOptionParser.parse(arguments, OPTIONS)).run() ? 0 : 1);
+    System.exit(new RandomFaultRunner(ScriptOptionParser.parse(arguments, OPTIONS)).run() ? 0 : 1);
   }
 
   private boolean run() throws Exception {
@@ -128,7 +126,7 @@ public final class SoakRunner {
     var random = new SplittableRandom(seed + round);
     var nodes = (int) number("--nodes", random.nextInt(4) == 0 ? "5" : "3");
     return new Scenario(
-        "soak-" + seed + "-" + round,
+        "random-" + seed + "-" + round,
         nodes,
         seed + round,
         workloads(random),
@@ -148,7 +146,7 @@ public final class SoakRunner {
   private List<FaultPhase> phases(long seed, int round, int nodes, SplittableRandom random) {
     var named = options.get("--nemeses");
     if (named != null) {
-      return Arrays.stream(named.split(",")).map(SoakRunner::phase).toList();
+      return Arrays.stream(named.split(",")).map(RandomFaultRunner::phase).toList();
     }
     var onDisks = round % ROUNDS_PER_DISK_ROUND == ROUNDS_PER_DISK_ROUND - 1;
     var diskRounds = round / ROUNDS_PER_DISK_ROUND;
