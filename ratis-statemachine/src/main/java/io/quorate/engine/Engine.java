@@ -580,6 +580,16 @@ public final class Engine implements AutoCloseable {
     store.compact(ColumnFamily.VECTOR, spareBytes);
   }
 
+  /** Returns whether {@link #compactDeletedRanges} has work to do. */
+  public boolean hasDeletedRanges() {
+    return store.hasDeletedRanges();
+  }
+
+  /** See {@link RocksStore#compactDeletedRanges}. Must not be called on the apply thread. */
+  public void compactDeletedRanges() {
+    store.compactDeletedRanges();
+  }
+
   private long flushedIndex() {
     return AppliedPosition.read(store.getFlushed(ColumnFamily.META, Keyspace.APPLIED_KEY))
         .applied()

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,7 @@ import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.LevelMetaData;
 import org.rocksdb.LiveFileMetaData;
@@ -54,6 +56,20 @@ public final class RocksStore implements StateReader, AutoCloseable {
    * block.
    */
   private static final long READ_AHEAD_BYTES = 256 << 10;
+
+  /**
+   * The number of tombstones from which a scan asks for a compaction, which costs it a few
+   * milliseconds. It must also have passed {@link #TOMBSTONES_PER_RECORD} for each record.
+   */
+  static final int SLOW_SCAN_TOMBSTONES = 10_000;
+
+  private static final int TOMBSTONES_PER_RECORD = 10;
+
+  /** About the most that one step of a compaction reads, given the sizes of files and levels. */
+  private static final long COMPACTION_STEP_BYTES = 1L << 30;
+
+  /** A range of keys. An empty end means that there is no upper bound. */
+  private record KeyRange(Bytes start, Bytes end) {}
 
   private final Path directory;
   private final RocksOptions options;
@@ -109,6 +125,9 @@ public final class RocksStore implements StateReader, AutoCloseable {
    * Guarded by its own monitor.
    */
   private final Set<CompactRangeOptions> manualCompactions = new HashSet<>();
+
+  /** For each column family, the latest scanned range that consisted mostly of tombstones. */
+  private final Map<ColumnFamily, KeyRange> deletedRanges = new ConcurrentHashMap<>();
 
   private RocksStore(
       Path directory,
@@ -429,19 +448,37 @@ public final class RocksStore implements StateReader, AutoCloseable {
             }
             try (var rows = database.newIterator(family(columnFamily), options)) {
               var value = new IteratorValue(rows);
+              long skippedBefore = skippedTombstones(database);
+              long records = 0;
+              Bytes reached = end;
               for (rows.seek(start.array()); rows.isValid(); rows.next()) {
                 if (closing) {
                   throw closedException();
                 }
-                if (!visitor.visit(Bytes.wrap(rows.key()), value)) {
-                  return null;
+                records++;
+                Bytes key = Bytes.wrap(rows.key());
+                if (!visitor.visit(key, value)) {
+                  reached = key;
+                  break;
                 }
               }
               rows.status();
+              if (skippedTombstones(database) - skippedBefore
+                  >= Math.max(SLOW_SCAN_TOMBSTONES, TOMBSTONES_PER_RECORD * records)) {
+                deletedRanges.put(columnFamily, new KeyRange(start, reached));
+              }
             }
           }
           return null;
         });
+  }
+
+  /**
+   * Returns the number of tombstones that iterators have passed on the current native thread. If a
+   * visitor scans too, or moves to another carrier thread, a range is at worst compacted in vain.
+   */
+  private static long skippedTombstones(RocksDB database) {
+    return database.getPerfContext().getInternalDeleteSkippedCount();
   }
 
   private record IteratorValue(RocksIterator rows) implements Value {
@@ -618,26 +655,70 @@ public final class RocksStore implements StateReader, AutoCloseable {
     if (pendingBytes <= totalBytes / 16 || !hasRoomFor(2 * totalBytes)) {
       return null;
     }
-    try (var options = new CompactRangeOptions().setExclusiveManualCompaction(false)) {
-      synchronized (manualCompactions) {
-        manualCompactions.add(options);
+    try (var options = new CompactRangeOptions()) {
+      compactRange(database, family, new KeyRange(Bytes.EMPTY, Bytes.EMPTY), options);
+    }
+    return null;
+  }
+
+  /** Returns whether {@link #compactDeletedRanges} has work to do. */
+  public boolean hasDeletedRanges() {
+    return !deletedRanges.isEmpty();
+  }
+
+  /**
+   * Removes the tombstones from the ranges in which they have slowed down a scan, as at the head of
+   * a queue. RocksDB compacts a level only when it is full, and tombstones are so small that
+   * millions of them fit. Skips a range if the disk has no room for the compaction. This is slow,
+   * but closing the store cancels it.
+   */
+  public void compactDeletedRanges() {
+    for (ColumnFamily columnFamily : deletedRanges.keySet()) {
+      use("compacting files", database -> compactDeletedRange(database, columnFamily));
+    }
+  }
+
+  private @Nullable Void compactDeletedRange(RocksDB database, ColumnFamily columnFamily)
+      throws RocksDBException {
+    ColumnFamilyHandle family = family(columnFamily);
+    KeyRange range = deletedRanges.get(columnFamily);
+    long totalBytes = database.getColumnFamilyMetaData(family).size();
+    try (var options = new CompactRangeOptions()) {
+      if (range != null && hasRoomFor(2 * Math.min(totalBytes, COMPACTION_STEP_BYTES))) {
+        // The last level keeps the tombstones that a snapshot needed when they arrived there.
+        options.setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized);
+        drainWriteBuffer(database);
+        compactRange(database, family, range, options);
       }
-      try {
-        if (!closing) {
-          database.compactRange(family, null, null, options);
-        }
-      } finally {
-        synchronized (manualCompactions) {
-          manualCompactions.remove(options);
-        }
+    } finally {
+      // Also forget what scans have reported during the compaction.
+      deletedRanges.remove(columnFamily);
+    }
+    return null;
+  }
+
+  /** Runs a manual compaction, which {@link #close} cancels. */
+  private void compactRange(
+      RocksDB database, ColumnFamilyHandle family, KeyRange range, CompactRangeOptions options)
+      throws RocksDBException {
+    options.setExclusiveManualCompaction(false);
+    synchronized (manualCompactions) {
+      manualCompactions.add(options);
+    }
+    try {
+      if (!closing) {
+        database.compactRange(family, range.start().array(), range.end().array(), options);
       }
     } catch (RocksDBException e) {
       if (closing) {
         throw closedException();
       }
       throw e;
+    } finally {
+      synchronized (manualCompactions) {
+        manualCompactions.remove(options);
+      }
     }
-    return null;
   }
 
   private boolean hasRoomFor(long bytes) {

@@ -30,6 +30,7 @@ class IdleNodeTest {
           "quorate-archive",
           "quorate-audit",
           "quorate-backup",
+          "quorate-compactor",
           "quorate-drain",
           "quorate-expiry",
           "quorate-hooks",

@@ -11,16 +11,23 @@ import java.util.function.LongSupplier;
  * Flushes RocksDB's memtables on a background thread once the unflushed data exceeds a size or age
  * limit. RocksDB runs without a WAL, so after a crash the Raft log is replayed from the last
  * flushed entry.
+ *
+ * <p>A second thread compacts the key ranges in which tombstones slow down scans.
  */
 public final class StateFlusher implements AutoCloseable {
   /** How soon after a write the size of the unflushed data is checked. */
   private static final Duration CHECK_DELAY = Duration.ofMillis(500);
+
+  /** How many times as long as a compaction took the next one waits. */
+  private static final int COMPACTION_PAUSE_FACTOR = 9;
 
   private final LocalState state;
   private final long flushBytes;
   private final long intervalNanos;
   private final LongSupplier spareBytes;
   private final BackgroundTask task;
+  private final BackgroundTask compactor;
+  private volatile Deadline nextCompaction = Deadline.after(Duration.ZERO);
   private long lastFlushNanos = System.nanoTime();
 
   /**
@@ -37,12 +44,16 @@ public final class StateFlusher implements AutoCloseable {
     this.flushBytes = flushBytes;
     this.intervalNanos = interval.toNanos();
     this.task = new BackgroundTask("quorate-flusher", this::poll);
-    // The periodic run compacts a disk that has filled up without any writes.
+    this.compactor = new BackgroundTask("quorate-compactor", this::compactDeletedRanges);
+    // The periodic run starts the compactions that become necessary without any writes.
     task.every(interval);
     state.onChange(() -> task.wakeIn(CHECK_DELAY));
   }
 
   private void poll() {
+    if (state.query(Engine::hasDeletedRanges).orElse(false)) {
+      compactor.wakeBy(nextCompaction);
+    }
     if (state.query(this::flushIfDue).orElse(false)) {
       lastFlushNanos = System.nanoTime();
     } else if (state.query(engine -> !engine.durable().equals(engine.applied())).orElse(false)) {
@@ -76,8 +87,26 @@ public final class StateFlusher implements AutoCloseable {
     return due;
   }
 
+  private void compactDeletedRanges() {
+    // A request that arrived during the previous run does not include the pause after it. On a full
+    // disk, only the flusher may compact.
+    if (!nextCompaction.isPast() || spareBytes.getAsLong() >= 0) {
+      return;
+    }
+    long began = System.nanoTime();
+    var _ =
+        state.query(
+            engine -> {
+              engine.compactDeletedRanges();
+              return true;
+            });
+    nextCompaction =
+        Deadline.after(Duration.ofNanos(COMPACTION_PAUSE_FACTOR * (System.nanoTime() - began)));
+  }
+
   @Override
   public void close() {
     task.close();
+    compactor.close();
   }
 }
