@@ -66,6 +66,9 @@ final class FollowerAppendMonitor implements ServerInterceptor {
    * @param leader whether this node has become the leader, whose log matches by definition
    */
   synchronized void reset(boolean leader) {
+    if (leader) {
+      syncs.onLeadership();
+    }
     everMatched = leader;
     mismatchSinceNanos = null;
     failure = null;

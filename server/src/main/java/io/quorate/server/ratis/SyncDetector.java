@@ -78,6 +78,13 @@ final class SyncDetector {
     return sync;
   }
 
+  /**
+   * Forgets the member's position, because its log grows without replies while it is the leader.
+   */
+  synchronized void onLeadership() {
+    firstMissing = Long.MAX_VALUE;
+  }
+
   /** Records that the member needs a full sync, and returns whether that is news. */
   synchronized boolean onFullSync() {
     boolean isNew = !fullSync;

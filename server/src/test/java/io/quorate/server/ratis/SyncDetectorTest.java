@@ -45,6 +45,14 @@ class SyncDetectorTest {
   }
 
   @Test
+  void aFormerLeaderDoesNotLackTheEntriesOfItsOwnTerm() {
+    detector.onLeadership();
+    nanos.addAndGet(SyncDetector.INTERRUPTION.toNanos());
+    detector.onReply(501, 500, true);
+    assertEquals(Optional.empty(), detector.onAppended(502));
+  }
+
+  @Test
   void aMemberWithAShorterLogStartsAtItsEnd() {
     detector.onReply(5, 20, false);
     assertEquals(Optional.of(new PartialSync(5, 16)), appended(21, 20));
