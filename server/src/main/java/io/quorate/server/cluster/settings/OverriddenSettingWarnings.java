@@ -175,7 +175,8 @@ public final class OverriddenSettingWarnings {
    * which is the one in effect. See {@link SettingsPublisher}.
    */
   private void checkReplicated(ReplicatedSettings effective, List<String> warnings) {
-    if (replicator.leadership().isLeader()) {
+    // The state has the default until the first leader has published its settings.
+    if (replicator.leadership().isLeader() || effective.equals(ReplicatedSettings.DEFAULT)) {
       return;
     }
     checkReplicated(
