@@ -3,8 +3,12 @@ package io.quorate.server.concurrent;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.RequestException;
 import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -14,6 +18,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Runs work when it is woken, at a deadline, or periodically. A task runs on the {@link Ticker}, or
@@ -30,6 +35,8 @@ public final class BackgroundTask implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BackgroundTask.class);
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
+  private static final Set<ErrorCode> LEADER_CHANGES =
+      Set.of(ErrorCode.NOT_LEADER, ErrorCode.UNAVAILABLE, ErrorCode.LEADERSHIP_LOST);
 
   /** The work of a task. */
   public interface Work {
@@ -158,11 +165,20 @@ public final class BackgroundTask implements AutoCloseable {
       Thread.currentThread().interrupt();
     } catch (Exception e) {
       FatalErrorHandler.current().check(e);
-      LOG.warn("{}: {}", Thread.currentThread().getName(), e.toString(), e);
+      LOG.atLevel(isLeaderChange(e) ? Level.DEBUG : Level.WARN)
+          .setCause(e)
+          .log("{}: {}", Thread.currentThread().getName(), e.toString());
       if (interval == null) {
         wakeIn(RETRY_DELAY);
       }
     }
+  }
+
+  /** Returns whether a proposal failed for lack of a leader, which is logged elsewhere. */
+  private static boolean isLeaderChange(Exception e) {
+    return e instanceof ExecutionException
+        && e.getCause() instanceof RequestException rejection
+        && LEADER_CHANGES.contains(rejection.error().getCode());
   }
 
   private void scheduleNextPeriod() {
