@@ -1,0 +1,91 @@
+package io.quorate.bench.soak;
+
+import io.quorate.bench.measurement.CpuTimes;
+import io.quorate.bench.measurement.MedianAndRange;
+import io.quorate.chaos.cluster.ClusterNode;
+import java.io.IOException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Samples the resources of one node from outside its process. Not thread-safe. */
+final class ResourceSampler {
+  private static final double MIB = 1 << 20;
+
+  private final ClusterNode node;
+  private final Path repository;
+  private final Map<String, List<Double>> samples = new LinkedHashMap<>();
+  private long cpuNanos;
+
+  ResourceSampler(ClusterNode node, Path repository) {
+    this.node = node;
+    this.repository = repository;
+    this.cpuNanos = cpuNanos();
+  }
+
+  void sample() throws IOException {
+    var process = Path.of("/proc", Long.toString(node.pid()));
+    var status = Files.readAllLines(process.resolve("status"));
+    // The kernel can evict mapped files, so they do not count.
+    add("memory, MiB", field(status, "RssAnon:") / 1_024);
+    add("threads", field(status, "Threads:"));
+    try (var descriptors = Files.list(process.resolve("fd"))) {
+      add("file descriptors", descriptors.count());
+    }
+    add("data directory, MiB", sizeBytes(node.data()) / MIB);
+    add("backup repository, MiB", sizeBytes(repository) / MIB);
+  }
+
+  /** Returns the medians of the samples, and the CPU time, since the previous call. */
+  Map<String, Double> takeInterval() {
+    var values = new LinkedHashMap<String, Double>();
+    samples.forEach((name, each) -> values.put(name, MedianAndRange.of(each, x -> x).median()));
+    samples.clear();
+    var before = cpuNanos;
+    cpuNanos = cpuNanos();
+    values.put("CPU time, s", (cpuNanos - before) / 1e9);
+    return values;
+  }
+
+  private void add(String name, double value) {
+    samples.computeIfAbsent(name, _ -> new ArrayList<>()).add(value);
+  }
+
+  private long cpuNanos() {
+    return CpuTimes.of(List.of(ProcessHandle.of(node.pid()).orElseThrow()));
+  }
+
+  private static double field(List<String> status, String name) {
+    var line = status.stream().filter(each -> each.startsWith(name)).findFirst().orElseThrow();
+    return Long.parseLong(line.replaceAll("\\D", ""));
+  }
+
+  /** Returns the size of a directory that is changing. Hard links to one file count once. */
+  private static long sizeBytes(Path directory) throws IOException {
+    var sizes = new HashMap<Object, Long>();
+    Files.walkFileTree(
+        directory,
+        new SimpleFileVisitor<>() {
+          @Override
+          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+            sizes.put(attributes.fileKey(), attributes.size());
+            return FileVisitResult.CONTINUE;
+          }
+
+          @Override
+          public FileVisitResult visitFileFailed(Path file, IOException e) throws IOException {
+            if (e instanceof NoSuchFileException) return FileVisitResult.CONTINUE;
+            throw e;
+          }
+        });
+    return sizes.values().stream().mapToLong(Long::longValue).sum();
+  }
+}
