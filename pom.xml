@@ -53,6 +53,7 @@
     <unit.tags>none()</unit.tags>
     <it.tags>smoke</it.tags>
     <!-- How many *IT classes run at a time, unless they are tagged "serial". -->
+    <it.required>true</it.required>
     <it.forks>2</it.forks>
     <unit.skip>${skipTests}</unit.skip>
     <japicmp.skip>${skipTests}</japicmp.skip>

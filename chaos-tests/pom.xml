@@ -115,7 +115,7 @@
           <runOrder>alphabetical</runOrder>
           <skipITs>${skipTests}</skipITs>
           <!-- A misspelled -Dpart must not pass. -->
-          <failIfNoTests>true</failIfNoTests>
+          <failIfNoTests>${it.required}</failIfNoTests>
           <jvm>${project.basedir}/lab/bin/java</jvm>
           <environmentVariables>
             <!-- lab/bin/java starts its search for a JDK here. Failsafe would set the variable to the lab directory. -->
