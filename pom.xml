@@ -727,7 +727,7 @@
                 <configuration>
                   <resources>
                     <resource>
-                      <directory>${maven.multiModuleProjectDirectory}/build</directory>
+                      <directory>${maven.multiModuleProjectDirectory}/deploy/build</directory>
                       <includes>
                         <include>unanalyzed.txt</include>
                       </includes>
