@@ -17,6 +17,7 @@ import java.util.Map;
 record ConnectionString(List<String> endpoints, Map<String, String> options) {
   private static final String SCHEME = "quorate://";
   private static final int DEFAULT_PORT = 7400;
+  private static final String URL_HINT = "; use a node's gRPC address, not its HTTP URL";
 
   static ConnectionString parse(String text) {
     var rest = text.startsWith(SCHEME) ? text.substring(SCHEME.length()) : text;
@@ -24,9 +25,8 @@ record ConnectionString(List<String> endpoints, Map<String, String> options) {
     var hosts = queryStart < 0 ? rest : rest.substring(0, queryStart);
     if (hosts.contains("://")) {
       throw new IllegalArgumentException(
-          "connection string must have the form quorate://HOST:PORT,…/?OPTION=VALUE; found \""
-              + text
-              + "\"");
+          "connection string must have the form quorate://HOST:PORT,…/?OPTION=VALUE; found \"%s\"%s"
+              .formatted(text, URL_HINT));
     }
     if (hosts.endsWith("/")) {
       hosts = hosts.substring(0, hosts.length() - 1);
@@ -63,9 +63,15 @@ record ConnectionString(List<String> endpoints, Map<String, String> options) {
     } catch (URISyntaxException e) {
       // Fall through to the exception below, which quotes the whole endpoint.
     }
+    var hint = "";
+    if (text.startsWith(SCHEME) || text.contains(",")) {
+      hint = "; pass each endpoint separately, or use connectionString";
+    } else if (text.contains("://")) {
+      hint = URL_HINT;
+    }
     throw new IllegalArgumentException(
-        "endpoint must be HOST:PORT, where HOST consists of letters, digits, '-' and '.', or is an IPv6 address in brackets; found \"%s\""
-            .formatted(text));
+        "endpoint must be HOST:PORT, where HOST consists of letters, digits, '-' and '.', or is an IPv6 address in brackets; found \"%s\"%s"
+            .formatted(text, hint));
   }
 
   private static Map<String, String> options(String query) {

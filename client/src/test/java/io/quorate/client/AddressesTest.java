@@ -113,7 +113,24 @@ class AddressesTest {
     http.start();
     var port = http.getAddress().getPort();
     var hint = port + " is the HTTP port; use the client port, normally " + (port - 2);
-    try (var client = QuorateClient.connect("127.0.0.1:" + port + "?timeout=200ms")) {
+    try {
+      awaitFailure("127.0.0.1:" + port, hint);
+    } finally {
+      http.stop(0);
+    }
+  }
+
+  @Test
+  void explainsThatNoNodeIsRunning() {
+    try (var cluster = new FakeCluster(1)) {
+      var endpoint = cluster.endpoints().get(0);
+      cluster.node(1).kill();
+      awaitFailure(endpoint, endpoint + ": connection refused; check that a node is running");
+    }
+  }
+
+  private static void awaitFailure(String endpoint, String hint) {
+    try (var client = QuorateClient.connect(endpoint + "?timeout=200ms")) {
       await()
           .atMost(LONG_TIMEOUT)
           .untilAsserted(
@@ -121,8 +138,6 @@ class AddressesTest {
                 var failure = assertThrows(QuorateException.class, () -> client.kv().get("a"));
                 assertTrue(failure.toString().contains(hint), failure::toString);
               });
-    } finally {
-      http.stop(0);
     }
   }
 }

@@ -61,6 +61,7 @@ class ConnectionStringTest {
     "quorate://ada@n1:7400, letters",
     "quorate://my_db:7400, letters",
     "http://n1, quorate://",
+    "http://n1:7402, gRPC address",
   })
   void rejectsInvalidInputWithAHint(String text, String hint) {
     var failure = assertThrows(IllegalArgumentException.class, () -> parse(text));
@@ -71,5 +72,13 @@ class ConnectionStringTest {
   void requiresAValidEndpoint() {
     assertThrows(IllegalArgumentException.class, () -> QuorateClient.builder().build());
     assertThrows(IllegalArgumentException.class, () -> QuorateClient.builder().endpoints("n1"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"http://n1:7402, gRPC address", "'n1:7400,n2:7400', connectionString"})
+  void rejectsAUrlOrAListAsAnEndpointWithAHint(String text, String hint) {
+    var failure =
+        assertThrows(IllegalArgumentException.class, () -> QuorateClient.builder().endpoints(text));
+    assertTrue(String.valueOf(failure.getMessage()).contains(hint), failure.getMessage());
   }
 }

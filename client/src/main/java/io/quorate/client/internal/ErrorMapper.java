@@ -227,6 +227,9 @@ final class ErrorMapper {
       var port = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
       return port + " is the HTTP port; use the client port, normally " + (port - HTTP_PORT_OFFSET);
     }
+    if (cause.getMessage().contains("Connection refused")) {
+      return "connection refused; check that a node is running at this address";
+    }
     return text + ": " + cause.getMessage();
   }
 }
