@@ -97,29 +97,51 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
       CallOptions callOptions, CollectionOptions options, CallScope scope) {
     return describe(callOptions.with(Consistency.LINEARIZABLE), scope)
         .thenCompose(
-            existing ->
-                existing.isPresent()
-                    ? CompletableFuture.completedFuture(requireOptions(existing.get(), options))
-                    : retryConflict(
-                        create(callOptions, options, scope),
-                        () -> createIfAbsent(callOptions, options, scope)));
+            existing -> {
+              if (existing.isEmpty()) {
+                return retryConflict(
+                    create(callOptions, options, scope),
+                    () -> createIfAbsent(callOptions, options, scope));
+              }
+              requireOptions(name, existing.get().options(), options);
+              return CompletableFuture.completedFuture(existing.get());
+            });
   }
 
-  private CollectionInfo requireOptions(CollectionInfo existing, CollectionOptions requested) {
-    var found = existing.options();
-    if (found.dimension() == requested.dimension()
-        && (found.dimension() == 0 || found.metric() == requested.metric())
-        && found.indexes().containsAll(requested.indexes())
-        && (requested.embedder().isEmpty() || requested.embedder().equals(found.embedder()))
-        && (requested.candidates() == 0 || requested.candidates() == found.candidates())
-        && (requested.quantization() == Quantization.AUTO
-            || requested.quantization() == found.quantization())
-        && Set.copyOf(found.textFields()).equals(Set.copyOf(requested.textFields()))) {
-      return existing;
+  /** Checks that an existing collection can stand in for one with the requested options. */
+  static void requireOptions(String name, CollectionOptions found, CollectionOptions requested) {
+    var differences = new ArrayList<String>();
+    if (found.dimension() != requested.dimension()) {
+      differences.add(difference("dimension", found.dimension(), requested.dimension()));
+    } else if (found.dimension() != 0 && found.metric() != requested.metric()) {
+      differences.add(difference("metric", found.metric(), requested.metric()));
     }
-    var message = "collection %s exists with %s, not %s".formatted(name, found, requested);
-    throw new PreconditionFailedException(
-        ErrorDetails.of(ErrorCode.PRECONDITION_FAILED, Outcome.NOT_APPLIED, message), 0, 0);
+    if (!found.indexes().containsAll(requested.indexes())) {
+      differences.add(difference("indexes", found.indexes(), requested.indexes()));
+    }
+    if (!Set.copyOf(found.textFields()).equals(Set.copyOf(requested.textFields()))) {
+      differences.add(difference("text fields", found.textFields(), requested.textFields()));
+    }
+    if (requested.embedder().isPresent() && !requested.embedder().equals(found.embedder())) {
+      var embedder = found.embedder().map(String::valueOf).orElse("none");
+      differences.add(difference("embedder", embedder, requested.embedder().get()));
+    }
+    if (requested.candidates() != 0 && requested.candidates() != found.candidates()) {
+      differences.add(difference("candidates", found.candidates(), requested.candidates()));
+    }
+    if (requested.quantization() != Quantization.AUTO
+        && requested.quantization() != found.quantization()) {
+      differences.add(difference("quantization", found.quantization(), requested.quantization()));
+    }
+    if (!differences.isEmpty()) {
+      var message = "collection %s exists with %s".formatted(name, String.join(", ", differences));
+      throw new PreconditionFailedException(
+          ErrorDetails.of(ErrorCode.PRECONDITION_FAILED, Outcome.NOT_APPLIED, message), 0, 0);
+    }
+  }
+
+  private static String difference(String option, Object found, Object requested) {
+    return "%s %s instead of %s".formatted(option, found, requested);
   }
 
   /**
