@@ -101,6 +101,8 @@ public final class Document {
       long version,
       long revision,
       long createRevision) {
+    Objects.requireNonNull(
+        vector, "vector is null; pass an empty array for a document without one");
     var fields = MetadataValues.metadata(metadata);
     return new Document(
         id, fields, vector.clone(), version, revision, createRevision, false, false);
@@ -248,8 +250,8 @@ public final class Document {
         .formatted(
             id,
             version,
-            metadata,
-            components,
+            metadataOmitted ? "(omitted)" : metadata,
+            vectorOmitted ? "(omitted)" : components,
             vector.length > 4 ? " and " + (vector.length - 4) + " more" : "");
   }
 }

@@ -6,11 +6,28 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 class ValuesTest {
+  @Test
+  void omittedPartsOfADocumentAreNotPrintedAsEmpty() {
+    var document = Document.of("a1");
+    assertEquals("Document[id=a1, version=0, metadata={}, vector=[]]", document.toString());
+    assertEquals(
+        "Document[id=a1, version=0, metadata=(omitted), vector=(omitted)]",
+        document.withMetadataOmitted().withVectorOmitted().toString());
+  }
+
+  @Test
+  @SuppressWarnings("NullAway")
+  void nullVectorIsRejectedWithAHint() {
+    var failure = assertThrows(NullPointerException.class, () -> Document.of("a1", null, Map.of()));
+    assertTrue(failure.toString().contains("empty array"), failure::toString);
+  }
+
   @Test
   void tokensRoundTripThroughText() {
     var token = new ConsistencyToken(Bytes.utf8("group"), 1, 2, 3);
