@@ -21,7 +21,6 @@ import io.quorate.server.ratis.log.LogSegmentFile;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.CommandText;
 import io.quorate.store.DurableFiles;
-import io.quorate.store.Keyspace;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -45,6 +44,12 @@ import org.slf4j.LoggerFactory;
  */
 public final class RollbackStore {
   private static final Logger LOG = LoggerFactory.getLogger(RollbackStore.class);
+
+  /**
+   * The version of a rollback's files. It is independent of the state's version, so that a new
+   * state format does not hide the rollbacks that a node has saved.
+   */
+  static final int FORMAT = 1;
 
   /**
    * The suffix of the human-readable file of logged operations; see {@link
@@ -162,7 +167,7 @@ public final class RollbackStore {
       throws IOException {
     changed.writeRecords(directory.resolve(name + RECORDS));
     return Rollback.newBuilder()
-        .setFormat(Keyspace.FORMAT)
+        .setFormat(FORMAT)
         .setName(name)
         .setNode(node)
         .setFirstChange(isKnownFirst(state, firstChange) ? firstChange : 0)
@@ -270,7 +275,7 @@ public final class RollbackStore {
   private Optional<Rollback> load(Path description) {
     try {
       Rollback rollback = read(description);
-      if (rollback.getFormat() == Keyspace.FORMAT) {
+      if (rollback.getFormat() == FORMAT) {
         return Optional.of(withOperations(rollback));
       }
       LOG.warn("skipping rollback {}, which another version of Quorate saved", description);

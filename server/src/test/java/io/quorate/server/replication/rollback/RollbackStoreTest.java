@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.proto.v1.Rollback;
 import io.quorate.proto.v1.RollbackRequest;
-import io.quorate.store.Keyspace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,12 +14,15 @@ import org.junit.jupiter.api.io.TempDir;
 class RollbackStoreTest {
 
   @Test
-  void aDamagedOrEarlierRollbackIsSkippedAndDoesNotHideTheOthers(@TempDir Path directory)
+  void aDamagedEarlierOrNewerRollbackIsSkippedAndDoesNotHideTheOthers(@TempDir Path directory)
       throws IOException {
     Files.writeString(directory.resolve("epoch-1-a.txt"), "name: \"epoch-");
     Files.writeString(directory.resolve("epoch-2-b.txt"), "name: \"epoch-2-b\"");
     Files.writeString(
-        directory.resolve("epoch-3-c.txt"), "name: \"epoch-3-c\" format: " + Keyspace.FORMAT);
+        directory.resolve("epoch-3-c.txt"), "name: \"epoch-3-c\" format: " + RollbackStore.FORMAT);
+    Files.writeString(
+        directory.resolve("epoch-4-d.txt"),
+        "name: \"epoch-4-d\" format: " + (RollbackStore.FORMAT + 1));
     var listed = new RollbackStore(directory, "n1").handle(RollbackRequest.getDefaultInstance());
     assertEquals(
         List.of("epoch-3-c"), listed.getRollbacksList().stream().map(Rollback::getName).toList());
