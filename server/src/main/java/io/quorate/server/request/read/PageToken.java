@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 
 /**
  * Identifies where the next page of a scan starts. The token is opaque to clients and is encoded as
- * {@code 2:u8 | pin:u64 | generation:u64 | range:u64 | node length:u8 | node | resume}, where 2 is
+ * {@code 1:u8 | pin:u64 | generation:u64 | range:u64 | node length:u8 | node | resume}, where 1 is
  * the format version.
  *
  * @param pin the random ID of the snapshot that is kept open for the scan; 0 means that the next
