@@ -1,22 +1,46 @@
 package io.quorate.e2e.upgrade;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
+import io.quorate.chaos.InProcessCli;
 import io.quorate.embedded.Quorate;
+import io.quorate.server.backup.BackupStore;
+import io.quorate.server.backup.ProgressListener;
+import io.quorate.server.backup.repository.Repository;
+import io.quorate.server.backup.repository.SegmentInfo;
+import io.quorate.server.backup.restore.BackupFinder;
+import io.quorate.server.storage.datadir.DataDirectory;
+import io.quorate.server.storage.state.AuthPolicyStore;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that a node refuses a data directory without a marker, and leaves it as it is. */
+/** Tests that data in an unknown format is refused, and left as it is. */
 @Timeout(120)
 class DiskFormatTest {
+  private static final Fixtures FIXTURES = new Fixtures("1.0.0-rc.1");
+  private static final byte NEWER = 99;
+
+  @TempDir private Path temp;
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aMemberOrMirrorRefusesTheDirectoryOfADevelopmentBuild(boolean mirror, @TempDir Path data)
@@ -25,11 +49,103 @@ class DiskFormatTest {
     var node = Quorate.embedded().name("n1").dataDir(data);
     if (mirror) node = node.set("mirror.upstreams", "127.0.0.1:1");
 
-    var refusal = assertThrows(RuntimeException.class, node::start).toString();
+    assertRefused("a development build of Quorate wrote it", node::start);
 
-    assertTrue(refusal.contains("a development build of Quorate wrote it"), refusal);
     try (var files = Files.list(data)) {
       assertEquals(List.of(identity), files.toList());
     }
+  }
+
+  @Test
+  void aMirrorRefusesNewerFiles() throws IOException {
+    var record = FIXTURES.unpack("mirror", temp).resolve("mirror/mirror.json");
+    assertMirrorRefuses(temp.resolve("mirror"), record, withNewerFormat(record));
+
+    var promotion = FIXTURES.unpack("promoted-mirror", temp).resolve("mirror-promotion");
+    var content = Files.readAllBytes(promotion);
+    content[0] = NEWER;
+    assertMirrorRefuses(temp.resolve("promoted-mirror"), promotion, content);
+  }
+
+  private static void assertMirrorRefuses(Path data, Path file, byte[] content) throws IOException {
+    Files.write(file, content);
+    assertRefused("newer Quorate", () -> FixturesTest.isolatedMirror(data).start().close());
+    assertArrayEquals(content, Files.readAllBytes(file));
+  }
+
+  @Test
+  void aNewerCopyOfThePolicyIsNotTrusted() throws IOException {
+    var data = FIXTURES.unpack("member", temp);
+    var group = DataDirectory.readEnteredGroup(data).orElseThrow().groupId();
+    var file = DataDirectory.groupDirectory(data, group).authPolicy();
+    var content = Files.readAllBytes(file);
+    content[3] = NEWER;
+    Files.write(file, withChecksum(content, ByteOrder.BIG_ENDIAN));
+
+    assertEquals(Optional.empty(), new AuthPolicyStore(() -> Optional.of(file), true).current());
+  }
+
+  @Test
+  void aNewerArchiveSegmentOrCatalogEntryIsRefused() throws IOException {
+    var repository = FIXTURES.unpack("repository", temp);
+    var store = BackupStore.open(repository.toString(), null, ProgressListener.NONE);
+    var archive = store.archive();
+    var old = archive.list(archive.groups().getFirst()).getFirst();
+    var segment = archive.read(old).toBuilder().setFormat(NEWER).build().toByteArray();
+    var name = old.name().replace(old.hash(), Repository.hash(segment));
+    Files.write(repository.resolve(name), segment);
+    var newer = SegmentInfo.parse(name, segment.length).orElseThrow();
+    assertRefused("use a newer version", () -> archive.read(newer));
+
+    try (var entries = Files.list(repository.resolve("catalog"))) {
+      var entry = withNewerFormat(entries.findFirst().orElseThrow());
+      Files.write(
+          repository.resolve("catalog/0000000099." + Repository.hash(entry) + ".json"), entry);
+    }
+    assertRefused("use a newer version", () -> new BackupFinder(store).newest());
+  }
+
+  @Test
+  void aNewerCursorPageTokenOrExportIsRefused() throws IOException {
+    try (var node = Quorate.embedded().start()) {
+      var stored = Base64.getUrlDecoder().decode(FIXTURES.value("watch-cursor"));
+      stored[0] = NEWER;
+      var cursor = withChecksum(stored, ByteOrder.LITTLE_ENDIAN);
+      var watch = node.client().kv().watch("greeting");
+      var text = Base64.getUrlEncoder().withoutPadding().encodeToString(cursor);
+      assertRefused("newer release", () -> watch.resumeAfter(text).open().close());
+
+      var page = HexFormat.of().parseHex(FIXTURES.value("scan-page"));
+      page[0] = NEWER;
+      assertRefused(
+          "unknown format", () -> FixtureWriter.scan(node.address(), ByteString.copyFrom(page)));
+
+      var export =
+          Files.write(temp.resolve("books.jsonl"), withNewerFormat(FIXTURES.file("books.jsonl")));
+      var result =
+          InProcessCli.run(
+              "doc", "import", "books", export.toString(), "--endpoints", node.address());
+      assertTrue(result.err().contains("the export has format " + NEWER), result::toString);
+      assertEquals(List.of(), node.client().collections());
+    }
+  }
+
+  /** Returns the content of a JSON file whose first field is its format, with a newer format. */
+  private static byte[] withNewerFormat(Path file) throws IOException {
+    return Files.readString(file).replaceFirst("\\d+", "" + NEWER).getBytes(UTF_8);
+  }
+
+  /** Updates the CRC32C in the last four bytes. */
+  private static byte[] withChecksum(byte[] content, ByteOrder order) {
+    int end = content.length - Integer.BYTES;
+    var crc = new CRC32C();
+    crc.update(content, 0, end);
+    ByteBuffer.wrap(content).order(order).putInt(end, (int) crc.getValue());
+    return content;
+  }
+
+  private static void assertRefused(String expected, Executable call) {
+    var refusal = assertThrows(RuntimeException.class, call).toString();
+    assertTrue(refusal.contains(expected), refusal);
   }
 }

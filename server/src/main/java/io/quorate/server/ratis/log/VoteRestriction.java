@@ -54,7 +54,7 @@ public record VoteRestriction(long epoch, TermIndex position, String cause) {
    * Durably stores this voting restriction, unless the stored one already requires the damaged log
    * to catch up to a higher position.
    */
-  void raise(Path current) throws IOException {
+  public void raise(Path current) throws IOException {
     TermIndex highest =
         read(current)
             .map(VoteRestriction::position)

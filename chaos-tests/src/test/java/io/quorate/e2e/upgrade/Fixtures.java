@@ -1,0 +1,60 @@
+package io.quorate.e2e.upgrade;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Properties;
+import java.util.zip.ZipInputStream;
+
+/** The files that one released version wrote in each stored format; see {@link FixtureWriter}. */
+record Fixtures(String version) {
+  private static final Path ROOT = Path.of("fixtures");
+
+  static List<Fixtures> all() throws IOException {
+    try (var entries = Files.list(ROOT)) {
+      return entries
+          .filter(Files::isDirectory)
+          .sorted()
+          .map(it -> new Fixtures(it.getFileName().toString()))
+          .toList();
+    }
+  }
+
+  Path directory() {
+    return ROOT.resolve(version);
+  }
+
+  /** Returns a file that must not be changed. */
+  Path file(String name) {
+    return directory().resolve(name);
+  }
+
+  /** Returns a value that the writer obtained from the cluster, such as a token. */
+  String value(String name) throws IOException {
+    var values = new Properties();
+    try (var in = Files.newBufferedReader(file("values.properties"))) {
+      values.load(in);
+    }
+    return Objects.requireNonNull(values.getProperty(name), name);
+  }
+
+  /** Unpacks {@code NAME.zip}, and returns the new directory {@code parent/NAME}. */
+  Path unpack(String name, Path parent) throws IOException {
+    var target = parent.resolve(name);
+    try (var zip = new ZipInputStream(Files.newInputStream(file(name + ".zip")))) {
+      for (var entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+        var path = target.resolve(entry.getName());
+        Files.createDirectories(entry.isDirectory() ? path : path.resolveSibling(""));
+        if (!entry.isDirectory()) Files.copy(zip, path);
+      }
+    }
+    return target;
+  }
+
+  @Override
+  public String toString() {
+    return version;
+  }
+}
