@@ -1,17 +1,24 @@
-# Sourced from this directory by the scripts that benchmark other stores. Unpacks Debian packages under target/ instead of installing
-# them, so the system is not modified and no service is started.
-debian=$PWD/target/peers/debian
-export PATH=$debian/usr/bin:$debian/usr/sbin:$PATH
-fetch() {
-  mkdir -p "$debian/archives/partial"
-  apt-get -qq -y --no-install-recommends --download-only -o Debug::NoLocking=true -o Dir::Cache::archives="$debian/archives" \
-    install "$1" >&2
-}
-unpack() { # PACKAGE
-  echo "bench/${0##*/}: fetching Debian's $1 ..." >&2
-  fetch "$1" || { apt-get -qq update >&2 && fetch "$1"; } || return
-  for package in "$debian"/archives/*.deb; do dpkg-deb -x "$package" "$debian" || return; done
-}
-ensure_program() { # PROGRAM PACKAGE
-  command -v "$1" >/dev/null || { unpack "$2" && command -v "$1" >/dev/null; }
+# Sourced from this directory by the scripts that need a program from Debian's unstable suite. Packages are unpacked under target/
+# instead of being installed, and apt-get keeps its state there, so the system is not modified and no service is started.
+
+# Unpacks a package without its dependencies, unless it is already there, and puts its programs first on the PATH. The package comes
+# from the machine's own Debian mirror, and is verified with the machine's Debian keyring.
+debian_package() { # NAME PROGRAM
+  local prefix=$PWD/target/debian/$1 mirror
+  if [ ! -e "$prefix/installed" ]; then
+    mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Label: Debian' | head -1)
+    [ -n "$mirror" ] || {
+      echo "bench/${0##*/}: $1 requires apt-get with a Debian mirror; if one is configured, run apt-get update" >&2
+      return 1
+    }
+    echo "bench/${0##*/}: fetching $1 from Debian unstable ..." >&2
+    rm -rf "$prefix" && mkdir -p "$prefix"/apt/{lists/partial,sources.list.d} || return
+    echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg target=Packages] $mirror unstable main" >"$prefix/apt/sources.list"
+    local apt=(apt-get -qq -o Dir::State="$prefix/apt" -o Dir::State::status=/dev/null -o Dir::Cache="$prefix/apt"
+      -o Dir::Etc::SourceList="$prefix/apt/sources.list" -o Dir::Etc::SourceParts="$prefix/apt/sources.list.d")
+    (cd "$prefix/apt" && "${apt[@]}" --error-on=any update && "${apt[@]}" download "$1" && dpkg-deb -x ./*.deb "$prefix") >&2 &&
+      rm -rf "$prefix/apt" && touch "$prefix/installed" || return
+  fi
+  # This fails if the program needs newer libraries than the machine has.
+  "$prefix/usr/bin/$2" --version >/dev/null && export PATH=$prefix/usr/bin:$PATH
 }

@@ -1,5 +1,5 @@
 /**
- * Benchmark adapter for PostgreSQL: one primary and two streaming standbys from Debian's package,
+ * Benchmark adapter for PostgreSQL: one primary and two streaming standbys from conda-forge,
  * accessed through JDBC. This setup has no consensus and no automatic failover.
  */
 @NullMarked
