@@ -43,6 +43,13 @@ public final class EtcdPeer extends ServerProcesses implements Peer {
    */
   private static final int CONNECTIONS = 16;
 
+  /**
+   * Makes etcd choose election timeouts between 150 and 300 ms, as Quorate does. It requires five
+   * heartbeats per timeout.
+   */
+  private static final List<String> SHORT_TIMEOUTS =
+      List.of("--heartbeat-interval", "30", "--election-timeout", "150");
+
   private static final long TIMEOUT_SECONDS = 2;
   private static final ByteString READY = ByteString.copyFromUtf8("ready");
 
@@ -90,8 +97,23 @@ public final class EtcdPeer extends ServerProcesses implements Peer {
   @Override
   public void start(Path directory) throws IOException {
     locations = NodeLocation.allocateThree(directory);
-    for (var location : locations) launch(command(location), location.directory());
-    findLeader();
+    restart(/* shortTimeouts= */ false);
+  }
+
+  @Override
+  public void restart(boolean shortTimeouts) throws IOException {
+    close();
+    for (var location : locations) {
+      var command = new ArrayList<>(command(location));
+      if (shortTimeouts) command.addAll(SHORT_TIMEOUTS);
+      launch(command, location.directory());
+    }
+    await("etcd accepts writes", Leader.RESTART_TIMEOUT, this::acceptsWrites);
+    for (var address : nodes()) awaitCaughtUp(address);
+  }
+
+  private void awaitCaughtUp(String address) {
+    await("the etcd node has caught up", Leader.RESTART_TIMEOUT, () -> servesReads(address));
   }
 
   private void findLeader() {
@@ -249,6 +271,12 @@ public final class EtcdPeer extends ServerProcesses implements Peer {
           }
 
           @Override
+          public boolean isCurrent() {
+            findLeader();
+            return leader.equals(address);
+          }
+
+          @Override
           public void kill() {
             processes().get(index).destroyForcibly();
           }
@@ -256,7 +284,7 @@ public final class EtcdPeer extends ServerProcesses implements Peer {
           @Override
           public void restart() throws IOException {
             relaunch(index);
-            await("the etcd node has caught up", RESTART_TIMEOUT, () -> servesReads(address));
+            awaitCaughtUp(address);
           }
         });
   }

@@ -6,10 +6,21 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 
 /** Saves JSON results. Benchmarks do so after each row, so an interrupted run keeps its results. */
 public final class ResultFile {
   private ResultFile() {}
+
+  /** Returns the fields that identify a run that begins now. The script supplies the commit. */
+  public static Json.Fields header(String command, MachineInfo machine) {
+    return Json.fields()
+        .add("command", command)
+        .add("began", Instant.now().truncatedTo(ChronoUnit.SECONDS).toString())
+        .add("head", System.getProperty("bench.head"))
+        .add("machine", machine.json());
+  }
 
   /** Atomically replaces the file with the document. */
   public static void write(Path file, Json.Fields document) {

@@ -64,7 +64,7 @@ public final class StandardLoad implements LoadDriver {
   }
 
   /** Retries setup work, because JVMs that have just started can exceed the operation timeout. */
-  private static void retry(Supplier<?> work) {
+  public static void retry(Supplier<?> work) {
     var deadline = System.nanoTime() + RETRY_TIMEOUT.toNanos();
     while (true) {
       try {
@@ -86,8 +86,7 @@ public final class StandardLoad implements LoadDriver {
     var window = new CpuTimeSampler(nodes, waiting, settle, settle + seconds);
     // The interruption latch is never released, because Ctrl-C simply exits the JVM.
     var report = run(number, seconds, new CountDownLatch(1), window);
-    // Round 0 is the warm-up, in which a cold JVM may cause timeouts.
-    if ((report.partial() && number > 0) || report.operations() == 0) {
+    if (number > 0 && (report.partial() || report.operations() == 0)) {
       throw new IllegalStateException(
           "too few operations completed in round %d: %s".formatted(number, report.errorsByCode()));
     }

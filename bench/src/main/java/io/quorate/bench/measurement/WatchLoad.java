@@ -86,7 +86,7 @@ public final class WatchLoad implements LoadDriver {
                         latencies.getIntervalHistogramInto(events);
                       }
                     }));
-    if (report.partial() || events.getTotalCount() == 0) {
+    if (number > 0 && (report.partial() || events.getTotalCount() == 0)) {
       throw new IllegalStateException(
           "too few events arrived in round %d: %s".formatted(number, report.errorsByCode()));
     }

@@ -60,6 +60,14 @@ public interface BenchmarkedStore extends AutoCloseable {
   }
 
   /**
+   * Restarts the nodes with election timeouts as short as Quorate's, or with their default ones.
+   * Only other stores that have a {@link #leader} support this.
+   */
+  default void restart(boolean shortTimeouts) throws IOException {
+    throw new UnsupportedOperationException(name() + " has no other election timeouts");
+  }
+
+  /**
    * Returns the highest Raft term of this tree's nodes, which reveals elections. Other stores
    * return 0.
    */

@@ -2,13 +2,16 @@ package io.quorate.bench.peers;
 
 import io.quorate.bench.measurement.BenchmarkCase;
 import io.quorate.bench.measurement.KeySet;
+import io.quorate.bench.measurement.ProgressLog;
 import io.quorate.bench.measurement.StandardLoad;
 import io.quorate.harness.load.LoadTarget;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.OptionalDouble;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -17,6 +20,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class FailoverTimer {
   private static final int LOAD_SECONDS = 3;
+  private static final int MAX_ATTEMPTS = 10;
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /**
@@ -30,7 +34,22 @@ final class FailoverTimer {
   private FailoverTimer() {}
 
   /** Kills and restarts the leader, and returns the failover time in milliseconds. */
-  static double measure(Leader leader, KeySet keys) throws IOException, InterruptedException {
+  static double measure(BenchmarkedStore store, KeySet keys)
+      throws IOException, InterruptedException {
+    for (var attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      var millis = tryMeasure(store.leader().orElseThrow(), keys);
+      if (millis.isPresent()) return millis.getAsDouble();
+      ProgressLog.line("%s: the leader changed before the kill; trying again", store.name());
+    }
+    throw new IOException(store.name() + " does not keep its leader under load");
+  }
+
+  /**
+   * Returns empty if the load has caused an election, which would leave a follower to be killed.
+   */
+  private static OptionalDouble tryMeasure(Leader leader, KeySet keys)
+      throws IOException, InterruptedException {
+    var killed = new AtomicBoolean();
     var acknowledged = new CompletableFuture<Duration>();
     try (var load =
             new StandardLoad(
@@ -38,7 +57,7 @@ final class FailoverTimer {
         var probes = leader.survivingClients(BenchmarkCase.PUT_1)) {
       var probe = probes.targets().getFirst();
       // Connect before the kill.
-      probe.put(PROBE, PROBE).join();
+      StandardLoad.retry(() -> probe.put(PROBE, PROBE).join());
       var stop = new CountDownLatch(1);
       var _ =
           load.run(
@@ -47,15 +66,17 @@ final class FailoverTimer {
               stop,
               second -> {
                 if (second.number() != LOAD_SECONDS) return;
-                killAndProbe(leader, probe, acknowledged);
+                killed.set(leader.isCurrent());
+                if (killed.get()) killAndProbe(leader, probe, acknowledged);
                 stop.countDown();
               });
     }
+    if (!killed.get()) return OptionalDouble.empty();
     if (!acknowledged.isDone()) {
       throw new IOException("no put succeeded within " + TIMEOUT.toSeconds() + " s of the kill");
     }
     leader.restart();
-    return acknowledged.join().toNanos() / 1e6;
+    return OptionalDouble.of(acknowledged.join().toNanos() / 1e6);
   }
 
   private static void killAndProbe(

@@ -13,6 +13,9 @@ public interface Leader {
   /** Opens clients for puts that can still reach the store after this node is killed. */
   ClientPool survivingClients(BenchmarkCase row);
 
+  /** Returns whether the node is still the leader. */
+  boolean isCurrent();
+
   /** Sends SIGKILL to the node, without waiting for it to exit. */
   void kill();
 

@@ -8,8 +8,6 @@ import io.quorate.server.config.ReplicationMode;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 
 /**
  * Compares the performance of Quorate with each of the selected stores; see {@code
@@ -44,15 +42,15 @@ public final class Main {
     var output = ProgressLog.reserveStdout();
     var directory = Path.of(QuorateCli.property("directory"));
     var machine = MachineInfo.of(directory);
-    var began = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-    ProgressLog.line("%s%n%s, %s", command, machine, began);
+    var header = ResultFile.header(command, machine);
+    ProgressLog.line("%s%n%s", command, machine);
     if (machine.isInMemory())
       ProgressLog.warn("%s is in memory: the results do not include the cost of fsync", directory);
     for (var mode : options.modes()) {
-      compare(mode, directory.resolve(mode.configName()), () -> write(machine, began));
+      compare(mode, directory.resolve(mode.configName()), () -> write(header));
     }
-    output.printf("%s%n%s, %s%n%s", command, machine, began, results.text());
-    write(machine, began);
+    output.printf("%s%n%s%n%s", command, machine, results.text());
+    write(header);
     return results.hasComparison() && !results.hasFailure() ? 0 : 3;
   }
 
@@ -68,15 +66,12 @@ public final class Main {
     }
   }
 
-  private void write(MachineInfo machine, Instant began) {
+  private void write(Json.Fields header) {
     var file = options.json();
     if (file == null) return;
     var document =
         Json.fields()
-            .add("command", command)
-            .add("began", began.toString())
-            .add("head", QuorateCli.property("head"))
-            .add("machine", machine.json())
+            .addAll(header)
             .add("rounds", options.rounds())
             .add("seconds", options.seconds())
             .add("warm_up", options.warmUp())

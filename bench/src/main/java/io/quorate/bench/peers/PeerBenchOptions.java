@@ -3,6 +3,7 @@ package io.quorate.bench.peers;
 import io.quorate.bench.measurement.BenchArguments;
 import io.quorate.bench.measurement.BenchmarkCase;
 import io.quorate.bench.measurement.KeySet;
+import io.quorate.bench.measurement.WarmUp;
 import io.quorate.harness.load.KeyDistribution;
 import io.quorate.server.config.ReplicationMode;
 import java.nio.file.Path;
@@ -13,10 +14,11 @@ import org.jspecify.annotations.Nullable;
  * The command-line options of {@code bench/peers}.
  *
  * @param modes the replication modes to benchmark, in order
- * @param warmUp the warm-up time in seconds, applied once per store and type of operation. Each
- *     further key count adds a third of it, to fill the caches.
+ * @param warmUp the minimum warm-up time in seconds, for each row and key count
  * @param keyCounts the numbers of keys, in ascending order
  * @param failovers how often each leader is killed at each key count
+ * @param firstSeconds how long {@code put-256} runs as soon as a new cluster is writable
+ * @param idleSeconds how long the stores are left idle after the rows of each key count
  * @param json the output file for the results of all rounds, or null for none
  */
 record PeerBenchOptions(
@@ -29,6 +31,8 @@ record PeerBenchOptions(
     List<Integer> keyCounts,
     List<KeyDistribution> distributions,
     int failovers,
+    int firstSeconds,
+    int idleSeconds,
     @Nullable Path json) {
   private static final List<String> PEERS = List.of("etcd", "redis", "postgresql");
 
@@ -45,10 +49,12 @@ record PeerBenchOptions(
     var rows = BenchmarkCase.all();
     var rounds = 5;
     var seconds = 10;
-    var warmUp = 45;
+    var warmUp = WarmUp.DEFAULT_SECONDS;
     var keyCounts = List.of(KeySet.DEFAULT.count());
     var distributions = List.of(KeySet.DEFAULT.distribution());
     var failovers = 0;
+    var firstSeconds = 0;
+    var idleSeconds = 0;
     Path json = null;
     for (var i = 0; i < arguments.size(); i += 2) {
       var name = arguments.get(i);
@@ -66,6 +72,8 @@ record PeerBenchOptions(
             distributions =
                 BenchArguments.list(value).stream().map(PeerBenchOptions::distribution).toList();
         case "--failovers" -> failovers = BenchArguments.number(name, value, 0, 100);
+        case "--first-seconds" -> firstSeconds = BenchArguments.number(name, value, 0, 3_600);
+        case "--idle" -> idleSeconds = BenchArguments.number(name, value, 0, 3_600);
         case "--json" -> json = BenchArguments.json(value);
         default -> throw new IllegalArgumentException("unknown option: " + name);
       }
@@ -77,11 +85,23 @@ record PeerBenchOptions(
     if (peers.size() > 1 && peers.stream().anyMatch(PeerBenchOptions::isBuild)) {
       throw new IllegalArgumentException("commit=COMMIT or tls must be the only store in --peers");
     }
-    if (failovers > 0 && !peers.equals(List.of("etcd"))) {
-      throw new IllegalArgumentException("--failovers requires --peers etcd");
+    if (failovers + firstSeconds + idleSeconds > 0 && !peers.equals(List.of("etcd"))) {
+      throw new IllegalArgumentException(
+          "--failovers, --first-seconds and --idle require --peers etcd");
     }
     return new PeerBenchOptions(
-        modes, peers, rows, rounds, seconds, warmUp, keyCounts, distributions, failovers, json);
+        modes,
+        peers,
+        rows,
+        rounds,
+        seconds,
+        warmUp,
+        keyCounts,
+        distributions,
+        failovers,
+        firstSeconds,
+        idleSeconds,
+        json);
   }
 
   /** Parses the arguments. Prints an error and exits with status 2 if they are invalid. */

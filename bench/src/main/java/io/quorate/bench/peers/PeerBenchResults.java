@@ -1,7 +1,6 @@
 package io.quorate.bench.peers;
 
 import io.quorate.bench.measurement.KeySet;
-import io.quorate.bench.measurement.MedianAndRange;
 import io.quorate.bench.peers.StoreComparisonResult.Compared;
 import io.quorate.bench.peers.StoreComparisonResult.Failed;
 import io.quorate.json.Json;
@@ -17,28 +16,9 @@ import java.util.stream.Stream;
 final class PeerBenchResults {
   private final Map<String, String> versions = new TreeMap<>();
   private final Map<KeySet, List<StoreComparisonResult>> comparisons = new LinkedHashMap<>();
-  private final List<Failovers> failovers = new ArrayList<>();
+  private final Map<String, List<Json.Fields>> sections = new LinkedHashMap<>();
+  private final List<String> summaries = new ArrayList<>();
   private final List<String> aborts = new ArrayList<>();
-
-  /** The failover times of Quorate and another store with one number of keys, in milliseconds. */
-  record Failovers(String peer, int keys, List<Double> quorateMs, List<Double> peerMs) {
-    Json.Fields json() {
-      return Json.fields()
-          .add("peer", peer)
-          .add("keys", keys)
-          .add("quorate_ms", quorateMs)
-          .add("peer_ms", peerMs);
-    }
-
-    String text() {
-      return "Failover under load with %,d keys: Quorate %s ms, %s %s ms."
-          .formatted(
-              keys,
-              MedianAndRange.of(quorateMs, Double::doubleValue).text(),
-              peer,
-              MedianAndRange.of(peerMs, Double::doubleValue).text());
-    }
-  }
 
   void addVersion(String store, String version) {
     versions.put(store, version);
@@ -50,8 +30,15 @@ final class PeerBenchResults {
     results.sort(Comparator.comparing(StoreComparisonResult::row));
   }
 
-  void add(Failovers result) {
-    failovers.add(result);
+  /**
+   * Adds a measurement of one store.
+   *
+   * @param section the JSON array that it belongs to
+   * @param summary its line in the text report
+   */
+  void add(String section, Json.Fields measurement, String summary) {
+    sections.computeIfAbsent(section, _ -> new ArrayList<>()).add(measurement);
+    summaries.add(summary);
   }
 
   /** Records why the remaining measurements of a store are missing. */
@@ -76,7 +63,7 @@ final class PeerBenchResults {
     comparisons.forEach(
         (keys, results) ->
             text.append('\n').append(keys).append('\n').append(ComparisonTextReport.of(results)));
-    failovers.forEach(failover -> text.append(failover.text()).append('\n'));
+    summaries.forEach(summary -> text.append(summary).append('\n'));
     aborts.forEach(reason -> text.append("ABORTED: ").append(reason).append('\n'));
     return text.toString();
   }
@@ -85,10 +72,8 @@ final class PeerBenchResults {
     var rows = new ArrayList<Json.Fields>();
     comparisons.forEach(
         (keys, results) -> results.forEach(it -> rows.add(keys.json().addAll(it.json()))));
-    return Json.fields()
-        .add("versions", versions)
-        .add("results", rows)
-        .add("failovers", failovers.stream().map(Failovers::json).toList())
-        .add("aborts", aborts);
+    var document = Json.fields().add("versions", versions).add("results", rows);
+    sections.forEach(document::add);
+    return document.add("aborts", aborts);
   }
 }

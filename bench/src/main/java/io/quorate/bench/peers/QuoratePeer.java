@@ -31,11 +31,11 @@ import org.jspecify.annotations.Nullable;
  * Runs Quorate in the benchmark against other stores. The nodes use the production JVM options, and
  * the clients are configured as in {@code quorate bench}.
  */
-final class QuoratePeer implements Peer {
+public final class QuoratePeer implements Peer {
   private final ReplicationMode mode;
   private @Nullable Cluster cluster;
 
-  QuoratePeer(ReplicationMode mode) {
+  public QuoratePeer(ReplicationMode mode) {
     this.mode = mode;
   }
 
@@ -56,7 +56,8 @@ final class QuoratePeer implements Peer {
     cluster = builder.start();
   }
 
-  private Cluster running() {
+  /** Returns the cluster, which must have been started. */
+  public Cluster running() {
     var started = cluster;
     if (started == null) throw new IllegalStateException("the cluster has not been started");
     return started;
@@ -157,6 +158,11 @@ final class QuoratePeer implements Peer {
           @Override
           public ClientPool survivingClients(BenchmarkCase row) {
             return clients(row);
+          }
+
+          @Override
+          public boolean isCurrent() {
+            return running().readyLeader().equals(Optional.of(node));
           }
 
           @Override

@@ -102,5 +102,6 @@ public class ServerProcesses implements AutoCloseable {
       children.forEach(ProcessHandle::destroyForcibly);
       children.forEach(child -> child.onExit().join());
     }
+    servers.clear();
   }
 }

@@ -2,22 +2,30 @@ package io.quorate.bench.peers;
 
 import io.quorate.bench.measurement.BenchmarkCase;
 import io.quorate.bench.measurement.BenchmarkRoundResult;
+import io.quorate.bench.measurement.CpuTimes;
 import io.quorate.bench.measurement.KeySet;
 import io.quorate.bench.measurement.LoadDriver;
-import io.quorate.bench.measurement.OperationType;
+import io.quorate.bench.measurement.MedianAndRange;
 import io.quorate.bench.measurement.ProgressLog;
-import io.quorate.bench.measurement.Workload;
-import io.quorate.bench.peers.PeerBenchResults.Failovers;
+import io.quorate.bench.measurement.ResourceUsage;
+import io.quorate.bench.measurement.StandardLoad;
+import io.quorate.bench.measurement.WarmUp;
 import io.quorate.bench.peers.StoreComparisonResult.Compared;
 import io.quorate.bench.peers.StoreComparisonResult.Failed;
 import io.quorate.bench.peers.StoreComparisonResult.NotOffered;
+import io.quorate.harness.load.PerSecondSample;
+import io.quorate.json.Json;
 import io.quorate.server.config.ReplicationMode;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Map;
+import java.util.HashSet;
+import java.util.List;
 import java.util.ServiceConfigurationError;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
 
 /**
  * Compares one Quorate cluster with a series of other stores. Only Quorate and one other store run
@@ -25,13 +33,16 @@ import java.util.ServiceConfigurationError;
  */
 final class StoreComparisonRunner implements AutoCloseable {
   /**
-   * The maximum warm-up time in seconds for a store with a native server, such as etcd. A short
+   * The minimum warm-up time in seconds for a store with a native server, such as etcd. A short
    * warm-up is enough, because only the store's Java client needs JIT compilation.
    */
-  private static final int CLIENT_WARM_UP_SECONDS = 15;
+  private static final int CLIENT_WARM_UP_SECONDS = 20;
 
-  /** Identifies the benchmark cases that run the same code in a store, and so share a warm-up. */
-  private record CodePath(String store, Workload workload, OperationType operation) {}
+  /**
+   * Identifies a warm-up. Each benchmark case needs its own, because even a different number of
+   * callers runs different code, and each key count has to fill the caches.
+   */
+  private record WarmedUp(String store, BenchmarkCase row, int keys) {}
 
   private final PeerBenchOptions options;
   private final ReplicationMode mode;
@@ -43,8 +54,7 @@ final class StoreComparisonRunner implements AutoCloseable {
   /** The number of keys that Quorate contains. */
   private int quorateKeys;
 
-  /** The number of keys with which each code path was last warmed up. */
-  private final Map<CodePath, Integer> warmUps = new HashMap<>();
+  private final Set<WarmedUp> warmedUp = new HashSet<>();
 
   /**
    * Creates a runner that calls {@code save} whenever it has added a measurement to the results.
@@ -85,9 +95,10 @@ final class StoreComparisonRunner implements AutoCloseable {
 
   private void compare(BenchmarkedStore peer, Path directory)
       throws IOException, InterruptedException {
+    // Quorate starts last, because its JVMs go on compiling while they are idle.
+    start(peer, directory);
     if (!started) start(quorate, directory);
     started = true;
-    start(peer, directory);
     var peerKeys = 0;
     for (int count : options.keyCounts()) {
       load(quorate, quorateKeys, count);
@@ -100,17 +111,58 @@ final class StoreComparisonRunner implements AutoCloseable {
           save.run();
         }
       }
-      if (options.failovers() > 0) {
-        results.add(failovers(peer, KeySet.uniform(count)));
-        save.run();
-      }
+      if (options.idleSeconds() > 0) measureIdle(List.of(quorate, peer), count);
+      if (options.failovers() > 0) measureFailovers(peer, count);
     }
   }
 
   private void start(BenchmarkedStore store, Path directory)
       throws IOException, InterruptedException {
+    var began = System.nanoTime();
     store.start(directory.resolve(store.name()));
+    var startMs = (System.nanoTime() - began) / 1_000_000;
+    if (options.firstSeconds() > 0 && store instanceof Peer peer) measureFirstPuts(peer, startMs);
     results.addVersion(store.name(), store.version());
+  }
+
+  /** Measures {@code put-256} on an empty store that has just become writable. */
+  private void measureFirstPuts(Peer store, long startMs) throws IOException, InterruptedException {
+    var memory = ResourceUsage.memoryMib(store.processes());
+    var seconds = new ArrayList<PerSecondSample>();
+    var stop = new CountDownLatch(1);
+    var row = BenchmarkCase.PUT_256;
+    var keys = KeySet.uniform(options.keyCounts().getFirst());
+    try (var load = new StandardLoad(store.clients(row), row, keys)) {
+      var _ =
+          load.run(
+              0,
+              options.firstSeconds(),
+              stop,
+              second -> {
+                if (second.number() <= options.firstSeconds()) seconds.add(second);
+                if (second.number() == options.firstSeconds()) stop.countDown();
+              });
+    }
+    var rates = seconds.stream().map(second -> Math.round(second.opsPerSecond())).toList();
+    var errors = seconds.stream().mapToLong(PerSecondSample::errors).sum();
+    report(
+        "starts",
+        store,
+        Json.fields()
+            .add("start_ms", startMs)
+            .add("memory_mib", memory)
+            .add("puts_per_second", rates)
+            .add("errors", errors),
+        "writable after %,d ms, with %s MiB; then %s puts per second, and %,d errors"
+            .formatted(startMs, memory, rates, errors));
+  }
+
+  private void report(String section, BenchmarkedStore store, Json.Fields fields, String text) {
+    var summary = "%s (%s): %s".formatted(store.name(), mode.configName(), text);
+    ProgressLog.line("%s", summary);
+    var source = Json.fields().add("store", store.name()).add("mode", mode.configName());
+    results.add(section, source.addAll(fields), summary);
+    save.run();
   }
 
   /** Grows a store from {@code from} to {@code to} keys. */
@@ -147,8 +199,8 @@ final class StoreComparisonRunner implements AutoCloseable {
     var peerRounds = new ArrayList<BenchmarkRoundResult>();
     try (var quorateDriver = quorate.loadDriver(row, keys);
         var peerDriver = peer.loadDriver(row, keys)) {
-      warmUp(row, keys, quorateDriver, quorate, peer);
-      warmUp(row, keys, peerDriver, peer, quorate);
+      warmUp(row, keys, quorateDriver, quorate);
+      warmUp(row, keys, peerDriver, peer);
       for (var number = 1; number <= options.rounds(); number++) {
         quorateRounds.add(round(quorateDriver, number, quorate, peer));
         peerRounds.add(round(peerDriver, number, peer, quorate));
@@ -168,21 +220,21 @@ final class StoreComparisonRunner implements AutoCloseable {
   }
 
   /** Warms up a store, unless it has already run the same code with the same number of keys. */
-  private void warmUp(
-      BenchmarkCase row,
-      KeySet keys,
-      LoadDriver driver,
-      BenchmarkedStore store,
-      BenchmarkedStore waiting)
+  private void warmUp(BenchmarkCase row, KeySet keys, LoadDriver driver, BenchmarkedStore store)
       throws IOException, InterruptedException {
-    var previous =
-        warmUps.put(new CodePath(store.name(), row.workload(), row.work()), keys.count());
-    if (previous != null && previous == keys.count()) return;
-    var seconds = previous == null ? options.warmUp() : options.warmUp() / 3;
+    var seconds = options.warmUp();
     if (!store.isJitCompiled()) seconds = Math.min(seconds, CLIENT_WARM_UP_SECONDS);
-    if (seconds == 0) return;
-    ProgressLog.line("warm-up of %s, %s: %d s", row, store.name(), seconds);
-    var _ = driver.measure(0, seconds, store.processes(), waiting.processes());
+    if (seconds == 0 || !warmedUp.add(new WarmedUp(store.name(), row, keys.count()))) return;
+    ProgressLog.line("%s: warming up %s for at least %d s", store.name(), row, seconds);
+    var warmUp = new WarmUp(seconds);
+    for (var interval = 1; !warmUp.isDone(); interval++) {
+      warmUp.add(driver.warmUp(interval, store.processes()));
+    }
+    report(
+        "warm_ups",
+        store,
+        keys.json().add("row", row.toString()).addAll(warmUp.json()),
+        "warm-up of %s with %,d keys: %s".formatted(row, keys.count(), warmUp));
   }
 
   private BenchmarkRoundResult round(
@@ -193,18 +245,66 @@ final class StoreComparisonRunner implements AutoCloseable {
     return driver.measure(number, options.seconds(), measured.processes(), waiting.processes());
   }
 
-  private Failovers failovers(BenchmarkedStore peer, KeySet keys)
+  /**
+   * Measures the CPU time of each node in the second half of the idle time, and then its memory.
+   */
+  private void measureIdle(List<BenchmarkedStore> stores, int keys)
       throws IOException, InterruptedException {
-    var quorateMs = new ArrayList<Double>();
-    var peerMs = new ArrayList<Double>();
-    for (var i = 0; i < options.failovers(); i++) {
-      quorateMs.add(FailoverTimer.measure(quorate.leader().orElseThrow(), keys));
-      peerMs.add(FailoverTimer.measure(peer.leader().orElseThrow(), keys));
-      ProgressLog.line(
-          "failover: quorate %,.0f ms, %s %,.0f ms",
-          quorateMs.getLast(), peer.name(), peerMs.getLast());
+    var half = Duration.ofSeconds(options.idleSeconds()).dividedBy(2);
+    Thread.sleep(half);
+    var before = new HashMap<ProcessHandle, Long>();
+    for (var store : stores) {
+      store.processes().forEach(node -> before.put(node, CpuTimes.of(List.of(node))));
     }
-    return new Failovers(peer.name(), keys.count(), quorateMs, peerMs);
+    Thread.sleep(half);
+    for (var store : stores) {
+      var cpu =
+          store.processes().stream()
+              .map(node -> CpuTimes.of(List.of(node)) - before.getOrDefault(node, 0L))
+              .map(nanos -> nanos / 1e3 / half.toMillis())
+              .toList();
+      var memory = ResourceUsage.memoryMib(store.processes());
+      report(
+          "idle",
+          store,
+          Json.fields()
+              .add("keys", keys)
+              .add("seconds", options.idleSeconds())
+              .add("cpu_ms_per_second", cpu)
+              .add("memory_mib", memory),
+          "idle with %,d keys: %s ms of CPU time per second, %s MiB"
+              .formatted(keys, MedianAndRange.of(cpu, Double::doubleValue).text(), memory));
+    }
+  }
+
+  /** Measures failovers of both stores, and of the peer with timeouts as short as Quorate's. */
+  private void measureFailovers(BenchmarkedStore peer, int keys)
+      throws IOException, InterruptedException {
+    // The peer goes first, because restarted Quorate nodes would compile code during its failovers.
+    measureFailovers(peer, keys, "default");
+    peer.restart(/* shortTimeouts= */ true);
+    try {
+      measureFailovers(peer, keys, "short");
+    } catch (IOException | RuntimeException | AssertionError e) {
+      // The peer may be unstable with these timeouts, which must not cost Quorate's results.
+      results.addAbort("%s with short timeouts: %s".formatted(peer.name(), e));
+    }
+    peer.restart(/* shortTimeouts= */ false);
+    measureFailovers(quorate, keys, "default");
+  }
+
+  private void measureFailovers(BenchmarkedStore store, int keys, String timeouts)
+      throws IOException, InterruptedException {
+    var millis = new ArrayList<Double>();
+    while (millis.size() < options.failovers()) {
+      millis.add(FailoverTimer.measure(store, KeySet.uniform(keys)));
+    }
+    report(
+        "failovers",
+        store,
+        Json.fields().add("keys", keys).add("timeouts", timeouts).add("ms", millis),
+        "failover with %,d keys and %s timeouts: %s ms"
+            .formatted(keys, timeouts, MedianAndRange.of(millis, Double::doubleValue).text()));
   }
 
   @Override

@@ -96,6 +96,21 @@ final class PgvectorStore implements VectorStore {
     return "pgvector";
   }
 
+  @Override
+  public String version() throws SQLException, InterruptedException {
+    var sql = "SELECT extversion FROM pg_extension WHERE extname = 'vector'";
+    return withConnection(
+        connection -> {
+          try (var statement = connection.createStatement();
+              var rows = statement.executeQuery(sql)) {
+            if (!rows.next()) throw new SQLException("pgvector is not installed");
+            return rows.getString(1)
+                + " on PostgreSQL "
+                + connection.getMetaData().getDatabaseProductVersion();
+          }
+        });
+  }
+
   void load(VectorDataSet data) throws Exception {
     data.forEachBatch((first, vectors) -> insert("loaded", first, vectors));
     // Building the index after loading is faster, as pgvector's documentation explains.

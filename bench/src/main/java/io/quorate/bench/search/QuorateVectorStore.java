@@ -2,6 +2,7 @@ package io.quorate.bench.search;
 
 import io.quorate.bench.measurement.ProductionCluster;
 import io.quorate.bench.measurement.ProgressLog;
+import io.quorate.bench.measurement.ResourceUsage;
 import io.quorate.chaos.Await;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
@@ -19,7 +20,6 @@ import io.quorate.client.SearchResult;
 import io.quorate.harness.os.PortAllocator;
 import io.quorate.server.concurrent.BackgroundTask;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,15 +50,6 @@ final class QuorateVectorStore implements VectorStore {
 
   /** A node logs that an index is complete only if the index has grown by this many vectors. */
   private static final int MIN_LOGGED_GROWTH = 10_000;
-
-  /**
-   * The period over which CPU usage is averaged. It is longer than the pauses in background
-   * indexing, so that a pause is not mistaken for completion.
-   */
-  private static final Duration IDLE_WINDOW = Duration.ofSeconds(8);
-
-  /** The CPU usage below which the cluster counts as idle. An indexing thread uses a full core. */
-  private static final double IDLE_CORES = 0.6;
 
   private final VectorDataSet data;
   private final List<MemoryCgroup> cgroups = new ArrayList<>();
@@ -95,6 +86,16 @@ final class QuorateVectorStore implements VectorStore {
   @Override
   public String name() {
     return "quorate";
+  }
+
+  @Override
+  public String version() {
+    return cluster.status(cluster.node(1)).version().orElseThrow();
+  }
+
+  /** Returns the disk use of the first node, which must be stopped. */
+  Map<String, Double> diskMib() throws IOException {
+    return ResourceUsage.diskMib(cluster.node(1));
   }
 
   boolean hasCgroups() {
@@ -158,15 +159,6 @@ final class QuorateVectorStore implements VectorStore {
     return node.log().lines().stream()
         .flatMap(line -> INDEX_COMPLETE.matcher(line).results())
         .anyMatch(match -> Integer.parseInt(match.group(1)) > data.size - MIN_LOGGED_GROWTH);
-  }
-
-  /** Blocks until background work, such as merging index segments, has finished. */
-  void awaitIdle() throws InterruptedException {
-    long before;
-    do {
-      before = cpuNanos();
-      Thread.sleep(IDLE_WINDOW);
-    } while (cpuNanos() - before >= IDLE_CORES * IDLE_WINDOW.toNanos());
   }
 
   SearchResult search(float[] vector) {
@@ -281,10 +273,7 @@ final class QuorateVectorStore implements VectorStore {
     }
   }
 
-  /**
-   * Returns the highest anonymous memory use of any node so far. Mapped files are excluded, because
-   * the kernel can reclaim them.
-   */
+  /** Returns the highest anonymous memory use of any node so far. */
   long peakMemoryMib() {
     return peakMib.get();
   }
@@ -292,11 +281,7 @@ final class QuorateVectorStore implements VectorStore {
   private void sampleMemory() {
     for (var node : cluster.nodes()) {
       try {
-        for (var line : Files.readAllLines(Path.of("/proc/" + node.pid() + "/status"))) {
-          if (line.startsWith("RssAnon:")) {
-            peakMib.accumulateAndGet(Long.parseLong(line.replaceAll("\\D", "")) >> 10, Math::max);
-          }
-        }
+        peakMib.accumulateAndGet(ResourceUsage.memoryMib(node.pid()), Math::max);
       } catch (IOException | IllegalStateException e) {
         // The node is not running.
       }

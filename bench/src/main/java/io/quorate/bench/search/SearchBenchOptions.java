@@ -1,6 +1,7 @@
 package io.quorate.bench.search;
 
 import io.quorate.bench.measurement.BenchArguments;
+import io.quorate.bench.measurement.WarmUp;
 import io.quorate.command.Limits;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,6 +37,7 @@ final class SearchBenchOptions {
   /** The output file for the results, or null for none. */
   @Nullable Path json;
 
+  int warmUp = WarmUp.DEFAULT_SECONDS;
   int rounds = 3;
   Duration round = Duration.ofSeconds(10);
 
@@ -58,6 +60,7 @@ final class SearchBenchOptions {
         case "--nodes" -> nodes = BenchArguments.number(name, value, 1, 5);
         case "--memory-mib" -> memoryMib = BenchArguments.number(name, value, 512, 1 << 20);
         case "--json" -> json = BenchArguments.json(value);
+        case "--warm-up" -> warmUp = BenchArguments.warmUp(value);
         case "--rounds" -> rounds = BenchArguments.rounds(value);
         case "--seconds" -> round = Duration.ofSeconds(BenchArguments.seconds(value));
         default -> throw new IllegalArgumentException("unknown option: " + name);

@@ -1,11 +1,10 @@
 package io.quorate.bench.search;
 
 import io.quorate.bench.measurement.ProgressLog;
+import io.quorate.bench.measurement.WarmUp;
 import io.quorate.json.Json;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 
@@ -17,12 +16,6 @@ import java.util.concurrent.Executors;
 record ThroughputMeasurement(double perSecond, double perCpuSecond) {
   static final int CALLERS = 8;
 
-  /** The factor by which a warm-up round must exceed all earlier ones to count as a rise. */
-  private static final double MIN_RISE = 1.03;
-
-  /** The number of consecutive rounds without a rise that end the warm-up. */
-  private static final int STEADY_ROUNDS = 3;
-
   /** An operation to measure, or background work to wait for. */
   interface Task {
     void run() throws Exception;
@@ -32,20 +25,15 @@ record ThroughputMeasurement(double perSecond, double perCpuSecond) {
     return Json.fields().add("per_second", perSecond).add("per_cpu_second", perCpuSecond);
   }
 
-  /** Runs rounds until the calls per CPU second have stopped rising, and returns all of them. */
-  static List<ThroughputMeasurement> warmUp(VectorStore store, Duration round, Task call)
-      throws Exception {
-    var rounds = new ArrayList<ThroughputMeasurement>();
-    var best = 0.0;
-    var steady = 0;
-    while (steady < STEADY_ROUNDS) {
-      rounds.add(of(store, round, call));
-      var rate = rounds.getLast().perCpuSecond();
-      ProgressLog.line("%s: warming up, %,.0f per server CPU second", store.name(), rate);
-      steady = rate > MIN_RISE * best ? 0 : steady + 1;
-      best = Math.max(best, rate);
+  /** Calls the store until its calls per CPU second have stopped rising. */
+  static WarmUp warmUp(VectorStore store, int minSeconds, Task call) throws Exception {
+    ProgressLog.line("%s: warming up for at least %d s", store.name(), minSeconds);
+    var warmUp = new WarmUp(minSeconds);
+    while (!warmUp.isDone()) {
+      warmUp.add(of(store, Duration.ofSeconds(WarmUp.INTERVAL_SECONDS), call).perCpuSecond());
     }
-    return rounds;
+    ProgressLog.line("%s: warm-up, per server CPU second: %s", store.name(), warmUp);
+    return warmUp;
   }
 
   /** Measures throughput with {@link #CALLERS} threads that call the store in a closed loop. */

@@ -4,13 +4,12 @@ import io.quorate.bench.measurement.BenchArguments;
 import io.quorate.bench.measurement.MachineInfo;
 import io.quorate.bench.measurement.MedianAndRange;
 import io.quorate.bench.measurement.ProgressLog;
+import io.quorate.bench.measurement.ResourceUsage;
 import io.quorate.bench.measurement.ResultFile;
 import io.quorate.chaos.Await;
 import io.quorate.json.Json;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -84,15 +83,15 @@ public final class VectorSearchBench {
 
   private boolean run(MachineInfo machine) throws Exception {
     System.out.println(machine);
-    document
-        .add("command", options.command)
-        .add("began", Instant.now().truncatedTo(ChronoUnit.SECONDS).toString())
-        .add("machine", machine.json());
+    document.addAll(ResultFile.header(options.command, machine));
     report("documents", data.size);
     report("dimension", data.dimension());
     report("nodes", options.nodes);
     report("cgroup", quorate.hasCgroups());
     quorate.start();
+    var versions = Json.fields().add(quorate.name(), quorate.version());
+    if (pgvector != null) versions.add(pgvector.name(), pgvector.version());
+    report("versions", versions.asMap());
     var writes = options.parts.contains("writes");
     var keys = new WriteLatencyCheck(quorate, options);
     if (writes) keys.measureBaseline();
@@ -105,7 +104,8 @@ public final class VectorSearchBench {
     else quorate.awaitIndexes();
     report("indexed_after_ms", millisSince(began));
     report("load_and_index_cpu_ms", (quorate.cpuNanos() - cpu) / 1_000_000);
-    quorate.awaitIdle();
+    ResourceUsage.awaitIdle(quorate.processes());
+    report("indexed_anonymous_memory_mib", ResourceUsage.memoryMib(quorate.processes()));
 
     if (options.parts.contains("searches")) measureSearches();
     // Inserts come later, so that their indexing is not attributed to the searches.
@@ -122,6 +122,8 @@ public final class VectorSearchBench {
       restart("after_kill_", quorate::kill);
     }
     report("peak_anonymous_memory_mib", quorate.peakMemoryMib());
+    quorate.stop();
+    report("disk_mib", quorate.diskMib());
     return passed;
   }
 
@@ -186,11 +188,11 @@ public final class VectorSearchBench {
    * load is Quorate's, and the last one is pgvector's if it takes part.
    */
   private Json.Fields measure(String label, List<Load> loads) throws Exception {
-    var warmUp = ThroughputMeasurement.warmUp(quorate, options.round, loads.getFirst().call());
-    var result = Json.fields().add("operation", label).add("quorate_warm_up", json(warmUp));
-    if (pgvector != null) {
-      // One round is enough, because only its client is JIT-compiled.
-      var _ = round(loads.getLast());
+    var warmUp = ThroughputMeasurement.warmUp(quorate, options.warmUp, loads.getFirst().call());
+    var result = Json.fields().add("operation", label).add("quorate_warm_up", warmUp.json());
+    // One round is enough for the others: Quorate is warm, and pgvector is not JIT-compiled.
+    for (var load : loads.subList(1, loads.size())) {
+      var _ = round(load);
     }
     var rounds = loads.stream().map(_ -> new ArrayList<ThroughputMeasurement>()).toList();
     for (var number = 1; number <= options.rounds; number++) {

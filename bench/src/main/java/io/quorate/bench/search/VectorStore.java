@@ -10,6 +10,9 @@ import java.util.List;
 interface VectorStore extends AutoCloseable {
   String name();
 
+  /** Returns the version of the running store. */
+  String version() throws Exception;
+
   /**
    * Returns a search of the loaded vectors whose candidate list (HNSW's {@code ef}) has the given
    * size. The search from an earlier call must no longer be in use.

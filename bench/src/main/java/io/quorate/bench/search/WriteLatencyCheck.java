@@ -1,5 +1,6 @@
 package io.quorate.bench.search;
 
+import io.quorate.bench.measurement.ResourceUsage;
 import java.time.Duration;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
@@ -29,7 +30,7 @@ final class WriteLatencyCheck {
   void measureBaseline() throws Exception {
     var _ =
         ThroughputMeasurement.warmUp(
-            quorate, options.round, () -> quorate.put("warm", new byte[100]));
+            quorate, options.warmUp, () -> quorate.put("warm", new byte[100]));
     baselineP99 = p99Millis(() -> Thread.sleep(duration));
   }
 
@@ -47,7 +48,7 @@ final class WriteLatencyCheck {
     ThreadLocalRandom.current().nextBytes(value);
     ThroughputMeasurement.Task put =
         () -> quorate.put("large/" + ThreadLocalRandom.current().nextLong(), value);
-    quorate.awaitIdle();
+    ResourceUsage.awaitIdle(quorate.processes());
     var puts = p99Millis(() -> ThroughputMeasurement.of(quorate, duration, put));
     var inserts = p99Millis(() -> ThroughputMeasurement.of(quorate, duration, insert));
     print(inserts, "during inserts", puts, "during puts of the same size");

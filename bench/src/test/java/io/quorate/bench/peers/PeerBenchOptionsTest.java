@@ -28,7 +28,7 @@ class PeerBenchOptionsTest {
     assertEquals(BenchmarkCase.all(), options.rows());
     assertEquals(5, options.rounds());
     assertEquals(10, options.seconds());
-    assertEquals(45, options.warmUp());
+    assertEquals(90, options.warmUp());
     assertEquals(List.of(100_000), options.keyCounts());
     assertEquals(List.of(KeySet.DEFAULT), options.keySets(100_000));
     assertEquals(0, options.failovers());
@@ -92,7 +92,9 @@ class PeerBenchOptionsTest {
     assertRejected("--distribution must be uniform or zipfian; got", "--distribution", "normal");
     assertRejected("--keys must be between 1 and 100,000,000; got \"0\"", "--keys", "10,0");
     assertRejected("several --keys require a single store", "--keys", "10,20");
-    assertRejected("--failovers requires --peers etcd", "--peers", "redis", "--failovers", "1");
+    for (var option : List.of("--failovers", "--first-seconds", "--idle")) {
+      assertRejected("--failovers, --first-seconds and --idle require --peers etcd", option, "1");
+    }
     assertRejected(
         "--json must be a file in an existing directory; got", "--json", "/nowhere/out.json");
   }
