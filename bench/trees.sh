@@ -55,11 +55,11 @@ build_head() {
   build_tree "$root" bench || die "failed to build this tree; see the output above"
 }
 
-# Prints the short hash of this tree's commit, and whether anything but the results has changed since.
+# Prints the short hash of this tree's commit, and whether anything but the results and their plots has changed since.
 describe_head() {
   local hash
   hash=$(git rev-parse --short HEAD) || return
-  [ -z "$(git status --porcelain -- .. ':!results')" ] && echo "$hash" || echo "$hash with changes"
+  [ -z "$(git status --porcelain -- .. ':!results' ':!../docs/images/performance')" ] && echo "$hash" || echo "$hash with changes"
 }
 
 # Sets $commit to the short hash of a commit, and $commit_tree to a built copy of it, which is kept for later runs. A directory that

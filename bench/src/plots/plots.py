@@ -16,7 +16,7 @@ ROOT = Path(__file__).resolve().parents[3]
 QUORATE, OTHER, TEXT = "#2f81d6", "#cc6f1a", "#797f87"
 BACKGROUNDS = {"light": "#ffffff", "dark": "#0d1117"}
 WIDTH_INCHES = 8
-NAMES = {"postgresql": "PostgreSQL", "redis": "Redis"}
+NAMES = {"quorate": "Quorate", "postgresql": "PostgreSQL", "redis": "Redis"}
 
 STYLE = {
     "font.size": 10,
@@ -62,14 +62,15 @@ def figure(title, height_inches, rows=1, columns=1, **options):
     return result, list(panels.flat)
 
 
-def legend(plot, panel):
-    plot.legend(*panel.get_legend_handles_labels(), loc="outside lower center", ncols=4)
+def legend(plot, panel, columns=4):
+    plot.legend(*panel.get_legend_handles_labels(), loc="outside lower center", ncols=columns)
 
 
 def bars(panel, title, labels, samples):
-    """Draws Quorate's bar above another, with their values."""
+    """Draws horizontal bars with their values."""
+    colors = [QUORATE if label.startswith("Quorate") else OTHER for label in labels]
     medians = [median(sample) for sample in samples]
-    drawn = panel.barh(labels, medians, xerr=whiskers(samples), color=[QUORATE, OTHER], ecolor=TEXT, height=0.7)
+    drawn = panel.barh(labels, medians, xerr=whiskers(samples), color=colors, ecolor=TEXT, height=0.7)
     panel.bar_label(drawn, [number(value) for value in medians], padding=4)
     panel.set_title(title, loc="left")
     panel.invert_yaxis()
@@ -85,7 +86,7 @@ def bar_panels(title, panels, columns=2):
         return None
     columns = min(columns, len(panels))
     rows = -(-len(panels) // columns)
-    plot, axes = figure(title, 0.5 + 1.05 * rows, rows, columns)
+    plot, axes = figure(title, 0.5 + (0.35 + 0.35 * len(panels[0][1])) * rows, rows, columns)
     for panel, content in zip(axes, panels):
         bars(panel, *content)
     for unused in axes[len(panels) :]:
@@ -111,7 +112,7 @@ def compared(document):
     return [result for result in document["results"] if result["outcome"] == "compared"]
 
 
-def peer_panels(document, include):
+def peer_panels(document):
     return [
         (
             result["row"] + ("" if result["mode"] == "consensus" else f", {result['mode']}"),
@@ -119,40 +120,55 @@ def peer_panels(document, include):
             [rates(result["quorate_rounds"]), rates(result["peer_rounds"])],
         )
         for result in compared(document)
-        if include(result["row"])
     ]
 
 
-def is_unbatched(row):
-    return row.startswith("http-") or row.endswith("-connections")
+def by_store(document, section):
+    """Returns the measurements in a section of the results, Quorate's first."""
+    return sorted(document.get(section, []), key=lambda each: each["store"] != "quorate")
 
 
 def throughput(document):
-    panels = peer_panels(document, lambda row: not is_unbatched(row))
-    return bar_panels("How many operations per second does a cluster serve?", panels)
+    first = {row: place for place, row in enumerate(["put-256", "get-256", "put-1", "get-1"])}
+    panels = sorted(peer_panels(document), key=lambda panel: first.get(panel[0], len(first)))
+    return bar_panels("How many operations per second does a warm cluster serve?", panels)
 
 
-def many_clients(document):
-    panels = peer_panels(document, is_unbatched)
-    return bar_panels("How many operations per second with one connection per caller?", panels)
+def primary_replica(document):
+    return bar_panels("How many puts per second does a primary with two replicas serve?", peer_panels(document))
 
 
-def key_count(document):
-    results = compared(document)
-    rows = list(dict.fromkeys(result["row"] for result in results))
+def first_minute(document):
+    starts = by_store(document, "starts")
+    warm = [result for result in compared(document) if result["row"] == "put-256"]
+    if not starts or not warm:
+        return None
+    plot, (panel,) = figure("How fast is a new cluster in its first minute?", 3.8)
+    for start, (side, label, color, _) in zip(starts, sides(warm[0]["peer"])):
+        puts = start["puts_per_second"]
+        delay = f"writable after {start['start_ms'] / 1000:.1f} s"
+        panel.plot(range(1, len(puts) + 1), puts, color=color, label=f"{label}, {delay}")
+        panel.axhline(median(rates(warm[0][f"{side}_rounds"])), color=color, linestyle="--", label=f"{label}, warm")
+    panel.set_title("put-256, operations per second", loc="left")
+    panel.set_xlabel("Seconds since the cluster became writable")
+    panel.yaxis.set_major_formatter(FuncFormatter(number))
+    panel.set_xlim(left=0)
+    panel.set_ylim(bottom=0)
+    panel.grid(True, axis="y")
+    legend(plot, panel, columns=2)
+    return plot
+
+
+def key_count(smallest, larger):
+    rows = list(dict.fromkeys(result["row"] for result in compared(larger)))
     if not rows:
         return None
+    results = compared(smallest) + compared(larger)
     plot, panels = figure("How does throughput change with the number of keys?", 3.8, columns=len(rows))
     for panel, row in zip(panels, rows):
         for side, label, color, marker in sides(results[0]["peer"]):
-            for distribution, line in (("uniform", "-"), ("zipfian", "--")):
-                samples = {
-                    result["keys"]: rates(result[f"{side}_rounds"])
-                    for result in results
-                    if (result["row"], result["distribution"]) == (row, distribution)
-                }
-                if samples:
-                    curve(panel, samples, label=f"{label}, {distribution}", color=color, marker=marker, linestyle=line)
+            samples = {result["keys"]: rates(result[f"{side}_rounds"]) for result in results if result["row"] == row}
+            curve(panel, samples, label=label, color=color, marker=marker)
         panel.set_title(f"{row}, operations per second", loc="left")
         panel.set_ylim(bottom=0)
     legend(plot, panels[0])
@@ -164,56 +180,37 @@ def sides(peer):
 
 
 def failover(document):
-    results = document["failovers"]
+    results = by_store(document, "failovers")
     if not results:
         return None
-    plot, (panel,) = figure("How long do writes stop when the leader is killed under load?", 3.4)
-    for side, label, color, marker in sides(results[0]["peer"]):
-        samples = {result["keys"]: result[f"{side}_ms"] for result in results}
-        curve(panel, samples, label=label, color=color, marker=marker)
-    panel.set_title("Milliseconds from the kill to the next acknowledged put (lower is better)", loc="left")
-    panel.set_ylim(bottom=0)
-    legend(plot, panel)
-    return plot
+    panel = (
+        "Milliseconds from the kill to the next acknowledged put (lower is better)",
+        [f"{name(each['store'])}, {each['timeouts']} timeouts" for each in results],
+        [each["ms"] for each in results],
+    )
+    return bar_panels("How long do writes stop when the leader is killed under load?", [panel])
 
 
-def commits(document):
+def idle(document):
     panels = [
-        (
-            f"{result['row']}, {result['keys']:,} keys",
-            [document["head"], result["peer"]],
-            [rates(result["quorate_rounds"]), rates(result["peer_rounds"])],
+        (title, [name(each["store"]) for each in results], [each[field] for each in results])
+        for title, section, field in (
+            ("Memory after startup, MiB", "starts", "memory_mib"),
+            ("Memory after load, MiB", "idle", "memory_mib"),
+            ("CPU time after load, ms/s", "idle", "cpu_ms_per_second"),
         )
-        for result in compared(document)
+        if (results := by_store(document, section))
     ]
-    return bar_panels("How have operations per second changed since an earlier commit?", panels)
-
-
-def new_cluster(document):
-    titles = {
-        "first_puts_per_s": f"Puts per second in the first {document['first_puts']} s (higher is better)",
-        "first_write_ms": "Failover time, ms (lower is better)",
-        "idle_memory_mib": "Memory of an idle node, MiB (lower is better)",
-        "idle_cpu_ms_per_s": "CPU of an idle node, ms/s (lower is better)",
-    }
-    panels = []
-    for metric, title in titles.items():
-        results = [result for result in document["results"] if result["metric"] == metric]
-        if len(results) == 2:
-            labels = [document["head"] if each["side"] == "this tree" else each["side"] for each in results]
-            panels.append((title, labels, [each["values"] for each in results]))
-    return bar_panels("How does a new cluster compare with an earlier commit?", panels)
+    return bar_panels("What does an idle node use? (lower is better)", panels, columns=3)
 
 
 def vector_search(document):
+    labels = {"quorate": "Quorate, tuned", "quorate_default": "Quorate, default", "peer": "pgvector, tuned"}
     panels = [
         (
             f"{document['documents']:,} vectors of {document['dimension']} dimensions",
-            [
-                f"Quorate, recall {result['quorate_recall']:.3f}",
-                f"{name(result['peer'])}, recall {result['peer_recall']:.3f}",
-            ],
-            [rates(result["quorate_rounds"], "per_cpu_second"), rates(result["peer_rounds"], "per_cpu_second")],
+            [f"{label}, recall {result[f'{side}_recall']:.3f}" for side, label in labels.items()],
+            [rates(result[f"{side}_rounds"], "per_cpu_second") for side in labels],
         )
         for result in document["results"]
         if result["operation"] == "searches" and "peer" in result
@@ -221,15 +218,14 @@ def vector_search(document):
     return bar_panels("How many vector searches does one second of server CPU time serve?", panels, columns=1)
 
 
-# The name of each plot, the name of the result file that it shows, and the function that draws it.
+# The name of each plot, the names of the result files that it shows, and the function that draws it.
 PLOTS = [
-    ("throughput", "peers", throughput),
-    ("many-clients", "clients", many_clients),
-    ("key-count", "keys", key_count),
-    ("failover", "keys", failover),
-    ("commits", "compare", commits),
-    ("regression", "regression", commits),
-    ("new-cluster", "failover", new_cluster),
+    ("throughput", "throughput", throughput),
+    ("first-minute", "throughput", first_minute),
+    ("key-count", "throughput keys", key_count),
+    ("failover", "throughput", failover),
+    ("idle", "throughput", idle),
+    ("primary-replica", "replication", primary_replica),
     ("vector-search", "search", vector_search),
 ]
 
@@ -242,11 +238,11 @@ def main():
     options = parser.parse_args()
     plt.switch_backend("agg")
     plt.rcParams.update(STYLE)
-    for plot_name, results_name, draw in PLOTS:
-        source = options.results / f"{results_name}.json"
-        plot = draw(json.loads(source.read_text())) if source.exists() else None
+    for plot_name, results_names, draw in PLOTS:
+        sources = [options.results / f"{each}.json" for each in results_names.split()]
+        plot = draw(*(json.loads(each.read_text()) for each in sources)) if all(map(Path.exists, sources)) else None
         if plot is None:
-            print(f"skipped {plot_name}: no results in {source}")
+            print(f"skipped {plot_name}: no results in {' and '.join(map(str, sources))}")
             continue
         options.output.mkdir(parents=True, exist_ok=True)
         target = options.output / f"{plot_name}.svg"
