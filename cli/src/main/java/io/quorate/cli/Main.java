@@ -109,8 +109,6 @@ public final class Main {
           case io.quorate.server.config.ConfigException e ->
               CommandFailure.of(ExitCode.USAGE, "CONFIG", String.valueOf(e.getMessage()));
           case IllegalArgumentException e -> CommandFailure.usage(String.valueOf(e.getMessage()));
-          case java.nio.file.AccessDeniedException e ->
-              CommandFailure.failed("permission denied: " + e.getFile());
           case java.io.IOException e -> CommandFailure.failed(ExceptionMessages.of(e));
           case Throwable bug -> {
             bug.printStackTrace(terminal.err());

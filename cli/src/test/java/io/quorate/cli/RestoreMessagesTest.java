@@ -78,6 +78,7 @@ class RestoreMessagesTest {
         () -> assertTrue(created.out().contains("1 key and 0 documents"), created::toString),
         () -> assertTrue(withoutKey.err().contains("turns encryption off"), withoutKey::toString),
         () -> assertTrue(restored.err().contains("n1 has no backup.key_file"), restored::toString),
+        () -> assertFalse(restored.err().contains("the backup: REFUSED"), restored::toString),
         () -> assertEquals(ExitCode.OK, listed.code(), listed::toString),
         () -> assertTrue(listed.out().strip().endsWith("  other key"), listed::toString),
         () -> assertEquals(ExitCode.UNHEALTHY, CliResult.of("backup", "list", repository).code()),

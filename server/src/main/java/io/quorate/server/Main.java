@@ -1,5 +1,6 @@
 package io.quorate.server;
 
+import io.quorate.server.api.ExceptionMessages;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.MemoryMonitor;
 import io.quorate.server.api.StartupException;
@@ -208,9 +209,10 @@ public final class Main {
   }
 
   private static int reportStartupFailure(Exception reason) {
-    LOG.error("cannot start: {}", reason.getMessage());
+    String message = ExceptionMessages.of(reason);
+    LOG.error("cannot start: {}", message);
     if (!OutputCapture.isEnabled()) {
-      System.err.println("cannot start: " + reason.getMessage());
+      System.err.println("cannot start: " + message);
     }
     return reason instanceof StartupException startup && startup.isMisconfigured() ? 2 : 1;
   }

@@ -19,13 +19,17 @@ public final class ExceptionMessages {
       // For the most common errors, the JDK's message is only the path.
       case FileSystemException file when file.getReason() == null ->
           file.getMessage() + ": " + reason(file);
+      // The systemd unit makes all other paths read-only, although they are writable in a shell.
+      case FileSystemException file when "Read-only file system".equals(file.getReason()) ->
+          file.getMessage() + " (under systemd, add the directory to ReadWritePaths)";
       case Throwable other -> Objects.requireNonNullElse(other.getMessage(), other.toString());
     };
   }
 
   private static String reason(FileSystemException failure) {
     return switch (failure) {
-      case AccessDeniedException _ -> "permission denied";
+      case AccessDeniedException _ ->
+          "permission denied for user " + System.getProperty("user.name");
       case NoSuchFileException _ -> "no such file or directory";
       case FileAlreadyExistsException _ -> "file exists";
       case NotDirectoryException _ -> "not a directory";

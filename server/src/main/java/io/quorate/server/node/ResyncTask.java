@@ -6,6 +6,7 @@ import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.ResyncReply;
 import io.quorate.proto.v1.ResyncRequest;
+import io.quorate.server.api.ExceptionMessages;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.BackupManifest;
 import io.quorate.server.backup.BackupStore;
@@ -254,7 +255,7 @@ final class ResyncTask implements AutoCloseable {
     try {
       state = state("done", work.run());
     } catch (IOException | RuntimeException e) {
-      state = state("failed", String.valueOf(e.getMessage()));
+      state = state("failed", ExceptionMessages.of(e));
     } catch (InterruptedException e) {
       state = state("failed", "the node is shutting down");
     }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,8 +22,23 @@ class ExceptionMessagesTest {
 
   @Test
   void keepsTheReasonFromTheOperatingSystem() {
+    var failure = new FileSystemException("/backups", null, "No space left on device");
+    assertEquals("/backups: No space left on device", ExceptionMessages.of(failure));
+  }
+
+  @Test
+  void namesTheUserThatWasDenied() {
+    assertEquals(
+        "/backups: permission denied for user " + System.getProperty("user.name"),
+        ExceptionMessages.of(new AccessDeniedException("/backups")));
+  }
+
+  @Test
+  void namesTheSystemdSettingThatMakesAPathWritable() {
     var failure = new FileSystemException("/backups", null, "Read-only file system");
-    assertEquals("/backups: Read-only file system", ExceptionMessages.of(failure));
+    assertEquals(
+        "/backups: Read-only file system (under systemd, add the directory to ReadWritePaths)",
+        ExceptionMessages.of(failure));
   }
 
   @Test

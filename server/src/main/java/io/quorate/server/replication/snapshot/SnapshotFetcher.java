@@ -5,6 +5,7 @@ import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.retry.Backoff;
+import io.quorate.server.api.ExceptionMessages;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.FatalErrorHandler;
 import io.quorate.server.concurrent.NodeThreads;
@@ -296,7 +297,10 @@ public final class SnapshotFetcher implements AutoCloseable {
         boolean progress = bytesFromNetwork > before && !(e instanceof CorruptFileException);
         failures = progress ? 1 : failures + 1;
         LOG.info(
-            "fetching a snapshot from {} failed (consecutive failures: {})", address, failures, e);
+            "fetching a snapshot from {} failed (consecutive failures: {}): {}",
+            address,
+            failures,
+            ExceptionMessages.of(e));
         // A denial is retried once, in case the node had not applied a new grant or token yet.
         boolean denied = isDenial(e) && failures > 1 && nodes.apply(node + 1).equals(address);
         if (denied || failures >= config.attempts()) {

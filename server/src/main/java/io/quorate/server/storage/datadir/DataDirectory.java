@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.joining;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.cluster.TermHistory;
+import io.quorate.server.api.ExceptionMessages;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.raft.Ballot;
 import io.quorate.server.raft.GroupSpec;
@@ -109,7 +110,8 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
         throw e;
       }
     } catch (IOException e) {
-      throw new StartupException("data directory " + root + " is not usable: " + e, e);
+      throw new StartupException(
+          "data directory " + root + " is not usable: " + ExceptionMessages.of(e), e);
     }
   }
 
@@ -295,7 +297,7 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     try {
       return Files.exists(file) && Files.readAllLines(file).equals(members);
     } catch (IOException e) {
-      throw new StartupException("cannot read " + file + ": " + e, e);
+      throw new StartupException("cannot read " + file + ": " + ExceptionMessages.of(e), e);
     }
   }
 

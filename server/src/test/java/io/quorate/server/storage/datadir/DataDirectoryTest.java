@@ -329,6 +329,14 @@ class DataDirectoryTest {
   }
 
   @Test
+  void explainsWhyTheDirectoryIsNotUsable() throws IOException {
+    Path data = Files.createFile(temp.resolve("data"));
+    assertEquals(
+        "data directory %1$s is not usable: %1$s: file exists".formatted(data),
+        assertThrows(StartupException.class, this::open).getMessage());
+  }
+
+  @Test
   void aNewDirectoryIsPrivateAndAnExistingOneKeepsItsPermissions() throws IOException {
     Path data = temp.resolve("data");
     Path restored = temp.resolve("parent/restored");
