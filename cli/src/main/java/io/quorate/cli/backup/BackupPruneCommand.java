@@ -40,6 +40,7 @@ final class BackupPruneCommand extends Subcommand {
   @Override
   public Integer call() throws IOException {
     if (keep < 1) throw usage("--keep must be at least 1; found " + keep);
+    repository.checkOwner();
     var pruned = repository.open(ProgressListener.NONE).prune(keep, unreadable);
     if (output().json()) {
       output()

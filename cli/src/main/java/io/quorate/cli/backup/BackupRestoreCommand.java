@@ -6,6 +6,7 @@ import io.quorate.cli.Terminal;
 import io.quorate.harness.text.CliCommandName;
 import io.quorate.harness.text.DurationFormat;
 import io.quorate.json.Json;
+import io.quorate.server.api.ExceptionMessages;
 import io.quorate.server.backup.ProgressListener;
 import io.quorate.server.backup.restore.RestorableRange;
 import io.quorate.server.backup.restore.RestoreJob;
@@ -109,6 +110,7 @@ final class BackupRestoreCommand extends Subcommand {
   }
 
   private int restoreInPlace() throws IOException {
+    repository.checkOwner();
     try (var client = connect();
         var progress = new BackupProgressPrinter(terminal())) {
       var admin = client.admin().withTimeout(root().timeoutOr(IN_PLACE_TIMEOUT));
@@ -143,7 +145,7 @@ final class BackupRestoreCommand extends Subcommand {
         .err()
         .println(
             "warning: the restore succeeded, but could not be recorded in %s (%s). Until the restored cluster is backed up there, the repository may treat an abandoned backup as the latest."
-                .formatted(repository, cause));
+                .formatted(repository, ExceptionMessages.of(cause)));
   }
 
   private int restoreNewCluster() throws IOException {
@@ -156,6 +158,8 @@ final class BackupRestoreCommand extends Subcommand {
       return skip(
           "restore %s has already run. The node will join that cluster; if all its nodes are lost, restore with another name"
               .formatted(once));
+    DirectoryOwner.check(directory);
+    if (!detached || once != null) repository.checkOwner();
     var startedAt = System.nanoTime();
     try (var progress = new BackupProgressPrinter(terminal())) {
       var backups = selector.scope(repository.open(progress));
@@ -192,7 +196,7 @@ final class BackupRestoreCommand extends Subcommand {
               plan
                   ? "The target directory is %s. The backup is intact; reading and verifying it took %s, and a restore takes about as long."
                       .formatted(directory, DurationFormat.of(elapsed))
-                  : "The data was written to %s in %s. Start this node with `%s`, then start the other nodes with empty data directories."
+                  : "The data was written to %s in %s. Start this node's service or run `%s`, then start the other nodes with empty data directories."
                       .formatted(directory, DurationFormat.of(elapsed), serverCommand()));
       return ExitCode.OK;
     }

@@ -31,6 +31,11 @@ final class RepositoryOptions {
     return BackupStore.open(location, keyFile, progress);
   }
 
+  /** Applies {@link DirectoryOwner#check}. A command that writes to the repository calls this. */
+  void checkOwner() throws IOException {
+    if (!location.startsWith("s3://")) DirectoryOwner.check(Path.of(location));
+  }
+
   /** Returns the repository location to send to the nodes: an S3 URL or an absolute path. */
   String absoluteLocation() {
     return location.startsWith("s3://")
