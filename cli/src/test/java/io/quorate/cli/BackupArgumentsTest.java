@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -55,5 +56,12 @@ class BackupArgumentsTest {
     try (var files = Files.walk(directory)) {
       assertEquals(List.of(directory, owned), files.toList());
     }
+  }
+
+  @Test
+  void aTimeMayHaveASpaceInsteadOfTheLetterT() {
+    var result =
+        CliResult.of("backup", "verify", directory.toString(), "--at=2026-12-31 19:00:00+01:00");
+    assertTrue(result.err().contains("2026-12-31T18:00:00Z"), result::toString);
   }
 }

@@ -66,8 +66,10 @@ public final class BackupSelector {
     @Override
     public Instant convert(String text) {
       try {
+        // journalctl and date separate the date and the time with a space.
+        var iso = text.replace(' ', 'T');
         var time =
-            DateTimeFormatter.ISO_DATE_TIME.parseBest(text, Instant::from, LocalDateTime::from);
+            DateTimeFormatter.ISO_DATE_TIME.parseBest(iso, Instant::from, LocalDateTime::from);
         var instant =
             time instanceof LocalDateTime local
                 ? local.atZone(ZoneId.systemDefault()).toInstant()
