@@ -1,5 +1,5 @@
 /**
- * Reads recorded histories in the format described in {@link io.quorate.history}.
+ * Reads recorded histories in the format described in the package {@code io.quorate.history}.
  *
  * <p>{@link io.quorate.checker.history.HistoryReader} streams its input, so its memory use grows
  * with the number of processes rather than the number of lines. Errors include the line number.
