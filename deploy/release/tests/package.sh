@@ -127,6 +127,7 @@ on 1 userdel quorate
 cp -l "$target"/dist/quorate-*.tar.xz h1/srv/
 sed -n '/^### Installing the archive/,/^### M/p' "$project/deploy/README.md" | sed -n '/^```sh/,/^```$/{/^```/!p}' >h1/srv/install.sh
 on 1 env -C /srv sh -e install.sh
+on 1 chown -R quorate /var/lib/quorate
 on 1 install -m 644 /usr/share/doc/quorate/deploy/three-nodes/n1.yaml /etc/quorate/node.yaml
 on 1 install -m 640 -g quorate /srv/quorate-tls/{ca,n1,n1-key}.pem /etc/quorate/tls/
 on 1 systemctl enable --now quorate
