@@ -163,8 +163,7 @@ public interface SearchIndex {
      * @param filter a filter that is evaluated only for documents that score high enough
      * @param pause a callback that is invoked periodically and may throw to cancel the search
      * @return the hits, ordered by descending score and then by ID
-     * @throws IndexBehindException if the changed documents are too large to index during the
-     *     search, or the index is corrupt
+     * @throws IndexBehindException if the index is corrupt
      */
     List<SearchHit> search(
         TextQuery query,

@@ -25,6 +25,12 @@ final class TextSearch implements AutoCloseable {
    */
   private static final int MAX_UNINDEXED_DOCUMENTS = 2_000;
 
+  /**
+   * The maximum amount of text to index in memory for one search. Beyond it, the search must wait
+   * for the index to catch up.
+   */
+  private static final int MAX_IN_MEMORY_CHARS = 8 << 20;
+
   // The heap bytes that Lucene needs per character of text in the worst case, where all terms are
   // distinct. The first constant applies during indexing, and the second to the finished index.
   private static final int INDEXING_BYTES_PER_CHARACTER = 16;
@@ -100,10 +106,30 @@ final class TextSearch implements AutoCloseable {
 
   /** Returns the best matches, ordered by descending score. */
   List<SearchHit> find(int limit) {
+    checkUnindexedText();
     SortedSet<Bytes> matching = new FieldIndex(collection).find(state, filter);
     Predicate<Bytes> accepts =
         isFiltered ? id -> (matching == null || matching.contains(id)) && matches(id) : id -> true;
     return index.search(query, changed, this::textsToIndex, limit, accepts, pause);
+  }
+
+  /**
+   * Fails if too much text is missing from the index. This check precedes any analysis of the text,
+   * because a waiting search is retried often, and would take CPU time from the indexer.
+   */
+  private void checkUnindexedText() {
+    long characters = 0;
+    for (String id : changed) {
+      pause.run();
+      characters += length(texts.texts(state, id));
+      if (characters > MAX_IN_MEMORY_CHARS) {
+        throw new IndexBehindException();
+      }
+    }
+  }
+
+  private static long length(SortedMap<String, List<String>> fields) {
+    return fields.values().stream().flatMap(List::stream).mapToLong(String::length).sum();
   }
 
   /**
@@ -112,7 +138,7 @@ final class TextSearch implements AutoCloseable {
    */
   private SortedMap<String, List<String>> textsToIndex(String id) {
     SortedMap<String, List<String>> found = texts.texts(state, id);
-    long characters = found.values().stream().flatMap(List::stream).mapToLong(String::length).sum();
+    long characters = length(found);
     state.reserveTransient(characters * INDEXING_BYTES_PER_CHARACTER);
     state.retain(characters * INDEX_BYTES_PER_CHARACTER);
     return found;

@@ -30,12 +30,6 @@ import org.jspecify.annotations.Nullable;
  * instead.
  */
 final class TextSearcher implements SearchIndex.TextSnapshot {
-  /**
-   * The maximum amount of text to index in memory for one search. Beyond it, the search must wait
-   * for the index to catch up.
-   */
-  private static final int MAX_IN_MEMORY_CHARS = 8 << 20;
-
   private final @Nullable IndexSnapshot<List<LiveTermStatistics>> index;
   private final Runnable onDamaged;
 
@@ -88,15 +82,9 @@ final class TextSearcher implements SearchIndex.TextSnapshot {
       throws IOException {
     var config = new IndexWriterConfig(TextAnalyzer.DOCUMENTS).setCommitOnClose(false);
     try (var writer = new IndexWriter(new ByteBuffersDirectory(), config)) {
-      long characters = 0;
       for (String id : changed) {
         pause.run();
         SortedMap<String, List<String>> current = texts.apply(id);
-        characters +=
-            current.values().stream().flatMap(List::stream).mapToLong(String::length).sum();
-        if (characters > MAX_IN_MEMORY_CHARS) {
-          throw new IndexBehindException();
-        }
         if (!current.isEmpty()) {
           writer.addDocument(TextIndex.document(Bytes.utf8(id), current));
         }
