@@ -7,7 +7,7 @@ package io.quorate.document;
 public final class IndexBehindException extends RuntimeException {
   public IndexBehindException() {
     super(
-        "the full-text index of this collection is still being built on this node; try again"
-            + " later");
+        "the full-text index of this collection is still being built on this node; retry later"
+            + " or with a longer timeout; `quorate collection describe` shows the progress");
   }
 }

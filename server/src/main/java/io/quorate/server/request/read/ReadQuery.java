@@ -202,7 +202,11 @@ sealed interface ReadQuery {
     private void checkDeadline() {
       if (deadline.isPast()) {
         throw RequestException.timeout(
-            Outcome.NOT_APPLIED, "the deadline passed while reading documents");
+            Outcome.NOT_APPLIED,
+            request.getSearchDocuments().getText().isEmpty()
+                ? "the deadline passed while reading documents"
+                : "the deadline passed during a full-text search, which is slow until recent writes"
+                    + " are indexed; retry later or with a longer timeout");
       }
     }
 
