@@ -85,6 +85,14 @@ def test_a_write_fails_over_with_the_same_key(failure: Step) -> None:
     assert first == retry != other
 
 
+def test_a_timeout_keeps_the_reason_that_a_node_gave() -> None:
+    with (
+        Client([A, B], transport=Script(error("TIMEOUT"), FROZEN), timeout=0.5) as client,
+        pytest.raises(quorate.RequestTimeoutError, match="TIMEOUT"),
+    ):
+        client.search("c", text="a")
+
+
 @pytest.mark.parametrize(
     ("steps", "outcome"),
     [

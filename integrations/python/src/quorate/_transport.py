@@ -190,10 +190,12 @@ class Transport:
                 else:
                     await self.avoid(endpoint, request.kind)
                 endpoint = target or self._after(endpoint)
-            if isinstance(error, RequestTimeoutError):
+            reason, timed_out = error.message, isinstance(error, RequestTimeoutError)
+            if timed_out and reason not in earlier:
                 error.message += earlier
-            else:
-                earlier = f" (an earlier attempt failed with: {error.message})"
+            # A timeout that a node reports has a reason, such as an index that is being built.
+            if not timed_out or response is not None:
+                earlier = f" (an earlier attempt failed with: {reason})"
             delay = self._delay(attempts, response)
             # An attempt without a realistic chance would replace the error with a timeout.
             expired = time.monotonic() + delay + min(0.1, request.timeout / 4) >= deadline

@@ -112,6 +112,14 @@ class WriteOutcomeTest {
   }
 
   @Test
+  void timeoutDuringARetryReportsTheEarlierError() {
+    script(Reaction.error(ErrorCode.TIMEOUT), Reaction.IGNORE);
+    var failed =
+        assertThrows(QuorateException.class, () -> kv.withTimeout(SHORT_TIMEOUT).put("a", "1"));
+    assertTrue(failed.toString().contains("scripted"), failed::toString);
+  }
+
+  @Test
   void outcomeStaysUnknownAfterLaterRejections() {
     script(Reaction.CLOSE, Reaction.error(ErrorCode.UNAVAILABLE));
     var failed =

@@ -57,10 +57,11 @@ final class CallFailure {
   static QuorateException timedOut(Call call) {
     var timeoutText =
         "timed out after " + TimeUnit.NANOSECONDS.toMillis(call.scope.timeout()) + " ms";
-    if (outcome(call) == Outcome.UNKNOWN || !call.pendingAttempts.isEmpty()) {
-      return of(call, ErrorCode.TIMEOUT, outcome(call), timeoutText, call.lastError);
-    }
     var error = call.lastError;
+    if (outcome(call) == Outcome.UNKNOWN || !call.pendingAttempts.isEmpty()) {
+      var earlier = error == null ? "" : "; an attempt failed with: " + error.getMessage();
+      return of(call, ErrorCode.TIMEOUT, outcome(call), timeoutText + earlier, error);
+    }
     if (error != null) {
       return of(
           call,
