@@ -103,6 +103,19 @@ def test_a_call_leaves_an_endpoint_that_never_responds(node: Node) -> None:
         assert client.put("k", "v").revision == 7
 
 
+def test_a_grpc_port_is_reported_as_the_wrong_port(node: Node) -> None:
+    class Http2(Handler):
+        def do_GET(self) -> None:
+            self.wfile.write(bytes([0, 0, 0, 4, 0, 0, 0, 0, 0]))  # An empty SETTINGS frame.
+
+    node.RequestHandlerClass = Http2
+    with (
+        Client(node.url, timeout=0.5) as client,
+        pytest.raises(QuorateError, match="is not an HTTP port"),
+    ):
+        client.get("k")
+
+
 def test_a_call_ends_whenever_its_timeout_expires() -> None:
     async def main(endpoint: str) -> None:
         # Some of these timeouts expire just as the connection is established.

@@ -276,6 +276,10 @@ def _connection_error(endpoint: httpx.URL, cause: Exception) -> QuorateError:
         return UnauthenticatedError(text, outcome)
     if outcome is Outcome.NOT_APPLIED:
         return UnavailableError(f"cannot connect to {endpoint}: {str(cause) or 'timed out'}")
+    # This is how h11 reports a response that begins with binary data, as one in HTTP/2 does.
+    if "illegal request line" in str(cause):
+        text = f"{endpoint} is not an HTTP port; use the node's HTTP port, by default 7402"
+        return UnavailableError(text, outcome)
     return UnavailableError(f"the connection to {endpoint} failed: {cause!r}", outcome)
 
 
