@@ -272,6 +272,40 @@ def test_rejects_arguments_that_would_not_yield_their_rows_in_order() -> None:
         assert client.upsert_vectors("c", {"a": 1, "b": 2}.keys(), matrix) == 2
 
 
+def test_writes_a_data_frame_without_its_missing_values() -> None:
+    server = Server()
+    columns = {
+        "title": ["a", None],
+        "price": numpy.array([0.1, numpy.nan], "f4"),
+        "count": pandas.array([2**62 + 1, None], "Int64"),
+        "lang": pandas.Categorical(["en", None]),
+        "at": pandas.to_datetime(["2024-02-29", None], utc=True),
+        "tags": [numpy.array(["x", "y"]), None],
+        "by": [{"name": "Ada"}, None],
+    }
+    frame, matrix = pandas.DataFrame(columns, index=[7, 3]), numpy.ones((2, 2))
+    with Client(transport=server) as client:
+        with pytest.raises(ValueError, match="same length"):
+            client.upsert_vectors("c", frame.index, matrix, frame[:1])
+        with pytest.raises(ValueError, match="distinct names"):
+            client.upsert_vectors("c", frame.index, matrix, frame[["lang", "lang"]])
+        assert not server.batches
+        assert client.upsert_vectors("c", frame.index, matrix, frame[[]]) == 2
+        assert client.upsert_vectors("c", frame.index, matrix, frame) == 2
+    assert server.stored == {
+        "7": {
+            "title": "a",
+            "price": 0.1,
+            "count": 2**62 + 1,
+            "lang": "en",
+            "at": "2024-02-29T00:00:00.000000000Z",
+            "tags": ["x", "y"],
+            "by": {"name": "Ada"},
+        },
+        "3": {},
+    }
+
+
 def test_cluster_accepts_a_thousand_embeddings_in_one_write(client: Client, name: str) -> None:
     matrix: Any = numpy.random.default_rng(1).standard_normal((1000, 384), "f4") / 20
     client.create_collection(name, dimension=384)

@@ -151,6 +151,9 @@ def test_sends_vectors_in_base64(client: Client, sent: Recorder, vector: Any) ->
     ("call", "message"),
     [
         (lambda c: c.search("c", vector={1: 0.5, 2: 0.5}), "vector must be .* found dict"),
+        (lambda c: c.search("c", numpy.ones(2)), "query must be .*vector=.* found ndarray"),
+        (lambda c: c.upsert_all("c", pandas.DataFrame()), "found DataFrame; .* upsert_vectors"),
+        (lambda c: c.upsert("c", [Document("d", {"f": numpy.nan})]), "NaN; .* upsert_vectors"),
         (lambda c: c.search("c", vector={1, 2}), "vector must be .* found set"),
         (lambda c: c.search("c", vector=b"ab"), "vector must be .* found bytes"),
         (lambda c: c.search("c", vector=["1"]), "vector must be .* str"),

@@ -1,6 +1,7 @@
 """The operations on collections and documents."""
 
 import json
+import sys
 import uuid
 from collections.abc import AsyncIterable, AsyncIterator, Iterable, Mapping, Sized
 from dataclasses import asdict, replace
@@ -12,11 +13,13 @@ from ._calls import Calls, deletion
 from ._json import decimal
 from ._transport import Json
 from ._values import (
+    DataFrame,
     DocumentId,
     check_iterable,
     document_id,
     document_ids,
     encode_vector,
+    frame_rows,
     integer,
     is_frame,
     json_object,
@@ -193,7 +196,7 @@ class DocumentMethods:
         collection: str,
         ids: Iterable[DocumentId],
         vectors: Iterable[Iterable[float]],
-        metadata: Iterable[Mapping[str, Any]] | None = None,
+        metadata: Iterable[Mapping[str, Any]] | DataFrame | None = None,
         *,
         progress: Progress | None = None,
     ) -> int:
@@ -203,7 +206,8 @@ class DocumentMethods:
             collection: The name of the collection.
             ids: The ID of each row.
             vectors: An array of the shape (rows, dimension), or any iterable of vectors.
-            metadata: The metadata of each row, such as `frame.to_dict("records")`.
+            metadata: The metadata of each row, or a pandas data frame. A frame's index and its
+                missing values (None, NaN, NA and NaT) are omitted.
             progress: Called with the number of rows that have been written.
 
         Raises:
@@ -215,11 +219,13 @@ class DocumentMethods:
             columns["vectors"] = columns["vectors"].to_numpy()
         if metadata is not None:
             columns["metadata"] = metadata
+        lengths = {name: len(each) for name, each in columns.items() if isinstance(each, Sized)}
+        if (pandas := sys.modules.get("pandas")) and isinstance(metadata, pandas.DataFrame):
+            columns["metadata"] = frame_rows(metadata)
         for name, column in columns.items():
             check_iterable(name, column)
             if isinstance(column, set | frozenset):
                 raise wrong_type(name, "in the order of the rows", column)
-        lengths = {name: len(each) for name, each in columns.items() if isinstance(each, Sized)}
         if len(set(lengths.values())) > 1:
             raise ValueError(f"the arguments must have the same length; found {lengths}")
         rows = zip(*columns.values(), strict=True)
@@ -425,6 +431,8 @@ class DocumentMethods:
             atomic: Whether hits that exceed one response of 3 MiB raise `ResultTooLargeError`.
                 Otherwise, they are read in batches, and those that change meanwhile are left out.
         """
+        if not isinstance(query, str | None):
+            raise wrong_type("query", "a string (pass a vector as vector=...)", query)
         body = _filter(filter) | {
             "query": query,
             "vector_base64": None if vector is None else encode_vector("vector", vector),

@@ -7,12 +7,13 @@ import base64
 import math
 import struct
 import sys
-from collections.abc import Collection, Iterable, Mapping, Set
+from collections.abc import Collection, Iterable, Iterator, Mapping, Set
 from datetime import UTC, date, datetime
 from decimal import Decimal
 from enum import Enum
+from itertools import compress
 from numbers import Integral
-from typing import Any
+from typing import Any, Protocol
 from uuid import UUID
 
 DocumentId = str | int | UUID
@@ -21,6 +22,15 @@ DocumentId = str | int | UUID
 # Stops the recursion into a value that contains itself. The server's limits are lower.
 _MAX_DEPTH = 32
 _BINARY = (bytes, bytearray, memoryview)
+
+
+class DataFrame(Protocol):
+    """A pandas data frame."""
+
+    @property
+    def columns(self) -> Any: ...
+
+    def notna(self) -> Any: ...
 
 
 def wrong_type(name: str, expected: str, value: object) -> TypeError:
@@ -32,12 +42,23 @@ def check_iterable(name: str, values: object) -> None:
     if isinstance(values, (str, *_BINARY)) or not isinstance(values, Iterable):
         raise wrong_type(name, "a list or another iterable", values)
     if is_frame(values):
-        raise wrong_type(name, "one column of a data frame, or a list of its rows", values)
+        error = wrong_type(name, "a list or another iterable of single items", values)
+        raise TypeError(f"{error}; to write a pandas data frame, see upsert_vectors")
 
 
 def is_frame(value: object) -> bool:
     """Returns whether a value is a data frame, whose iterator yields columns instead of rows."""
     return hasattr(type(value), "columns") and hasattr(value, "to_numpy")
+
+
+def frame_rows(frame: Any) -> Iterator[dict[str, Any]]:
+    """Returns the rows of a pandas frame without their missing values, which include NaN."""
+    if not frame.columns.is_unique:
+        raise ValueError(f"the columns must have distinct names; found {list(frame.columns)}")
+    names = list(frame.columns)
+    # Unlike to_dict, an array keeps the type float32, which json_value converts to a short decimal.
+    rows = zip(frame.notna().to_numpy(), *(frame[name].array for name in names), strict=True)
+    return (dict(compress(zip(names, row, strict=True), present)) for present, *row in rows)
 
 
 def string(name: str, value: object) -> str:
@@ -128,7 +149,12 @@ def json_value(field: str, value: Any, depth: int = 0) -> Any:
             raise ValueError(f"{name} is {value}, which exceeds 64 bits; store it as a string")
         return int(value)
     if isinstance(value, float):
-        if not math.isfinite(value):
+        if math.isnan(value):
+            raise ValueError(
+                f"{name} is NaN; replace it with None, or pass the data frame itself to"
+                " upsert_vectors, which omits missing values"
+            )
+        if math.isinf(value):
             raise ValueError(f"{name} must be a finite number or None; found {value}")
         return float(value)
     if depth > _MAX_DEPTH:
