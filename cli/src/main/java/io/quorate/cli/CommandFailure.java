@@ -132,7 +132,7 @@ public final class CommandFailure extends RuntimeException {
   static CommandFailure unreachable(List<String> endpoints, QuorateException e) {
     var failure = of(e);
     var message =
-        "no node responds at %s; set --endpoints or QUORATE_ENDPOINTS, or start a local cluster with `%s up`"
+        "no node responds at %s; set --endpoints or QUORATE_ENDPOINTS to gRPC addresses, or start a local cluster with `%s up`"
             .formatted(String.join(", ", endpoints), CliCommandName.NAME);
     var causes = e.attempts().isEmpty() ? List.of(failure.message) : e.attempts();
     return new CommandFailure(failure.exitCode, failure.code, message, e, causes);

@@ -68,8 +68,8 @@ public final class QuorateCommand extends CommandGroup {
       scope = ScopeType.INHERIT,
       paramLabel = "HOST:PORT,…",
       description = {
-        "Node addresses, each with an optional http:// or https:// prefix. One reachable node is"
-            + " enough.",
+        "The nodes' gRPC addresses, each with an optional http:// or https:// prefix. One"
+            + " reachable node is enough.",
         "Default: $" + ENDPOINTS_VARIABLE + " if set, otherwise the ports of a local cluster."
       })
   private @Nullable String endpoints;

@@ -202,8 +202,8 @@ class MainTest {
     var result = CliResult.of((line + " --endpoints=127.0.0.1:1 --timeout=50ms").split(" ", -1));
     assertEquals(ExitCode.UNHEALTHY, result.code(), result::toString);
     var cause =
-        "quorate: no node responds at 127.0.0.1:1; set --endpoints or QUORATE_ENDPOINTS, or start"
-            + " a local cluster with `quorate up`";
+        "quorate: no node responds at 127.0.0.1:1; set --endpoints or QUORATE_ENDPOINTS to gRPC"
+            + " addresses, or start a local cluster with `quorate up`";
     assertTrue(result.err().startsWith(cause), result::toString);
   }
 
