@@ -85,10 +85,12 @@ final class RecallMeasurement {
       }
     }
 
+    var defaultCount = probe.explanations.getLast().candidates();
     var all = new ArrayList<>(List.of(new Series(options)));
     candidates.stream()
         .map(count -> Math.max(count, options.k()))
         .distinct()
+        .filter(count -> count != defaultCount)
         .forEach(count -> all.add(new Series(options.withCandidates(count))));
     var exact = new Series(options.withExactSearch());
     var timed = new ArrayList<Runnable>();

@@ -68,7 +68,8 @@ class RecallMeasurementTest {
             2,
             List.of(new RecallQuery(new float[1], "self9")));
     return measurement.run(
-        List.of(10, 100, 200), new Terminal(System.in, System.out, System.err, Map.of(), false));
+        List.of(10, 30, 100, 200),
+        new Terminal(System.in, System.out, System.err, Map.of(), false));
   }
 
   private static double recall(String exact, String approximate) {
@@ -105,6 +106,13 @@ class RecallMeasurementTest {
   void aConcurrentWriteIsNotAMiss() {
     assertEquals(1, recall("self9 new8 a7", "self9 a7 b6"));
     assertEquals(0, recall("self9 new8 a7", "self9 b6 c5"));
+  }
+
+  @Test
+  void aRequestedNumberThatEqualsTheDefaultHasOneRow() {
+    var rows = measure("a8", _ -> result("n1", Method.GRAPH, "a8")).rows();
+    assertEquals(4, rows.size(), rows::toString);
+    assertEquals(1, rows.stream().filter(RecallMeasurement.Row::isDefault).count());
   }
 
   @Test
