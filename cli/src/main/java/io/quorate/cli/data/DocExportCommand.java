@@ -3,6 +3,7 @@ package io.quorate.cli.data;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.ExitCode;
+import io.quorate.cli.data.DocumentSource.Format;
 import io.quorate.cli.output.PluralFormatter;
 import io.quorate.cli.output.ProgressBar;
 import io.quorate.cli.output.ProgressLine;
@@ -47,6 +48,12 @@ final class DocExportCommand extends ClientCommand {
 
   @Override
   protected int run(QuorateClient client) throws IOException {
+    if (file != null
+        && Format.of(file.toString()).filter(format -> format != Format.JSONL).isPresent()) {
+      throw usage(
+          "an export is always JSONL, but the name %s indicates another format; use a name that ends with .jsonl"
+              .formatted(file));
+    }
     try (var cursor = read.applyTo(client.collection(collection)).scan()) {
       var info = cursor.collection();
       var header = ExportHeader.of(info, cursor.header().revision());

@@ -104,6 +104,7 @@ final class DocImportCommand extends ClientCommand {
                 .isPresent();
     var bar = new ProgressBar();
     try (var input = new DocumentFiles(inputs, terminal().in(), options, needsVectors)) {
+      input.checkColumnsOfPipe();
       var schema = existing.orElseGet(() -> create(target, input)).options();
       var source = new ValidatingDocumentSource(input, schema, options);
       var embeds =
@@ -153,7 +154,10 @@ final class DocImportCommand extends ClientCommand {
         input
             .header()
             .orElseThrow(
-                () -> CommandFailure.notFound("collection " + collection + " does not exist"));
+                () ->
+                    CommandFailure.notFound(
+                        "collection %1$s does not exist; create it with `quorate collection create %1$s`, adding --dimension for vector search and --text for full-text search"
+                            .formatted(collection)));
     var created = target.createIfAbsent(header.toOptions());
     output().note("created collection " + collection);
     return created;

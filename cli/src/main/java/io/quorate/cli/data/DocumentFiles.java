@@ -96,9 +96,13 @@ final class DocumentFiles implements DocumentSource {
         // Spark and Hadoop write markers and checksums, such as _SUCCESS, next to the data.
         if (name.startsWith(".") || name.startsWith("_")) continue;
         if (Files.isDirectory(entry)) {
+          var advice =
+              name.contains("=")
+                  ? "the files of a partitioned data set lack the partition columns, so rewrite it"
+                        + " without partitions"
+                  : "name the files or subdirectories to import";
           throw CommandFailure.usage(
-              "%s contains the subdirectory %s; name the files or subdirectories to import"
-                  .formatted(directory, name));
+              "%s contains the subdirectory %s; %s".formatted(directory, name, advice));
         }
         if (anyName || Format.of(name).isPresent()) files.add(entry);
         else ignored.accept(entry);
@@ -139,7 +143,7 @@ final class DocumentFiles implements DocumentSource {
 
   /**
    * Reads ahead until each column that an option names has appeared, and fails if one never does. A
-   * pipe cannot be read twice, so its import fails only when it reaches the end.
+   * pipe cannot be read twice; see {@link #checkColumnsOfPipe}.
    */
   static void checkColumns(List<Input> inputs, DocImportOptions options) throws IOException {
     if (inputs.stream().anyMatch(it -> it.format() != Format.JSONL || Double.isNaN(it.size()))) {
@@ -147,6 +151,18 @@ final class DocumentFiles implements DocumentSource {
     }
     try (var files = new DocumentFiles(inputs, InputStream.nullInputStream(), options, false)) {
       while (!files.unseen.isEmpty() && files.skip()) files.unseen.removeIf(files.current::hasSeen);
+    }
+  }
+
+  /**
+   * Fails if the only input is a pipe, and its first rows lack a column that an option names. With
+   * further inputs, which may have the column, the import fails only when it reaches the end.
+   */
+  void checkColumnsOfPipe() throws IOException {
+    if (inputs.size() == 1
+        && Double.isNaN(totalBytes)
+        && current instanceof JsonlDocumentReader reader) {
+      reader.readAhead();
     }
   }
 

@@ -7,6 +7,7 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,6 +25,12 @@ final class JsonlDocumentReader implements DocumentSource {
   /** The fields that the cluster assigns, which the output of {@code doc query} contains. */
   private static final List<String> ASSIGNED = List.of("revision", "create_revision", "version");
 
+  // The limits of readAhead, which keeps the lines in memory.
+  private static final int MAX_LINES_AHEAD = 1_000;
+  private static final int MAX_CHARS_AHEAD = 16 << 20;
+
+  private record Line(long number, String text) {}
+
   private final String name;
   private final BufferedReader lines;
   private final DocImportOptions options;
@@ -33,8 +40,8 @@ final class JsonlDocumentReader implements DocumentSource {
   /** The columns named by options that no line so far has contained. */
   private final Set<String> unseen;
 
-  /** The first line, until it has been returned as a document. */
-  private @Nullable String first;
+  /** The lines that have been read, but not yet returned as documents. */
+  private final ArrayDeque<Line> ahead = new ArrayDeque<>();
 
   private long lineNumber;
   private long documents;
@@ -51,7 +58,7 @@ final class JsonlDocumentReader implements DocumentSource {
         line != null && fields != null && fields.containsKey(ExportHeader.MARKER)
             ? ExportHeader.parse(position(), line, fields)
             : null;
-    first = header == null ? line : null;
+    if (line != null && header == null) ahead.add(new Line(lineNumber, line));
     hasIds =
         !options.excluded.contains(options.idColumn())
             && (header != null
@@ -116,13 +123,40 @@ final class JsonlDocumentReader implements DocumentSource {
     return !unseen.contains(column);
   }
 
-  private @Nullable String nextDocumentLine() throws IOException {
-    var line = first == null ? readLine() : first;
-    first = null;
-    if (line != null) documents++;
-    var row = line == null || unseen.isEmpty() ? null : tryParse(line);
+  /**
+   * Reads ahead until each column that an option names has appeared, and fails if the first lines
+   * lack one. Later calls of {@link #next} still return those lines.
+   */
+  void readAhead() throws IOException {
+    ahead.forEach(line -> recordColumns(line.text()));
+    var characters = 0L;
+    while (!unseen.isEmpty() && ahead.size() < MAX_LINES_AHEAD && characters < MAX_CHARS_AHEAD) {
+      var line = readLine();
+      if (line == null) break;
+      ahead.add(new Line(lineNumber, line));
+      characters += line.length();
+      recordColumns(line);
+    }
+    if (unseen.isEmpty() || ahead.isEmpty()) return;
+    throw CommandFailure.usage(
+        "no valid row of %s up to line %d has a field named \"%s\"; correct or remove the option that names it, or import from a file if only later rows have the field"
+            .formatted(name, lineNumber, unseen.iterator().next()));
+  }
+
+  private void recordColumns(String line) {
+    var row = unseen.isEmpty() ? null : tryParse(line);
     if (row != null) {
       unseen.removeIf(path -> row.containsKey(path) || RowMapper.remove(row, path) != null);
+    }
+  }
+
+  private @Nullable String nextDocumentLine() throws IOException {
+    var buffered = ahead.poll();
+    if (buffered != null) lineNumber = buffered.number();
+    var line = buffered == null ? readLine() : buffered.text();
+    if (line != null) {
+      documents++;
+      recordColumns(line);
     }
     if (header != null && line == null && documents < header.documents()) {
       throw invalid(

@@ -299,7 +299,8 @@ class DocImportCommandTest {
     var mixed = doc(ExitCode.USAGE, "import", directory.toString(), file("float16.parquet"));
     assertContains("separately", mixed);
     Files.createDirectory(directory.resolve("lang=en"));
-    assertContains("lang=en", doc(ExitCode.USAGE, "import", directory.toString()));
+    assertContains(
+        "lang=en; the files of a partitioned", doc(ExitCode.USAGE, "import", directory.toString()));
   }
 
   @Test
@@ -393,6 +394,35 @@ class DocImportCommandTest {
     assertContains("\"typo\"", importLines(ExitCode.USAGE, "{'id':'a'}", "--vector-column=typo"));
     importLines(ExitCode.OK, "{'id':'a','e':null}\n{'id':'b'}", "--vector-column=e", "--skip=1");
     importLines(ExitCode.OK, "", "--vector-column=e");
+  }
+
+  @Test
+  void aColumnOptionIsCheckedBeforeAPipeIsWritten() {
+    var rows = "{'n':1}\n\n".repeat(150);
+    for (var option : List.of("--vector-column", "--exclude-column")) {
+      for (var lines : List.of(rows, rows.repeat(7))) {
+        assertContains("\"typo\"", importLines(ExitCode.USAGE, lines, option, "typo"));
+        assertEquals("0\n", runOk("count"));
+      }
+    }
+    var late = rows + "{'e':[1]}\n{'e':[1,2]}";
+    assertContains("stdin:301:", importLines(ExitCode.USAGE, late, "--vector-column=e"));
+    var early = rows + "{'e':[1,2]}\n{'e':[1]}";
+    assertContains("stdin:302:", importLines(ExitCode.USAGE, early, "--vector-column=e"));
+    assertEquals("151\n", runOk("count"));
+  }
+
+  @Test
+  void aMissingCollectionIsReportedWithTheCommandThatCreatesIt() {
+    collection = "missing";
+    assertContains("collection create missing", importLines(ExitCode.FAILED, "{'id':'a'}"));
+  }
+
+  @Test
+  void anExportIsNotWrittenUnderTheNameOfAnotherFormat(@TempDir Path directory) {
+    var file = directory.resolve("a.parquet");
+    assertContains("always JSONL", doc(ExitCode.USAGE, "export", file.toString()));
+    assertFalse(Files.exists(file));
   }
 
   @Test
