@@ -88,7 +88,7 @@ public sealed interface Filter {
     static Operator of(String field, String token) {
       if (!token.startsWith("$")) {
         throw new InvalidCommandException(
-            "filter on field \"%s\" compares with an object; to test a nested field, use the path \"%s.%s\""
+            "filter on field \"%s\" compares with an object; begin an operator with $, or to test a nested field, use the path \"%s.%s\""
                 .formatted(field, field, token));
       }
       return Arrays.stream(values())

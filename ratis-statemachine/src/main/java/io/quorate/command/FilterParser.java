@@ -110,6 +110,7 @@ final class FilterParser {
                     case EXISTS -> "true or false";
                     case CONTAINS -> "a string";
                     case IN, NIN, ALL -> "a list of values";
+                    case EQ -> "a single value; to match any value of a list, use $in";
                     default -> "a single value";
                   }));
     }

@@ -297,6 +297,8 @@ class FilterTest {
     assertEquals(
         "$gt on field \"a\" requires a single value",
         filterError(Map.of("a", Map.of("$gt", List.of(1)))));
+    assertTrue(filterError(Map.of("a", List.of(1, 2))).endsWith("use $in"));
+    assertTrue(filterError(Map.of("a", Map.of("gt", 1))).contains("begin an operator with $"));
     assertEquals(
         "$exists on field \"a\" requires true or false",
         filterError(Map.of("a", Map.of("$exists", 1))));
