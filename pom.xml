@@ -53,8 +53,9 @@
     <unit.tags>none()</unit.tags>
     <it.tags>smoke</it.tags>
     <!-- How many *IT classes run at a time, unless they are tagged "serial". -->
-    <it.required>true</it.required>
     <it.forks>2</it.forks>
+    <!-- Whether the build fails if it selects no *IT class in chaos-tests. -->
+    <it.required>true</it.required>
     <unit.skip>${skipTests}</unit.skip>
     <japicmp.skip>${skipTests}</japicmp.skip>
     <!-- The modules that support Java 17 set this to a phase, in which the integration profile repeats their tests on JDK 17. -->
