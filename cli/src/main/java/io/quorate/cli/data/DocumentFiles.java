@@ -99,7 +99,7 @@ final class DocumentFiles implements DocumentSource {
           var advice =
               name.contains("=")
                   ? "the files of a partitioned data set lack the partition columns, so rewrite it"
-                        + " without partitions"
+                      + " without partitions"
                   : "name the files or subdirectories to import";
           throw CommandFailure.usage(
               "%s contains the subdirectory %s; %s".formatted(directory, name, advice));
