@@ -1,5 +1,6 @@
 package io.quorate.cli;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,6 +9,7 @@ import io.quorate.cli.FakeCluster.CliResult;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -199,6 +201,11 @@ class MainTest {
         "recover verify"
       })
   void exitsWith3IfTheClusterIsUnreachable(String line) {
+    // In a cold JVM, the short timeout can expire before the connection is refused.
+    await().pollDelay(Duration.ZERO).untilAsserted(() -> assertUnreachable(line));
+  }
+
+  private static void assertUnreachable(String line) {
     var result = CliResult.of((line + " --endpoints=127.0.0.1:1 --timeout=50ms").split(" ", -1));
     assertEquals(ExitCode.UNHEALTHY, result.code(), result::toString);
     var cause =
