@@ -85,7 +85,7 @@ final class FixtureWriter {
   static final DocumentQuery FIRST_BOOK =
       DocumentQuery.where(Filter.gte("year", 1800)).ascending("year").withLimit(1);
 
-  /** Cluster time stands still while no node runs, so this does not pass in a fixture. */
+  /** Cluster time does not advance while no node runs, so this never expires in a fixture. */
   private static final Duration TTL = Duration.ofDays(30);
 
   private final Path work;
