@@ -183,7 +183,7 @@ class DocumentExportTest {
     numbered("column", 3);
     String[] args = {"doc", "import", "column", "-", "--vector-column", "embedding"};
     var error = run(ExitCode.USAGE, export("column"), OutputStream.nullOutputStream(), args);
-    assertTrue(error.contains("looks like one"), error);
+    assertTrue(error.contains("has a field named \"embedding\""), error);
   }
 
   @Test
