@@ -1,7 +1,10 @@
 package io.quorate.bench.soak;
 
+import static io.quorate.bench.measurement.ResourceUsage.MIB;
+
 import io.quorate.bench.measurement.CpuTimes;
 import io.quorate.bench.measurement.MedianAndRange;
+import io.quorate.bench.measurement.ResourceUsage;
 import io.quorate.chaos.cluster.ClusterNode;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
@@ -18,8 +21,6 @@ import java.util.Map;
 
 /** Samples the resources of one node from outside its process. Not thread-safe. */
 final class ResourceSampler {
-  private static final double MIB = 1 << 20;
-
   private final ClusterNode node;
   private final Path repository;
   private final Map<String, List<Double>> samples = new LinkedHashMap<>();
@@ -33,10 +34,10 @@ final class ResourceSampler {
 
   void sample() throws IOException {
     var process = Path.of("/proc", Long.toString(node.pid()));
-    var status = Files.readAllLines(process.resolve("status"));
-    // The kernel can evict mapped files, so they do not count.
-    add("memory, MiB", field(status, "RssAnon:") / 1_024);
-    add("threads", field(status, "Threads:"));
+    add("memory, MiB", ResourceUsage.memoryMib(node.pid()));
+    try (var threads = Files.list(process.resolve("task"))) {
+      add("threads", threads.count());
+    }
     try (var descriptors = Files.list(process.resolve("fd"))) {
       add("file descriptors", descriptors.count());
     }
@@ -61,11 +62,6 @@ final class ResourceSampler {
 
   private long cpuNanos() {
     return CpuTimes.of(List.of(ProcessHandle.of(node.pid()).orElseThrow()));
-  }
-
-  private static double field(List<String> status, String name) {
-    var line = status.stream().filter(each -> each.startsWith(name)).findFirst().orElseThrow();
-    return Long.parseLong(line.replaceAll("\\D", ""));
   }
 
   /** Returns the size of a directory that is changing. Hard links to one file count once. */

@@ -15,8 +15,6 @@ import io.quorate.json.Json;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -125,10 +123,7 @@ public final class SoakRun {
     cluster.startMirrors("m1");
     lead(measured);
     document
-        .add("command", options.command())
-        .add("began", Instant.now().truncatedTo(ChronoUnit.SECONDS).toString())
-        .add("head", System.getProperty("bench.head"))
-        .add("machine", MachineInfo.of(repository).json())
+        .addAll(ResultFile.header(options.command(), MachineInfo.of(repository)))
         .add("settings", SETTINGS)
         .add("operations", operations);
     var members = cluster.clientBuilder().readPreference(ReadPreference.PRIMARY);
