@@ -1,7 +1,7 @@
 """Draws the benchmark plots from JSON results. Run it with bench/plots.
 
 A plot has a transparent background and only mid-tone colors, so one file is readable in light and dark themes.
-Every value is the median of its rounds, and whiskers show the lowest and highest round.
+A value that was measured in rounds is their median, and whiskers show the lowest and highest round.
 """
 
 import argparse
@@ -218,6 +218,37 @@ def vector_search(document):
     return bar_panels("How many vector searches does one second of server CPU time serve?", panels, columns=1)
 
 
+def soak(document):
+    """Draws each series by minute, with the kills and, after a complete run, the two medians that the test compares."""
+    series, columns = document["series"], 4
+    medians = {each["series"]: each for each in document.get("medians", [])}
+    rows = -(-len(series) // columns)
+    plot, panels = figure("Does anything keep growing on the node that is never killed?", 0.8 + 1.3 * rows, rows, columns)
+    for panel, (title, values) in zip(panels, series.items()):
+        minutes, quarter = len(values), len(values) // 4
+        panel.plot(range(1, minutes + 1), values, color=QUORATE, linewidth=1, label="Value in each minute")
+        kills = document["kills_after_minutes"]
+        panel.vlines(kills, 0, 1, transform=panel.get_xaxis_transform(), color=TEXT, linewidth=0.4, label="Kill of another node")
+        if title in medians:
+            levels = [medians[title]["baseline"], medians[title]["last"]]
+            starts, ends = [quarter, minutes - quarter], [2 * quarter, minutes]
+            panel.hlines(levels, starts, ends, color=OTHER, zorder=3, label="Medians that are compared")
+        panel.set_title(title, loc="left", fontsize=8)
+        panel.tick_params(labelsize=7)
+        panel.set_xlim(0, minutes)
+        if title.startswith("p99"):
+            panel.set_yscale("log")
+            panel.set_ylim(3, 10_000)
+            panel.yaxis.set_major_formatter(FuncFormatter(number))
+            panel.yaxis.set_minor_locator(NullLocator())
+        else:
+            panel.set_ylim(0, 1.2 * max(values))
+    for unused in panels[len(series) :]:
+        unused.set_visible(False)
+    legend(plot, panels[0])
+    return plot
+
+
 # The name of each plot, the names of the result files that it shows, and the function that draws it.
 PLOTS = [
     ("throughput", "throughput", throughput),
@@ -227,6 +258,7 @@ PLOTS = [
     ("idle", "throughput", idle),
     ("primary-replica", "replication", primary_replica),
     ("vector-search", "search", vector_search),
+    ("soak", "soak", soak),
 ]
 
 
