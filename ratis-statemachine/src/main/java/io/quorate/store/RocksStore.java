@@ -702,6 +702,9 @@ public final class RocksStore implements StateReader, AutoCloseable {
       RocksDB database, ColumnFamilyHandle family, KeyRange range, CompactRangeOptions options)
       throws RocksDBException {
     options.setExclusiveManualCompaction(false);
+    // Without this call, a later cancellation has no effect. See
+    // findings/rocksjava-ignores-the-first-cancellation.sh.
+    options.setCanceled(false);
     synchronized (manualCompactions) {
       manualCompactions.add(options);
     }
