@@ -23,7 +23,8 @@ import java.util.stream.IntStream;
 final class DocumentWorkload implements SoakWorkload {
   private static final int DIMENSION = 64;
   private static final int DOCUMENTS = 5_000;
-  private static final int BATCH = 10;
+  private static final int BATCH = 4;
+  private static final int HITS = 10;
   private static final int VOCABULARY = 2_000;
   private static final int WORDS_PER_TEXT = 20;
 
@@ -49,7 +50,7 @@ final class DocumentWorkload implements SoakWorkload {
 
   @Override
   public Duration period() {
-    return Duration.ofSeconds(1);
+    return Duration.ofMillis(400);
   }
 
   @Override
@@ -82,10 +83,10 @@ final class DocumentWorkload implements SoakWorkload {
         (long) found.documents().size(),
         "documents of step " + oldest);
     var vector = replaced.getFirst().vector();
-    var nearest = latencies.time("vector search", () -> collection.search(vector, BATCH));
-    requireEqual(BATCH, nearest.hits().size(), "hits of a vector search");
+    var nearest = latencies.time("vector search", () -> collection.search(vector, HITS));
+    requireEqual(HITS, nearest.hits().size(), "hits of a vector search");
     var words = words(2, random);
-    latencies.time("text search", () -> collection.search(words, BATCH));
+    latencies.time("text search", () -> collection.search(words, HITS));
   }
 
   /** Chooses the documents for a write of the current step. */

@@ -84,6 +84,7 @@ public final class SoakRun {
   private final Cluster cluster;
   private final ClusterNode measured;
   private final Path repository;
+  private final SplittableRandom random;
   private final Json.Fields document = Json.fields();
   private final Latencies latencies = new Latencies();
   private final Timeline timeline = new Timeline();
@@ -95,6 +96,7 @@ public final class SoakRun {
     this.cluster = cluster;
     this.measured = cluster.node("n1");
     this.repository = repository;
+    this.random = new SplittableRandom(options.seed());
   }
 
   /** Runs the test. The first argument is the data directory, and the others are options. */
@@ -141,7 +143,6 @@ public final class SoakRun {
   }
 
   private List<SoakWorkload> workloads(QuorateClient client, QuorateClient mirror) {
-    var random = new SplittableRandom(options.seed());
     return List.of(
         new OverwriteWorkload(client.kv(), latencies, random.split()),
         new DocumentWorkload(client.collection("articles"), latencies, random.split()),
@@ -159,7 +160,10 @@ public final class SoakRun {
     var tasks = new ArrayList<Future<?>>();
     try (var threads = Executors.newCachedThreadPool()) {
       try {
-        for (var workload : workloads) tasks.add(threads.submit(() -> repeat(workload)));
+        for (var workload : workloads) {
+          var intervals = random.split();
+          tasks.add(threads.submit(() -> repeat(workload, intervals)));
+        }
         var sampler = new ResourceSampler(measured, repository);
         var began = System.nanoTime();
         var kills = 0;
@@ -188,12 +192,18 @@ public final class SoakRun {
     for (var task : tasks) task.get();
   }
 
-  /** Performs a workload's steps at its rate. It does not make up for the steps that it misses. */
-  private @Nullable Void repeat(SoakWorkload workload) throws Exception {
+  /**
+   * Performs a workload's steps at its rate, without making up for missed steps. The intervals are
+   * random. With fixed ones, two workloads would collide in every step for minutes, and then not at
+   * all, so that their latencies would depend on their phases.
+   */
+  private @Nullable Void repeat(SoakWorkload workload, SplittableRandom intervals)
+      throws Exception {
+    var period = workload.period().toNanos();
     while (!stopped) {
       var began = System.nanoTime();
       workload.step();
-      sleepUntil(began + workload.period().toNanos());
+      sleepUntil(began + period / 2 + intervals.nextLong(period));
     }
     return null;
   }

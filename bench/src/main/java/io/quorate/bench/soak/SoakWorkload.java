@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 interface SoakWorkload {
   int VALUE_BYTES = 256;
 
-  /** Returns the time between the starts of two steps. */
+  /** Returns the mean time between the starts of two steps. */
   Duration period();
 
   /** Writes the live data, whose amount the steps keep constant. */
