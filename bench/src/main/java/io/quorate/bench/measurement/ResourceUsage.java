@@ -31,11 +31,18 @@ public final class ResourceUsage {
 
   /** Blocks until background work, such as a compaction or an index merge, has finished. */
   public static void awaitIdle(List<ProcessHandle> nodes) throws InterruptedException {
-    long before;
+    double cores;
     do {
-      before = CpuTimes.of(nodes);
-      Thread.sleep(IDLE_WINDOW);
-    } while (CpuTimes.of(nodes) - before >= IDLE_CORES * IDLE_WINDOW.toNanos());
+      cores = cores(nodes, IDLE_WINDOW);
+    } while (cores >= IDLE_CORES);
+  }
+
+  /** Waits for the given time, and returns the mean number of cores that the processes used. */
+  public static double cores(List<ProcessHandle> processes, Duration window)
+      throws InterruptedException {
+    var before = CpuTimes.of(processes);
+    Thread.sleep(window);
+    return (double) (CpuTimes.of(processes) - before) / window.toNanos();
   }
 
   /**

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.ServiceConfigurationError;
 import java.util.Set;
@@ -37,6 +38,16 @@ final class StoreComparisonRunner implements AutoCloseable {
    * warm-up is enough, because only the store's Java client needs JIT compilation.
    */
   private static final int CLIENT_WARM_UP_SECONDS = 20;
+
+  /** The number of keys above which a store needs longer than that to fill the page cache. */
+  private static final int SMALL_KEY_COUNT = 100_000;
+
+  /** The CPU usage of a store below which the other store's round begins. */
+  private static final double QUIET_CORES = 0.35;
+
+  private static final int MAX_SECONDS_UNTIL_QUIET = 20;
+
+  private record Side(BenchmarkedStore store, LoadDriver driver) {}
 
   /**
    * Identifies a warm-up. Each benchmark case needs its own, because even a different number of
@@ -199,8 +210,16 @@ final class StoreComparisonRunner implements AutoCloseable {
     var peerRounds = new ArrayList<BenchmarkRoundResult>();
     try (var quorateDriver = quorate.loadDriver(row, keys);
         var peerDriver = peer.loadDriver(row, keys)) {
-      warmUp(row, keys, quorateDriver, quorate);
-      warmUp(row, keys, peerDriver, peer);
+      var sides = List.of(new Side(quorate, quorateDriver), new Side(peer, peerDriver));
+      if (keys.count() > SMALL_KEY_COUNT) {
+        // A store that waited for the other's whole warm-up could lose its pages in the page cache.
+        warmUp(row, keys, sides, options.warmUp());
+      } else {
+        for (var side : sides) {
+          var limit = side.store().isJitCompiled() ? Integer.MAX_VALUE : CLIENT_WARM_UP_SECONDS;
+          warmUp(row, keys, List.of(side), Math.min(options.warmUp(), limit));
+        }
+      }
       for (var number = 1; number <= options.rounds(); number++) {
         quorateRounds.add(round(quorateDriver, number, quorate, peer));
         peerRounds.add(round(peerDriver, number, peer, quorate));
@@ -219,22 +238,33 @@ final class StoreComparisonRunner implements AutoCloseable {
         peer.name(), mode, row, meaning, quorateRounds, peerRounds, quorate.term() - term);
   }
 
-  /** Warms up a store, unless it has already run the same code with the same number of keys. */
-  private void warmUp(BenchmarkCase row, KeySet keys, LoadDriver driver, BenchmarkedStore store)
+  /**
+   * Warms up stores in alternating intervals, until all are warm. Skips a store that has already
+   * run the same code with the same number of keys.
+   */
+  private void warmUp(BenchmarkCase row, KeySet keys, List<Side> sides, int seconds)
       throws IOException, InterruptedException {
-    var seconds = options.warmUp();
-    if (!store.isJitCompiled()) seconds = Math.min(seconds, CLIENT_WARM_UP_SECONDS);
-    if (seconds == 0 || !warmedUp.add(new WarmedUp(store.name(), row, keys.count()))) return;
-    ProgressLog.line("%s: warming up %s for at least %d s", store.name(), row, seconds);
-    var warmUp = new WarmUp(seconds);
-    for (var interval = 1; !warmUp.isDone(); interval++) {
-      warmUp.add(driver.warmUp(interval, store.processes()));
+    var warmUps = new LinkedHashMap<Side, WarmUp>();
+    for (var side : sides) {
+      var name = side.store().name();
+      if (seconds > 0 && warmedUp.add(new WarmedUp(name, row, keys.count()))) {
+        ProgressLog.line("%s: warming up %s for at least %d s", name, row, seconds);
+        warmUps.put(side, new WarmUp(seconds));
+      }
     }
-    report(
-        "warm_ups",
-        store,
-        keys.json().add("row", row.toString()).addAll(warmUp.json()),
-        "warm-up of %s with %,d keys: %s".formatted(row, keys.count(), warmUp));
+    for (var interval = 1; !warmUps.values().stream().allMatch(WarmUp::isDone); interval++) {
+      for (var each : warmUps.entrySet()) {
+        var side = each.getKey();
+        each.getValue().add(side.driver().warmUp(interval, side.store().processes()));
+      }
+    }
+    warmUps.forEach(
+        (side, warmUp) ->
+            report(
+                "warm_ups",
+                side.store(),
+                keys.json().add("row", row.toString()).addAll(warmUp.json()),
+                "warm-up of %s with %,d keys: %s".formatted(row, keys.count(), warmUp)));
   }
 
   private BenchmarkRoundResult round(
@@ -242,6 +272,10 @@ final class StoreComparisonRunner implements AutoCloseable {
       throws IOException, InterruptedException {
     measured.requireAlive();
     waiting.requireAlive();
+    // The other store's compactions would take CPU time from this round.
+    for (var second = 0; second < MAX_SECONDS_UNTIL_QUIET; second++) {
+      if (ResourceUsage.cores(waiting.processes(), Duration.ofSeconds(1)) < QUIET_CORES) break;
+    }
     return driver.measure(number, options.seconds(), measured.processes(), waiting.processes());
   }
 

@@ -114,7 +114,9 @@ public final class SizingBench {
     results.accept("load_ms", millisSince(began));
     results.accept("loaded_memory_mib", ResourceUsage.memoryMib(quorate.processes()));
     // The node has not flushed its latest writes yet, so it must replay them.
+    var others = quorate.processes().stream().filter(each -> each.pid() != node.pid()).toList();
     node.kill();
+    ResourceUsage.awaitIdle(others);
     start("after_kill");
 
     began = System.nanoTime();
