@@ -34,12 +34,12 @@ final class ResourceSampler {
 
   void sample() throws IOException {
     var process = Path.of("/proc", Long.toString(node.pid()));
-    add("memory, MiB", ResourceUsage.memoryMib(node.pid()));
+    add("memory, MiB", (double) ResourceUsage.memoryMib(node.pid()));
     try (var threads = Files.list(process.resolve("task"))) {
-      add("threads", threads.count());
+      add("threads", (double) threads.count());
     }
     try (var descriptors = Files.list(process.resolve("fd"))) {
-      add("file descriptors", descriptors.count());
+      add("file descriptors", (double) descriptors.count());
     }
     add("data directory, MiB", sizeBytes(node.data()) / MIB);
     add("backup repository, MiB", sizeBytes(repository) / MIB);
