@@ -13,6 +13,7 @@ import io.quorate.client.DiskFullException;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.Outcome;
 import io.quorate.client.WatchEvent;
+import io.quorate.harness.os.Shell;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -53,6 +54,33 @@ class FullDiskIT {
         .beforeStart(cluster -> mount(cluster, disks))
         .allowErrors(DISK_FULL_ERRORS)
         .run(cluster -> fillAndFree(cluster, disks));
+  }
+
+  /**
+   * Limits the file size instead of filling the disk, because on a full disk each block that the
+   * node frees lets one more write succeed.
+   */
+  @Test
+  void nodeThatCannotWriteANewTermKeepsItsOldOne() throws Exception {
+    Cluster.named("unwritten-term")
+        .allowErrors(DISK_FULL_ERRORS)
+        .run(
+            cluster -> {
+              var leader = cluster.leader();
+              var followers = cluster.nodes().stream().filter(node -> node != leader).toList();
+              var full = followers.getFirst();
+              Shell.run("prlimit", "--pid", Long.toString(full.pid()), "--fsize=0");
+              var admin = cluster.client().admin();
+              admin.transferLeadership(followers.getLast().name(), Cluster.TIMEOUT);
+              Await.until(
+                  full + " has failed to write",
+                  Cluster.TIMEOUT,
+                  () -> cluster.status(full).state() != NodeStatus.State.RUNNING,
+                  cluster::describe);
+              full.kill();
+              full.start();
+              cluster.awaitAllServing();
+            });
   }
 
   /** All nodes store the same data, so their disks fill up at the same time. */

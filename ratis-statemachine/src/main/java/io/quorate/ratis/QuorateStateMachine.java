@@ -345,7 +345,12 @@ public final class QuorateStateMachine extends BaseStateMachine {
   @Override
   public void notifyConfigurationChanged(
       long term, long index, RaftConfigurationProto configuration) {
-    host.configurationChanged(term, index);
+    var entry = LogEntryProto.newBuilder().setTerm(term).setIndex(index);
+    try {
+      host.configurationChanged(entry.setConfigurationEntry(configuration).build());
+    } catch (IOException e) {
+      fail(new TermIndex(term, index), e);
+    }
   }
 
   @Override

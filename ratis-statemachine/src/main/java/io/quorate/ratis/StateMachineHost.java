@@ -6,6 +6,7 @@ import io.quorate.engine.Engine;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
@@ -94,7 +95,13 @@ public interface StateMachineHost {
 
   void notLeader();
 
-  void configurationChanged(long term, long index);
+  /**
+   * Called when a Raft configuration has been committed, or has arrived with a snapshot.
+   *
+   * @throws IOException if the configuration cannot be stored, in which case the entry fails to
+   *     apply
+   */
+  void configurationChanged(LogEntryProto entry) throws IOException;
 
   /**
    * Called when the local Raft log can no longer be written. Ratis will never complete the pending

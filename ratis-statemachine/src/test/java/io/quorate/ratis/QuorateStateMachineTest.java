@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
@@ -79,6 +80,22 @@ class QuorateStateMachineTest {
     machine.close();
   }
 
+  /** Otherwise the log could be purged of a configuration that is stored nowhere else. */
+  @Test
+  void doesNotPassAConfigurationThatCannotBeStored() throws IOException {
+    var host = new Host();
+    var machine = new QuorateStateMachine(host);
+    machine.reinitialize();
+
+    machine.notifyTermIndexUpdated(1, 1);
+    machine.notifyConfigurationChanged(1, 2, RaftConfigurationProto.getDefaultInstance());
+    machine.notifyTermIndexUpdated(1, 2);
+
+    assertEquals(List.of(new TermIndex(1, 2)), host.failed);
+    assertEquals(new TermIndex(1, 1), Objects.requireNonNull(host.opened).applied());
+    machine.close();
+  }
+
   /**
    * Applies an entry as a follower.
    *
@@ -137,7 +154,9 @@ class QuorateStateMachineTest {
     public void notLeader() {}
 
     @Override
-    public void configurationChanged(long term, long index) {}
+    public void configurationChanged(LogEntryProto entry) throws IOException {
+      throw new IOException("No space left on device");
+    }
 
     @Override
     public void logFailed(Throwable cause) {}

@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftConfiguration;
@@ -215,9 +216,9 @@ final class LocalRaftMember implements RaftMemberLifecycle {
     LogSegmentFile.delete(directory().resolve("current"), upTo);
   }
 
-  /** Fsyncs the directory of the log and its metadata. */
-  void syncDirectory() throws IOException {
-    DurableFiles.sync(directory().resolve("current"));
+  /** Durably replaces the committed configuration, which Ratis reads when the member starts. */
+  void storeConfiguration(LogEntryProto entry) throws IOException {
+    DurableFiles.replace(directory().resolve("current/raft-meta.conf"), entry.toByteArray());
   }
 
   private Path directory() {

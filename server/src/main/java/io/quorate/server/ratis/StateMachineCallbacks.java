@@ -11,6 +11,7 @@ import io.quorate.server.storage.state.ApplyScheduler;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.impl.DurableStorage;
 import org.apache.ratis.server.impl.TransientTransactions;
@@ -173,14 +174,8 @@ final class StateMachineCallbacks implements StateMachineHost {
   }
 
   @Override
-  public void configurationChanged(long term, long index) {
-    try {
-      // Fsync the directory, because Ratis has just replaced raft-meta.conf with a rename that is
-      // not durable yet.
-      group.division.syncDirectory();
-    } catch (IOException e) {
-      logFailed(e);
-    }
+  public void configurationChanged(LogEntryProto entry) throws IOException {
+    group.division.storeConfiguration(entry);
     group.events.leadershipChanged();
   }
 

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /**
  * A temporary Raft group of three voters that runs in this JVM on the loopback interface. Its
@@ -153,7 +154,7 @@ public final class WarmupGroup implements AutoCloseable {
     public void notLeader() {}
 
     @Override
-    public void configurationChanged(long term, long index) {}
+    public void configurationChanged(LogEntryProto entry) {}
 
     @Override
     public void logFailed(Throwable cause) {}

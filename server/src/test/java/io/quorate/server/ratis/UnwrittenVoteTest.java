@@ -30,14 +30,14 @@ class UnwrittenVoteTest {
   @Test
   void startsAnotherElectionOnceTheVoteCanBePersisted(@TempDir Path directory) throws IOException {
     var self = TestRatis.peer("a", TestRatis.freePort());
-    // Ratis writes the term and vote to this temporary file, so a directory at the same path makes
+    // The term and vote are written to this temporary file, so a directory at the same path makes
     // the write fail.
     var temporaryFile =
         directory
             .resolve("raft")
             .resolve(GROUP.toString())
             .resolve("current")
-            .resolve("raft-meta.tmp");
+            .resolve("raft-meta.new");
     var settings =
         TestRatis.settings(
             directory.resolve("raft"),

@@ -25,6 +25,10 @@ public enum PrivateField {
       "installedSnapshotTermIndex",
       "AtomicReference<TermIndex>"),
 
+  STORAGE(
+      "server.impl.ServerState",
+      "raftStorage",
+      "MemoizedCheckedSupplier<RaftStorageImpl, IOException>"),
   LOG("server.impl.ServerState", "log", "MemoizedSupplier<RaftLog>"),
   LOG_CACHE("server.raftlog.segmented.SegmentedRaftLog", "cache", "SegmentedRaftLogCache"),
   EVICTION_POLICY(
@@ -44,11 +48,6 @@ public enum PrivateField {
       "server.raftlog.segmented.SegmentedRaftLogWorker$TruncateLog",
       "segments",
       "TruncationSegments"),
-  META_FILE("server.storage.RaftStorageImpl", "metaFile", "MetaFile"),
-  META_FILE_REFERENCE(
-      "server.storage.RaftStorageImpl$MetaFile",
-      "ref",
-      "AtomicReference<RaftStorageMetadataFileImpl>"),
 
   APPEND_TIMEOUTS("grpc.server.GrpcLogAppender", "scheduler", "TimeoutExecutor"),
   SERVER_BOSSES("grpc.server.GrpcServicesImpl", "serverBosses", "EventLoopGroup"),

@@ -12,8 +12,9 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.BoundedLogCache;
 import org.apache.ratis.server.raftlog.segmented.DurableLogQueue;
-import org.apache.ratis.server.storage.DurableMetadataFile;
+import org.apache.ratis.server.storage.DurableRaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.util.MemoizedCheckedSupplier;
 import org.apache.ratis.util.MemoizedSupplier;
 
 /**
@@ -34,9 +35,15 @@ public final class DurableStorage {
     // Ratis treats every entry that it reads at startup as flushed, but a killed process may have
     // left entries only in the page cache.
     DurableFiles.syncAll(directory);
-    DurableMetadataFile.install(division.getRaftStorage());
+    ServerState state = ((RaftServerImpl) division).getState();
+    var storage = new DurableRaftStorage(state.getStorage());
+    MemoizedCheckedSupplier<DurableRaftStorage, IOException> supplier =
+        MemoizedCheckedSupplier.valueOf(() -> storage);
+    // Ratis refuses a storage that its supplier has not returned yet.
+    var _ = supplier.get();
+    PrivateField.STORAGE.set(state, supplier);
     PrivateField.LOG.<MemoizedSupplier<RaftLog>>replace(
-        ((RaftServerImpl) division).getState(),
+        state,
         original ->
             MemoizedSupplier.valueOf(
                 () -> {
