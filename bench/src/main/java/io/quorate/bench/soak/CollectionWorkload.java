@@ -11,7 +11,10 @@ import java.util.stream.IntStream;
 
 /** Creates a collection with a new name, fills it over several steps, and drops it. */
 final class CollectionWorkload implements SoakWorkload {
-  private static final int DOCUMENTS_PER_STEP = 50;
+  private static final int DOCUMENTS_PER_STEP = 40;
+
+  /** Creations and drops are too rare to have percentiles of their own. */
+  private static final String OPERATION = "collection change";
 
   private final QuorateClient client;
   private final int lifetimeSteps;
@@ -22,7 +25,7 @@ final class CollectionWorkload implements SoakWorkload {
   /**
    * Creates the workload.
    *
-   * @param lifetimeSteps the number of steps for which a collection exists; after 40, it is large
+   * @param lifetimeSteps the number of steps for which a collection exists; after 50, it is large
    *     enough to get a vector index
    */
   CollectionWorkload(
@@ -43,17 +46,16 @@ final class CollectionWorkload implements SoakWorkload {
     DocumentCollection collection =
         client.collection("temporary-%d-%d".formatted(lifetimeSteps, step / lifetimeSteps));
     var age = (int) (step++ % lifetimeSteps);
-    if (age == 0)
-      latencies.time("collection create", () -> collection.create(DocumentWorkload.OPTIONS));
+    if (age == 0) latencies.time(OPERATION, () -> collection.create(DocumentWorkload.OPTIONS));
     var size = (age + 1) * DOCUMENTS_PER_STEP;
     var documents =
         DocumentWorkload.documents(IntStream.range(size - DOCUMENTS_PER_STEP, size), 0, random);
-    latencies.time("collection fill", () -> collection.insert(documents));
+    latencies.time(OPERATION, () -> collection.insert(documents));
     if (age == lifetimeSteps - 1) {
       // A search creates per-collection state, such as metrics, which the drop must release.
       collection.search(documents.getFirst().vector(), 1);
       requireEqual((long) size, collection.count(Filter.all()), "size of " + collection.name());
-      latencies.time("collection drop", collection::drop);
+      latencies.time(OPERATION, collection::drop);
     }
   }
 }

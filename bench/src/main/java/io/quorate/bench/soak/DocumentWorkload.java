@@ -23,7 +23,7 @@ import java.util.stream.IntStream;
 final class DocumentWorkload implements SoakWorkload {
   private static final int DIMENSION = 64;
   private static final int DOCUMENTS = 5_000;
-  private static final int BATCH = 4;
+  private static final int BATCH = 2;
   private static final int HITS = 10;
   private static final int VOCABULARY = 2_000;
   private static final int WORDS_PER_TEXT = 20;

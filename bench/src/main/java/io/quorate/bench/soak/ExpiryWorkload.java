@@ -13,7 +13,7 @@ import java.util.SplittableRandom;
 final class ExpiryWorkload implements SoakWorkload {
   private static final String PREFIX = "expiring/";
   private static final Duration TTL = Duration.ofSeconds(20);
-  private static final int BATCH = 40;
+  private static final int BATCH = 20;
 
   private final Kv kv;
   private final Latencies latencies;

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class QueueWorkload implements SoakWorkload {
   private static final String PREFIX = "queue/";
-  private static final int BATCH = 100;
+  private static final int BATCH = 50;
   private static final int DEPTH = 1_000;
 
   private final Kv kv;

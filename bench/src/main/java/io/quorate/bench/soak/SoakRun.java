@@ -42,9 +42,9 @@ public final class SoakRun {
       new TreeMap<>(
           Map.ofEntries(
               Map.entry("memory.budget", "1GiB"),
-              Map.entry("raft.log_retention_bytes", "64MiB"),
-              Map.entry("mirror.log_retention_bytes", "32MiB"),
-              Map.entry("change_log.bytes", "32MiB"),
+              Map.entry("raft.log_retention_bytes", "32MiB"),
+              Map.entry("mirror.log_retention_bytes", "16MiB"),
+              Map.entry("change_log.bytes", "16MiB"),
               Map.entry("state.block_cache", "16MiB"),
               Map.entry("state.record_cache", "4MiB"),
               Map.entry("session.ttl", "2m"),
