@@ -66,8 +66,7 @@ class UnwritableDirectoryIT {
             "ERROR SegmentedRaftLog",
             "ERROR LeaderElection .*: Failed, state=",
             "ERROR LifeCycle .* has failed ",
-            "ERROR RaftStorageDirectory Failed to acquire lock on ",
-            "ERROR RaftStorage Failed writing configuration to file:")
+            "ERROR RaftStorageDirectory Failed to acquire lock on ")
         .run(
             cluster -> {
               for (var testCase : testCases()) {

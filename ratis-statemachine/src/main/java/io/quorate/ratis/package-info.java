@@ -5,7 +5,7 @@
  *
  * <p>Applying entries, reinitialization and term updates run on Ratis's apply thread (the state
  * machine updater). All other callbacks are notifications that are forwarded to the {@link
- * io.quorate.ratis.StateMachineHost}, which must not block.
+ * io.quorate.ratis.StateMachineHost}, which must not wait for other threads.
  */
 @NullMarked
 package io.quorate.ratis;

@@ -41,8 +41,7 @@ final class DiskNemeses {
           WRITE_ERRORS,
           "ERROR LeaderElection .*: Failed, state=",
           "ERROR LifeCycle .* has failed \\(.* -> EXCEPTION\\)",
-          "ERROR RaftStorageDirectory Failed to acquire lock on ",
-          "ERROR RaftStorage Failed writing configuration to file:");
+          "ERROR RaftStorageDirectory Failed to acquire lock on ");
 
   /** The duration of a disk stall, which is longer than an election timeout. */
   private static final Duration STALL = Duration.ofSeconds(4);

@@ -181,7 +181,8 @@ final class LocalRaftMember implements RaftMemberLifecycle {
 
   @Override
   public boolean logIsFull() {
-    for (Throwable cause = logFailure; cause != null; cause = cause.getCause()) {
+    Throwable failure = logFailure != null ? logFailure : applyFailure;
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (String.valueOf(cause.getMessage()).contains("No space left on device")) {
         return true;
       }
@@ -216,8 +217,11 @@ final class LocalRaftMember implements RaftMemberLifecycle {
     LogSegmentFile.delete(directory().resolve("current"), upTo);
   }
 
-  /** Durably replaces the committed configuration, which Ratis reads when the member starts. */
-  void storeConfiguration(LogEntryProto entry) throws IOException {
+  /**
+   * Durably replaces the committed configuration, which Ratis reads when the member starts. The
+   * apply thread and a snapshot notification may call this at the same time.
+   */
+  synchronized void storeConfiguration(LogEntryProto entry) throws IOException {
     DurableFiles.replace(directory().resolve("current/raft-meta.conf"), entry.toByteArray());
   }
 
