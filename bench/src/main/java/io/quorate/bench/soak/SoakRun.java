@@ -34,8 +34,11 @@ import org.jspecify.annotations.Nullable;
  * becomes the leader, so that each of those kills causes a failover.
  */
 public final class SoakRun {
-  /** The time limit of each call, which must cover a failover and the restart of the mirror. */
-  static final Duration CALL_TIMEOUT = Duration.ofSeconds(90);
+  /**
+   * The time limit of each call, which must cover the restart of the mirror. On two cores, a restart
+   * can take more than 90 s while all nodes are still compiling.
+   */
+  static final Duration CALL_TIMEOUT = Duration.ofMinutes(4);
 
   /** The limits, which are low enough to be reached during the warm-up. */
   private static final Map<String, String> SETTINGS =
@@ -146,7 +149,7 @@ public final class SoakRun {
     return List.of(
         new OverwriteWorkload(client.kv(), latencies, random.split()),
         new DocumentWorkload(client.collection("articles"), latencies, random.split()),
-        new CollectionWorkload(client, 3, latencies, random.split()),
+        new CollectionWorkload(client, 10, latencies, random.split()),
         new CollectionWorkload(client, 60, latencies, random.split()),
         new QueueWorkload(client.kv(), latencies),
         new ExpiryWorkload(client.kv(), latencies, random.split()),
