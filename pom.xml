@@ -541,6 +541,8 @@
           <argLine>-XX:TieredStopAtLevel=1 -Xmx2g ${test.jvm.args}</argLine>
           <!-- Uses two forks, because the tests spend half of their time waiting for node timeouts. -->
           <forkCount>2</forkCount>
+          <!-- Starts with the slow tests of the search indexes, which would otherwise finish alone. -->
+          <runOrder>reversealphabetical</runOrder>
           <groups>${unit.tags}</groups>
           <skipTests>${unit.skip}</skipTests>
           <systemPropertyVariables>
