@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SoakRun {
   /**
-   * The time limit of each call, which must cover the restart of the mirror. On two cores, a restart
-   * can take more than 90 s while all nodes are still compiling.
+   * The time limit of each call, which must cover the restart of the mirror. On two cores, a
+   * restart can take more than 90 s while all nodes are still compiling.
    */
   static final Duration CALL_TIMEOUT = Duration.ofMinutes(4);
 
