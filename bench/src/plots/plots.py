@@ -233,7 +233,7 @@ def soak(document):
             levels = [medians[title]["baseline"], medians[title]["last"]]
             starts, ends = [quarter, minutes - quarter], [2 * quarter, minutes]
             panel.hlines(levels, starts, ends, color=OTHER, zorder=3, label="Medians that are compared")
-        panel.set_title(title, loc="left", fontsize=8)
+        panel.set_title(title, loc="left", fontsize=7)
         panel.tick_params(labelsize=7)
         panel.set_xlim(0, minutes)
         if title.startswith("p99"):
