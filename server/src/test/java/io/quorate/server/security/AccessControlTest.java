@@ -631,7 +631,10 @@ class AccessControlTest {
   /** Describes everything that a request could change. */
   private String state() {
     return List.of(
-            read(admin(), "scan {}").getScan().getKvsList(),
+            // The remaining time to live changes without any request.
+            read(admin(), "scan {}").getScan().getKvsList().stream()
+                .map(kv -> kv.toBuilder().clearTtlMs().build())
+                .toList(),
             read(admin(), "query_documents { collection: 'docs' }").getDocuments(),
             read(admin(), "list_collections {}").getCollections().getCollectionsList().stream()
                 .map(collection -> collection.getName())

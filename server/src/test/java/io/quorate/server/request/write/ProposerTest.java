@@ -116,7 +116,10 @@ class ProposerTest {
         proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30)));
     assertEquals(Outcome.NOT_APPLIED, rejection(rejected).error().getOutcome());
     entryVersion = PUT.minEntryVersion();
-    proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30))).join();
+    // A retry can still join the batch that was started with the old version.
+    Awaitility.await()
+        .ignoreExceptions()
+        .untilAsserted(() -> proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30))).join());
     assertEquals(1, entries.size());
   }
 
