@@ -26,7 +26,7 @@ interface RaftMemberLifecycle {
    */
   boolean isStarting();
 
-  /** Returns whether a write to the log directory failed because the disk is full. */
+  /** Returns whether writing the log or applying an entry failed because the disk is full. */
   boolean logIsFull();
 
   /**

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Handles the callbacks of a group's state machine. Ratis invokes them on its own threads while
  * holding its locks, so notifications only set fields, complete futures or hand work to the {@link
- * RaftEventExecutor} thread.
+ * RaftEventExecutor} thread. The exception is a new configuration, which is written to disk first.
  */
 final class StateMachineCallbacks implements StateMachineHost {
   private static final Logger LOG = LoggerFactory.getLogger(StateMachineCallbacks.class);
