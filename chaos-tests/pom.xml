@@ -112,7 +112,8 @@
         </executions>
         <configuration>
           <argLine>-XX:TieredStopAtLevel=1 ${test.jvm.args}</argLine>
-          <runOrder>alphabetical</runOrder>
+          <!-- Starts with the console's tests, which are the slowest and would otherwise finish alone. -->
+          <runOrder>reversealphabetical</runOrder>
           <skipITs>${skipTests}</skipITs>
           <!-- A misspelled -Dpart must not pass. -->
           <failIfNoTests>${it.required}</failIfNoTests>
