@@ -98,6 +98,7 @@ class DocumentFilesIT {
 
   /** The imports read from pipes, so that they cannot finish before the leader is killed. */
   @Test
+  @Tag(Tier.CONSENSUS)
   void killingTheLeaderDuringAnImportLosesAndDuplicatesNothing(@TempDir Path directory)
       throws Exception {
     var count = 6_000;

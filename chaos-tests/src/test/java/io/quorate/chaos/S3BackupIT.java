@@ -79,6 +79,7 @@ class S3BackupIT {
   }
 
   @Test
+  @Tag(Tier.STORAGE)
   void usesInstanceAndWebIdentityRoles() throws IOException {
     var roles = roleService();
     try (var server = S3Server.garage(temp.resolve("garage"))) {
