@@ -1,4 +1,5 @@
-# Runs the chaos tier, the soak test, the fuzzers and the package tests. .ci/nightly runs the same jobs locally; see docs/testing.md.
+# Runs the chaos tier, the soak and recall tests, the fuzzers and the package tests.
+# .ci/nightly runs the same jobs locally; see docs/testing.md.
 #
 # Three jobs need a self-hosted x64 runner with Maven, Node.js and passwordless sudo:
 # - storage and nemesis limit disk bandwidth, memory and CPU time with cgroup v1, and GitHub's runners have only cgroup v2.
@@ -28,6 +29,7 @@ jobs:
           - { job: storage, runner: [self-hosted, linux, x64, cgroup-v1] }
           - { job: nemesis, runner: [self-hosted, linux, x64, cgroup-v1] }
           - { job: soak, runner: ubuntu-24.04 }
+          - { job: recall, runner: ubuntu-24.04 }
           # The fuzzers' output is not published, because it quotes inputs that may exploit a bug in a library.
           - { job: fuzz, runner: ubuntu-24.04, output: /dev/null }
           - { job: packages, runner: [self-hosted, linux, x64, debian-12] }

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -73,9 +74,25 @@ class VectorRecallTest {
                     .map(metric -> Arguments.of(shape, metric)));
   }
 
-  /** Indexes a small collection twice, the second time with a threshold that it exceeds. */
+  /**
+   * Indexes a small collection twice, the second time with a threshold that it exceeds. Each shape
+   * is paired with the metrics for which it is most difficult.
+   */
   @ParameterizedTest
-  @MethodSource("shapesAndMetrics")
+  @CsvSource({
+    "EMBEDDINGS, DOT",
+    "DISTANT_GROUPS, EUCLIDEAN",
+    "UNEVEN_LENGTHS, DOT",
+    "CLUSTERS, COSINE",
+    "LARGE_OFFSET, COSINE",
+    "LARGE_OFFSET, DOT",
+    "NEAR_DUPLICATES, COSINE",
+    "DOMINANT_DIMENSION, EUCLIDEAN",
+    "SPARSE_COUNTS, DOT",
+    "MIXED_SCALES, DOT",
+    "MIXED_SCALES, EUCLIDEAN",
+    "NOISE, COSINE"
+  })
   void findsTheNearestNeighbors(DataShape shape, DistanceMetric metric) throws IOException {
     measure(shape, metric, 2_500, 64, 30, WideVectors.MIN_QUANTIZED_BYTES, 0);
     assertEquals(List.of(), failures, "-Dquorate.seed=" + SEED);
