@@ -76,9 +76,12 @@ public final class EpochLogMigration {
     // highest index, and discards any at or above the index of the first entry that it receives.
     // That is harmless, because the new primary's first entry contains the same configuration.
     long index = Math.max(0, startsAfterEnd ? end.index() + 1 : end.index());
+    // Every configuration of the new primary must replace this one, even if a snapshot has already
+    // moved the end of the log into the new epoch.
+    long term = Math.min(end.term(), next.termBefore());
     DurableFiles.replace(
         logDirectory.resolve("raft-meta.conf"),
-        configuration(next, new TermIndex(end.term(), index)).toByteArray());
+        configuration(next, new TermIndex(term, index)).toByteArray());
   }
 
   private static LogEntryProto configuration(GroupSpec next, TermIndex position) {

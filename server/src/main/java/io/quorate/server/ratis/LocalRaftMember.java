@@ -4,7 +4,7 @@ import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.ratis.log.LogSegmentFile;
-import io.quorate.store.DurableFiles;
+import io.quorate.server.ratis.log.RaftMeta;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -217,12 +217,9 @@ final class LocalRaftMember implements RaftMemberLifecycle {
     LogSegmentFile.delete(directory().resolve("current"), upTo);
   }
 
-  /**
-   * Durably replaces the committed configuration, which Ratis reads when the member starts. The
-   * apply thread and a snapshot notification may call this at the same time.
-   */
+  /** The apply thread and a snapshot notification may call this at the same time. */
   synchronized void storeConfiguration(LogEntryProto entry) throws IOException {
-    DurableFiles.replace(directory().resolve("current/raft-meta.conf"), entry.toByteArray());
+    RaftMeta.storeConfiguration(directory().resolve("current"), entry);
   }
 
   private Path directory() {

@@ -12,9 +12,13 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -27,6 +31,10 @@ class PurgedLogTest {
   @TempDir Path directory;
 
   private final CompletableFuture<TermIndex> requested = new CompletableFuture<>();
+
+  /** The position of the latest configuration that each member was asked to store. */
+  private final Map<Path, TermIndex> configurations = new ConcurrentHashMap<>();
+
   private final AtomicBoolean failAppender = new AtomicBoolean();
   private volatile @Nullable Thread failedAppender;
   private TestGroup group;
@@ -38,7 +46,7 @@ class PurgedLogTest {
 
   /**
    * Returns a state machine host that records the log index in the leader's InstallSnapshot
-   * notification, and fails to download the snapshot.
+   * notification, and downloads no snapshot.
    */
   private StateMachineHost host(Path state) {
     var real = TestRatis.host(state);
@@ -49,6 +57,11 @@ class PurgedLogTest {
             (_, method, arguments) -> {
               if (method.getName().equals("fetchSnapshot")) {
                 requested.complete((TermIndex) arguments[1]);
+                return CompletableFuture.completedFuture(Optional.empty());
+              }
+              if (method.getName().equals("configurationChanged")) {
+                var entry = (LogEntryProto) arguments[0];
+                configurations.put(state, new TermIndex(entry.getTerm(), entry.getIndex()));
               }
               if (Thread.currentThread().getName().endsWith("LogAppenderDaemon")
                   && failAppender.getAndSet(false)) {
@@ -92,6 +105,13 @@ class PurgedLogTest {
       // up.
       assertEquals(last + 2, requested.get(30, TimeUnit.SECONDS).index());
     }
+
+    // The notification carries the leader's configuration. Without its term, the member would keep
+    // the one that it has stored.
+    var position = new TermIndex(division(restarted).getInfo().getCurrentTerm(), last + 1);
+    Awaitility.await()
+        .untilAsserted(
+            () -> assertEquals(List.of(position, position), List.copyOf(configurations.values())));
   }
 
   @Test

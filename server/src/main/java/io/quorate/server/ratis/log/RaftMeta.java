@@ -9,6 +9,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Properties;
 import java.util.Set;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.protocol.TermIndex;
 
 /**
  * The persistent Raft state that Ratis stores in {@code raft-meta}, a properties file with exactly
@@ -18,7 +20,7 @@ import java.util.Set;
  * @param votedFor the peer id that this node voted for in that term, or an empty string if it has
  *     not voted
  */
-record RaftMeta(long term, String votedFor) {
+public record RaftMeta(long term, String votedFor) {
   private static final String FILE = "raft-meta";
   private static final String CONFIGURATION_FILE = "raft-meta.conf";
 
@@ -61,6 +63,18 @@ record RaftMeta(long term, String votedFor) {
   static void setTerm(Path current, long term) throws IOException {
     String content = "term=" + term + "\nvotedFor=unknown\n";
     DurableFiles.replace(current.resolve(FILE), content.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /**
+   * Durably replaces the configuration that Ratis reads when the member starts, unless the stored
+   * one is newer. That happens if the member applies entries from its own log after a leader has
+   * sent its configuration for a full sync. Calls for one directory must not overlap.
+   */
+  public static void storeConfiguration(Path current, LogEntryProto entry) throws IOException {
+    var stored = OfflineLogEditor.committedConfiguration(current).map(TermIndex::valueOf);
+    if (stored.isEmpty() || stored.get().compareTo(TermIndex.valueOf(entry)) <= 0) {
+      DurableFiles.replace(current.resolve(CONFIGURATION_FILE), entry.toByteArray());
+    }
   }
 
   private static void checkConfiguration(Path file) throws IOException {
