@@ -76,7 +76,7 @@ class VectorRecallTest {
 
   /**
    * Indexes a small collection twice, the second time with a threshold that it exceeds. Each shape
-   * is paired with the metrics for which it is most difficult.
+   * has one or two metrics here, and all of them in the test at full size.
    */
   @ParameterizedTest
   @CsvSource({
