@@ -80,6 +80,7 @@ public final class ClusterTable {
             Keyspace.REMOVED,
             Keyspace.ELECTIONS,
             Keyspace.TERMS,
+            Keyspace.CONFIGURATION_KEY,
             Keyspace.REPLICAS_KEY)) {
       batch.scanPrefix(ColumnFamily.CLUSTER, prefix, (key, value) -> keys.add(key));
     }

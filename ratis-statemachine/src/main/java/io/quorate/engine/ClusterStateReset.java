@@ -32,9 +32,9 @@ public final class ClusterStateReset {
   }
 
   /**
-   * Removes the old cluster's nodes, terms and elections from the state, along with its change log,
-   * which no consumer can resume. The data, applied index, cluster time and digest are preserved.
-   * The revision jumps at the first entry of the new cluster.
+   * Removes the old cluster's nodes, Raft configuration, terms and elections from the state, along
+   * with its change log, which no consumer can resume. The data, applied index, cluster time and
+   * digest are preserved. The revision jumps at the first entry of the new cluster.
    *
    * @param copy the directory of the copied state, which must not be used afterward
    * @param target the directory to create for the state that the new cluster's log starts from;

@@ -1,6 +1,7 @@
 package io.quorate.engine;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.cluster.AppliedConfiguration;
 import io.quorate.cluster.ReplicatedSettings;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.AppliedCommand;
@@ -62,8 +63,8 @@ import org.jspecify.annotations.Nullable;
  * The replicated state machine. {@link #apply} applies one log entry at a time, deterministically
  * on every node.
  *
- * <p>Only the apply thread may call {@code apply} and {@code advance}. All other methods are
- * thread-safe.
+ * <p>Only the apply thread may call {@code apply}, {@code configure} and {@code advance}. All other
+ * methods are thread-safe.
  */
 public final class Engine implements AutoCloseable {
   private final RocksStore store;
@@ -107,6 +108,8 @@ public final class Engine implements AutoCloseable {
 
   private volatile TermIndex durable;
 
+  private volatile Optional<AppliedConfiguration> configuration;
+
   /**
    * The sequence number of the oldest retained change log record as of the last flush. The removal
    * of older records is durable, so a crash cannot bring them back.
@@ -141,6 +144,7 @@ public final class Engine implements AutoCloseable {
     this.head = load(applier);
     this.stored = head;
     this.durable = head.applied();
+    this.configuration = AppliedConfiguration.load(store);
     this.trimmedTo = head.firstChange();
     List<DigestMark> marks = digestMarks();
     this.lastMark = marks.isEmpty() ? null : marks.getLast();
@@ -309,6 +313,14 @@ public final class Engine implements AutoCloseable {
    */
   public Optional<ReplicaSet> replicas() {
     return Optional.ofNullable(head.replicas());
+  }
+
+  /**
+   * Returns the last applied Raft configuration, or empty if the cluster has none yet. It is at
+   * least as new as the result of an earlier call to {@link #applied}.
+   */
+  public Optional<AppliedConfiguration> configuration() {
+    return configuration;
   }
 
   /** Returns the replicated settings as of the last applied entry. */
@@ -492,9 +504,32 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Advances the applied position past an entry that has no commands, such as a Raft configuration
-   * or metadata entry. The position is stored with the next batch or flush. Does nothing if the
-   * index has already been reached.
+   * Applies a Raft configuration entry, which is stored atomically with its position.
+   *
+   * @throws StorageException if the entry cannot be stored, in which case it has not been applied
+   */
+  public void configure(AppliedConfiguration next) {
+    checkUsable();
+    TermIndex position = next.position();
+    synchronized (commitLock) {
+      StateSummary after =
+          head.advancedTo(position, head.history().with(position.term(), position.index()));
+      Batch batch = emptyBatch(after);
+      next.store(batch);
+      write(after, batch);
+      configuration = Optional.of(next);
+      head = after;
+    }
+  }
+
+  private Batch emptyBatch(StateSummary at) {
+    return new Batch(
+        store, at.applied().term(), at.applied().index(), at.timeMs(), 0, new RecordHasher());
+  }
+
+  /**
+   * Advances the applied position past an entry that changes nothing. The position is stored with
+   * the next batch or flush. Does nothing if the index has already been reached.
    */
   public void advance(long term, long index) {
     synchronized (commitLock) {
@@ -516,16 +551,7 @@ public final class Engine implements AutoCloseable {
     long bytesToFlush;
     synchronized (commitLock) {
       if (!stored.applied().equals(head.applied())) {
-        StateSummary advanced = head;
-        var batch =
-            new Batch(
-                store,
-                advanced.applied().term(),
-                advanced.applied().index(),
-                advanced.timeMs(),
-                0,
-                new RecordHasher());
-        write(advanced, batch);
+        write(head, emptyBatch(head));
       }
       target = stored;
       bytesToFlush = writtenBytes;

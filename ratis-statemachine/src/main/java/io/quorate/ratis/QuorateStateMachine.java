@@ -1,5 +1,7 @@
 package io.quorate.ratis;
 
+import io.quorate.cluster.AppliedConfiguration;
+import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
@@ -48,6 +50,9 @@ public final class QuorateStateMachine extends BaseStateMachine {
 
   /** Whether an entry failed to apply, in which case no later entry may be applied. */
   private volatile boolean failed;
+
+  /** The configuration entry that Ratis is applying. Accessed only by its updater thread. */
+  private @Nullable AppliedConfiguration nextConfiguration;
 
   public QuorateStateMachine(StateMachineHost host) {
     this.host = host;
@@ -204,18 +209,31 @@ public final class QuorateStateMachine extends BaseStateMachine {
     return RatisBytes.read(entry.getStateMachineLogEntry().getLogData(), EntryCodec::decode);
   }
 
+  /** Called for each entry without commands, after {@link #notifyConfigurationChanged}. */
   @Override
   public void notifyTermIndexUpdated(long term, long index) {
-    host.whenReplicated(new TermIndex(term, index), false, null, () -> advance(term, index));
+    var position = new TermIndex(term, index);
+    AppliedConfiguration configuration = nextConfiguration;
+    nextConfiguration = null;
+    host.whenReplicated(position, false, null, () -> advance(position, configuration));
   }
 
-  private void advance(long term, long index) {
+  private void advance(TermIndex position, @Nullable AppliedConfiguration configuration) {
     if (failed) {
       return;
     }
-    super.notifyTermIndexUpdated(term, index);
-    engine().advance(term, index);
-    host.applied(new TermIndex(term, index));
+    try {
+      if (configuration != null && configuration.position().equals(position)) {
+        engine().configure(configuration);
+      } else {
+        engine().advance(position.term(), position.index());
+      }
+    } catch (RuntimeException e) {
+      fail(position, e);
+      return;
+    }
+    super.notifyTermIndexUpdated(position.term(), position.index());
+    host.applied(position);
   }
 
   // ---- Snapshots ----
@@ -345,6 +363,9 @@ public final class QuorateStateMachine extends BaseStateMachine {
   @Override
   public void notifyConfigurationChanged(
       long term, long index, RaftConfigurationProto configuration) {
+    nextConfiguration =
+        new AppliedConfiguration(
+            new TermIndex(term, index), Bytes.wrap(configuration.toByteArray()));
     var entry = LogEntryProto.newBuilder().setTerm(term).setIndex(index);
     try {
       host.configurationChanged(entry.setConfigurationEntry(configuration).build());

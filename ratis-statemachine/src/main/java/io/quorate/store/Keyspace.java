@@ -32,6 +32,7 @@ import java.nio.charset.StandardCharsets;
  *          't' epoch:8 term:8             → first index:8
  *          's'                            → Configure (log.proto), with no zero fields
  *          'p'                            → SetReplicas (log.proto): the in-sync set
+ *          'c'                            → term:8 index:8 members; see AppliedConfiguration
  * meta     'f'                            → disk format version:4
  *          'a'                            → applied term:8 index:8 time:8
  *          'v'                            → highest applied log entry version:4; absent if it is 1
@@ -80,6 +81,7 @@ public final class Keyspace {
   public static final Bytes TERMS = Bytes.utf8("t");
   public static final Bytes SETTINGS_KEY = Bytes.utf8("s");
   public static final Bytes REPLICAS_KEY = Bytes.utf8("p");
+  public static final Bytes CONFIGURATION_KEY = Bytes.utf8("c");
   public static final Bytes COLLECTIONS = Bytes.utf8("c");
   public static final Bytes DROPPED = Bytes.utf8("g");
   public static final Bytes INDEX_TASKS = Bytes.utf8("b");
