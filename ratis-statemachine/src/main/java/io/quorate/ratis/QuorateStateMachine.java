@@ -30,7 +30,6 @@ import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
-import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,12 +38,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The engine's durable position is reported to Ratis as a snapshot without files, so Ratis
  * replays the log from the next entry and never purges beyond that position. Ratis does not take
- * snapshots automatically, and they are transferred outside of Raft.
+ * snapshots automatically, and they are transferred outside of Raft. The host installs a snapshot
+ * while the member is stopped, so an instance never changes its engine.
  */
 public final class QuorateStateMachine extends BaseStateMachine {
   private final StateMachineHost host;
 
-  // The engine is replaced only while Ratis has paused this state machine.
   private volatile @Nullable Engine engine;
   private volatile @Nullable DurableSnapshot durable;
 
@@ -70,10 +69,9 @@ public final class QuorateStateMachine extends BaseStateMachine {
             });
   }
 
-  private void openEngine() throws IOException {
+  void openEngine() throws IOException {
     Engine opened = host.open();
     engine = opened;
-    failed = false;
     TermIndex applied = opened.applied();
     if (applied.index() >= 0) {
       setLastAppliedTermIndex(
@@ -223,7 +221,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
       return;
     }
     try {
-      if (configuration != null && configuration.position().equals(position)) {
+      if (configuration != null) {
         engine().configure(configuration);
       } else {
         engine().advance(position.term(), position.index());
@@ -268,24 +266,6 @@ public final class QuorateStateMachine extends BaseStateMachine {
   }
 
   @Override
-  public void pause() {
-    LifeCycle lifeCycle = getLifeCycle();
-    if (lifeCycle.getCurrentState() == LifeCycle.State.PAUSED) {
-      return;
-    }
-    lifeCycle.transition(LifeCycle.State.PAUSING);
-    lifeCycle.transition(LifeCycle.State.PAUSED);
-  }
-
-  @Override
-  public void reinitialize() throws IOException {
-    getLifeCycle().transition(LifeCycle.State.STARTING);
-    closeEngine();
-    openEngine();
-    getLifeCycle().transition(LifeCycle.State.RUNNING);
-  }
-
-  @Override
   public void close() throws IOException {
     getLifeCycle().checkStateAndClose(this::closeEngine);
     super.close();
@@ -307,28 +287,15 @@ public final class QuorateStateMachine extends BaseStateMachine {
   public CompletableFuture<org.apache.ratis.server.protocol.TermIndex>
       notifyInstallSnapshotFromLeader(
           RoleInfoProto role, org.apache.ratis.server.protocol.TermIndex first) {
-    if (getLifeCycleState() != LifeCycle.State.RUNNING) {
-      // The previously fetched snapshot is still being opened, so ignore this install-snapshot
-      // request; the leader will retry. Do not throw, because Ratis would then treat the
-      // installation as in progress until the local Raft member restarts.
-      return CompletableFuture.completedFuture(null);
-    }
+
     TermIndex applied = engine().applied();
     if (first.getIndex() <= applied.index() + 1) {
       // No snapshot is needed, because the leader still has every entry after this node's applied
       // index. Ratis sends every new peer one install-snapshot notification regardless.
       return CompletableFuture.completedFuture(null);
     }
-    String leader = role.getFollowerInfo().getLeaderInfo().getId().getId().toStringUtf8();
-    return host.fetchSnapshot(leader, new TermIndex(first.getTerm(), first.getIndex()))
-        .thenApply(
-            staged ->
-                staged
-                    .map(
-                        end ->
-                            org.apache.ratis.server.protocol.TermIndex.valueOf(
-                                end.term(), end.index()))
-                    .orElse(null));
+    // Ratis learns only of a failure. It rejects entries until then, or until the host restarts it.
+    return host.fetchSnapshot(first.getIndex()).thenCompose(_ -> new CompletableFuture<>());
   }
 
   private record DurableSnapshot(TermIndex position) implements SnapshotInfo {
@@ -366,12 +333,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
     nextConfiguration =
         new AppliedConfiguration(
             new TermIndex(term, index), Bytes.wrap(configuration.toByteArray()));
-    var entry = LogEntryProto.newBuilder().setTerm(term).setIndex(index);
-    try {
-      host.configurationChanged(entry.setConfigurationEntry(configuration).build());
-    } catch (IOException e) {
-      fail(new TermIndex(term, index), e);
-    }
+    host.configurationChanged();
   }
 
   @Override

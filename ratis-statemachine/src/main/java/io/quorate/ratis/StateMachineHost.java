@@ -4,9 +4,7 @@ import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
 import java.io.IOException;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
@@ -21,10 +19,7 @@ public interface StateMachineHost {
    */
   default void starting(RaftServer.Division division) throws IOException {}
 
-  /**
-   * Opens the engine on the node's current database. Called when the local Raft member starts and
-   * after a snapshot is installed.
-   */
+  /** Opens the engine on the node's current database. Called when the local Raft member starts. */
   Engine open() throws IOException;
 
   /**
@@ -35,10 +30,7 @@ public interface StateMachineHost {
     return true;
   }
 
-  /**
-   * Closes the engine. Called when the local Raft member has stopped or is about to install a
-   * snapshot.
-   */
+  /** Closes the engine. Called when the local Raft member has stopped. */
   void close(Engine engine);
 
   /**
@@ -81,11 +73,13 @@ public interface StateMachineHost {
   void applyFailed(TermIndex position, Throwable cause);
 
   /**
-   * Fetches a snapshot because the leader has purged log entries that this node needs. The future
-   * completes when the snapshot is ready for {@link #open}. If no snapshot can be fetched yet, the
-   * future's result is empty, and the leader retries.
+   * Downloads a snapshot because the leader has purged log entries that this node needs. The
+   * implementation must then restart the local Raft member to install it. If the future fails, the
+   * leader asks again.
+   *
+   * @param firstIndex the first index that the leader can send
    */
-  CompletableFuture<Optional<TermIndex>> fetchSnapshot(String leader, TermIndex firstAvailable);
+  CompletableFuture<?> fetchSnapshot(long firstIndex);
 
   /** Called when Ratis learns the leader of the current term. */
   void leaderChanged(String leader);
@@ -95,13 +89,8 @@ public interface StateMachineHost {
 
   void notLeader();
 
-  /**
-   * Called when a Raft configuration has been committed, or has arrived with a snapshot.
-   *
-   * @throws IOException if the configuration cannot be stored, in which case the entry fails to
-   *     apply
-   */
-  void configurationChanged(LogEntryProto entry) throws IOException;
+  /** Called when a Raft configuration has been committed. */
+  void configurationChanged();
 
   /**
    * Called when the local Raft log can no longer be written. Ratis will never complete the pending

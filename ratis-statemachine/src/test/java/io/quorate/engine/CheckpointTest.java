@@ -6,11 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.TestOperations;
+import io.quorate.cluster.AppliedConfiguration;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.IdempotencyKey;
 import io.quorate.command.ProposedCommand;
+import io.quorate.command.TermIndex;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.StateDirectory;
@@ -22,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -101,6 +104,33 @@ class CheckpointTest {
         assertEquals(List.of(), engine.apply(1, created.applied().index() + 1, more.withoutData()));
       }
       assertFalse(Files.exists(directory.resolve("checkpoint.whole")));
+    }
+  }
+
+  @Test
+  void everyCheckpointCarriesTheConfigurationExceptIntoANewCluster() {
+    try (var source = populatedDriver("source")) {
+      var applied =
+          new AppliedConfiguration(
+              new TermIndex(2, source.engine.applied().index() + 1), Bytes.utf8("members"));
+      source.engine.configure(applied);
+      Checkpoint full = source.engine.checkpoint(directory.resolve("full"));
+      assertEquals(applied.position(), full.applied());
+      assertEquals(Optional.of(applied), configurationOf(full));
+      assertEquals(
+          Optional.of(applied),
+          configurationOf(source.engine.checkpointWithoutData(directory.resolve("witness"))));
+      assertEquals(
+          Optional.empty(),
+          configurationOf(
+              ClusterStateReset.begin(full.directory(), directory.resolve("new"), Bytes.EMPTY)));
+    }
+  }
+
+  private Optional<AppliedConfiguration> configurationOf(Checkpoint checkpoint) {
+    new StateDirectory(directory.resolve("target")).install(checkpoint);
+    try (Engine engine = Engine.open(directory.resolve("target"), StoreOptions.SMALL)) {
+      return engine.configuration();
     }
   }
 

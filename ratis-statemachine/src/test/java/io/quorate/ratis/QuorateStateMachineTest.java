@@ -1,7 +1,6 @@
 package io.quorate.ratis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
@@ -15,47 +14,18 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
-import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class QuorateStateMachineTest {
   @TempDir Path directory;
-
-  @Test
-  void defersInstallSnapshotWhileASnapshotIsBeingOpened() throws IOException {
-    List<CompletableFuture<?>> responses = new ArrayList<>();
-    var host = new Host();
-    var machine = new QuorateStateMachine(host);
-    Runnable notifyInstall =
-        () ->
-            responses.add(
-                machine.notifyInstallSnapshotFromLeader(
-                    RoleInfoProto.getDefaultInstance(),
-                    org.apache.ratis.server.protocol.TermIndex.valueOf(1, 9)));
-    machine.getLifeCycle().startAndTransition(() -> {});
-
-    machine.pause();
-    notifyInstall.run();
-    host.whileOpening = notifyInstall;
-    machine.reinitialize();
-
-    assertEquals(LifeCycle.State.RUNNING, machine.getLifeCycleState());
-    assertEquals(2, responses.size());
-    for (var response : responses) {
-      assertNull(response.join());
-    }
-    machine.close();
-  }
 
   /**
    * The state machine must stop by itself after a failed entry, because Ratis would silently skip
@@ -65,7 +35,7 @@ class QuorateStateMachineTest {
   void stopsApplyingAfterAnEntryFails() throws IOException {
     var host = new Host();
     var machine = new QuorateStateMachine(host);
-    machine.reinitialize();
+    machine.getLifeCycle().startAndTransition(machine::openEngine);
     var engine = Objects.requireNonNull(host.opened);
 
     apply(machine, 1, new Entry(0, 0, List.of(ProposedCommand.of(new Command.Noop()))));
@@ -85,9 +55,10 @@ class QuorateStateMachineTest {
   void doesNotPassAConfigurationThatCannotBeStored() throws IOException {
     var host = new Host();
     var machine = new QuorateStateMachine(host);
-    machine.reinitialize();
+    machine.getLifeCycle().startAndTransition(machine::openEngine);
 
     machine.notifyTermIndexUpdated(1, 1);
+    Objects.requireNonNull(host.opened).close();
     machine.notifyConfigurationChanged(1, 2, RaftConfigurationProto.getDefaultInstance());
     machine.notifyTermIndexUpdated(1, 2);
 
@@ -114,12 +85,11 @@ class QuorateStateMachineTest {
 
   private final class Host implements StateMachineHost {
     final List<TermIndex> failed = new ArrayList<>();
-    Runnable whileOpening = () -> {};
     @Nullable Engine opened;
 
     @Override
     public Engine open() {
-      whileOpening.run();
+
       var engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL);
       opened = engine;
       return engine;
@@ -131,9 +101,8 @@ class QuorateStateMachineTest {
     }
 
     @Override
-    public CompletableFuture<Optional<TermIndex>> fetchSnapshot(
-        String leader, TermIndex firstAvailable) {
-      throw new AssertionError("unexpected snapshot fetch: a snapshot was just installed");
+    public CompletableFuture<?> fetchSnapshot(long firstIndex) {
+      throw new AssertionError("unexpected snapshot fetch");
     }
 
     @Override
@@ -154,9 +123,7 @@ class QuorateStateMachineTest {
     public void notLeader() {}
 
     @Override
-    public void configurationChanged(LogEntryProto entry) throws IOException {
-      throw new IOException("No space left on device");
-    }
+    public void configurationChanged() {}
 
     @Override
     public void logFailed(Throwable cause) {}

@@ -14,7 +14,6 @@ import io.quorate.server.storage.datadir.GroupDirectory;
 import io.quorate.server.storage.datadir.MirrorPromotionFile;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.DurableFiles;
-import io.quorate.store.StateDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,8 +50,7 @@ final class MirrorConversion {
             copy.directory(),
             staged.root().resolve("initial"),
             (history, origin) -> ClusterOrigin.ofPromotion(sourceGroupId, history, origin));
-    new StateDirectory(staged.state()).install(initial);
-    staged.markInstalled(initial.applied().index());
+    staged.install(initial);
     return copy.applied();
   }
 

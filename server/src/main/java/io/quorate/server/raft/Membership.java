@@ -70,4 +70,12 @@ public record Membership(
   public Stream<String> allVoters() {
     return Stream.concat(voters.stream(), previousVoters.stream()).distinct();
   }
+
+  /**
+   * Returns the sets in which a quorum needs a majority: the previous voters, if any, and the
+   * voters.
+   */
+  public List<Set<String>> voterSets() {
+    return Stream.of(previousVoters, voters).filter(set -> !set.isEmpty()).toList();
+  }
 }

@@ -1,7 +1,9 @@
 package io.quorate.server.ratis;
 
 import io.quorate.command.TermIndex;
+import io.quorate.engine.Engine;
 import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.ratis.log.LogSegmentFile;
 import io.quorate.server.ratis.log.OfflineLogEditor;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
@@ -9,8 +11,9 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
@@ -28,19 +31,13 @@ public final class EpochLogMigration {
   private EpochLogMigration() {}
 
   /**
-   * Rewrites Ratis' two metadata files for a promotion. The voters become those of the new epoch
-   * (only the new primary, unless the members elect their leader), and the stored term is raised
-   * above all terms that earlier primaries used. The log must be closed.
-   *
-   * @param logDirectory the log directory; its entries are not modified
-   * @param end the last position of the log or of the state machine
-   * @param isFirstPrimary whether this node is the one being promoted
+   * Completes the migration to an epoch, by raising the stored term above all terms that earlier
+   * primaries used. The log must be closed.
    */
-  public static void prepare(
-      Path logDirectory, GroupSpec next, TermIndex end, boolean isFirstPrimary) throws IOException {
-    writeConfiguration(
-        logDirectory, next, end, isFirstPrimary || endsInConfiguration(logDirectory));
-    DurableFiles.replace(logDirectory.resolve("raft-meta"), metadataWithoutVote(next));
+  public static void finish(Path logDirectory, GroupSpec next) throws IOException {
+    DurableFiles.replace(
+        logDirectory.resolve("raft-meta"),
+        ("term=" + next.termBefore() + "\nvotedFor=\n").getBytes(StandardCharsets.ISO_8859_1));
   }
 
   /**
@@ -63,27 +60,6 @@ public final class EpochLogMigration {
     DurableFiles.sync(logDirectory);
   }
 
-  /**
-   * Writes {@code raft-meta.conf}, which lists the voters and learners of the next epoch.
-   *
-   * @param startsAfterEnd true if the configuration takes effect at the entry after {@code end},
-   *     false if at {@code end} itself; Ratis does not accept a second configuration at an index
-   *     for which the log already has one
-   */
-  static void writeConfiguration(
-      Path logDirectory, GroupSpec next, TermIndex end, boolean startsAfterEnd) throws IOException {
-    // Choose the log index of the new Raft configuration. Ratis uses the configuration with the
-    // highest index, and discards any at or above the index of the first entry that it receives.
-    // That is harmless, because the new primary's first entry contains the same configuration.
-    long index = Math.max(0, startsAfterEnd ? end.index() + 1 : end.index());
-    // Every configuration of the new primary must replace this one, even if a snapshot has already
-    // moved the end of the log into the new epoch.
-    long term = Math.min(end.term(), next.termBefore());
-    DurableFiles.replace(
-        logDirectory.resolve("raft-meta.conf"),
-        configuration(next, new TermIndex(term, index)).toByteArray());
-  }
-
   private static LogEntryProto configuration(GroupSpec next, TermIndex position) {
     RaftConfigurationProto.Builder members = RaftConfigurationProto.newBuilder();
     RaftPeerConverter.of(next.voters(), List.of()).stream()
@@ -99,22 +75,13 @@ public final class EpochLogMigration {
         .build();
   }
 
-  private static boolean endsInConfiguration(Path logDirectory) throws IOException {
-    return OfflineLogEditor.last(logDirectory)
-        .filter(LogEntryProto::hasConfigurationEntry)
-        .isPresent();
-  }
-
   /**
-   * Returns a copy of the group specification that also includes any members listed only in Ratis'
-   * stored configuration. Ratis stores no node names, so these members are named after their
-   * addresses.
+   * Returns a copy of the group specification that also includes any members listed only in the
+   * newest log segment, because {@code node.json} records a new member a second later. Ratis stores
+   * no node names, so these members are named after their addresses.
    */
-  public static GroupSpec withMembers(Path logDirectory, GroupSpec group) throws IOException {
-    RaftConfigurationProto stored =
-        OfflineLogEditor.committedConfiguration(logDirectory)
-            .map(LogEntryProto::getConfigurationEntry)
-            .orElse(RaftConfigurationProto.getDefaultInstance());
+  public static GroupSpec withMembers(Path logDirectory, GroupSpec group) {
+    RaftConfigurationProto stored = recentConfiguration(logDirectory);
     return group.with(
         Stream.concat(
                 group.peers().stream(),
@@ -124,6 +91,19 @@ public final class EpochLogMigration {
             .toList());
   }
 
+  private static RaftConfigurationProto recentConfiguration(Path logDirectory) {
+    try {
+      List<LogSegmentFile> segments = LogSegmentFile.scan(logDirectory);
+      long start = segments.isEmpty() ? 0 : segments.getLast().start();
+      return OfflineLogEditor.lastConfigurationAfter(logDirectory, start - 1)
+          .orElse(LogEntryProto.getDefaultInstance())
+          .getConfigurationEntry();
+    } catch (IOException | IllegalStateException e) {
+      // The log may not have been repaired yet. Its recovery reports any damage.
+      return RaftConfigurationProto.getDefaultInstance();
+    }
+  }
+
   private static GroupSpec.Member member(RaftPeerProto peer) {
     String grpc = peer.getClientAddress();
     return new GroupSpec.Member(
@@ -131,25 +111,17 @@ public final class EpochLogMigration {
   }
 
   /**
-   * Returns the voters according to Ratis' configuration file and log: one set normally, two during
-   * a joint consensus change, and none if the group has never been opened.
+   * Returns the voters that a member in the given epoch has once it opens its state and log: two
+   * sets during a joint consensus change, and otherwise one.
    */
-  public static List<Set<String>> voters(Path logDirectory) throws IOException {
-    return OfflineLogEditor.configuration(logDirectory)
-        .map(
-            found ->
-                Stream.of(found.getOldPeersList(), found.getPeersList())
-                    .filter(peers -> !peers.isEmpty())
-                    .map(
-                        peers ->
-                            peers.stream()
-                                .map(peer -> peer.getId().toStringUtf8())
-                                .collect(Collectors.toUnmodifiableSet()))
-                    .toList())
-        .orElse(List.of());
-  }
-
-  private static byte[] metadataWithoutVote(GroupSpec next) {
-    return ("term=" + next.termBefore() + "\nvotedFor=\n").getBytes(StandardCharsets.ISO_8859_1);
+  public static List<Set<String>> voters(Path logDirectory, Engine state, GroupSpec group)
+      throws IOException {
+    Optional<LogEntryProto> unapplied =
+        OfflineLogEditor.matches(logDirectory, state.applied())
+            ? OfflineLogEditor.lastConfigurationAfter(logDirectory, state.applied().index())
+            : Optional.empty();
+    return RaftPeerConverter.membership(
+            RaftPeerConverter.epoch(group).derive(state, unapplied), Map.of())
+        .voterSets();
   }
 }

@@ -11,13 +11,12 @@ import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.LogConfiguration;
 import org.apache.ratis.server.impl.RoleAssignment;
 import org.apache.ratis.util.LifeCycle;
 import org.slf4j.Logger;
@@ -66,7 +65,12 @@ public final class EpochTransition {
     // Connect to the other members now, because this node may soon be their primary and have to
     // replicate to them.
     group.otherMemberIds().forEach(group.electionControl()::onPeerReachable);
-    boolean sealed = isRunning() && group.log().flush(SEAL_TIMEOUT) && tryResign();
+    // A full sync would move the end of the log when it finishes.
+    boolean sealed =
+        !group.fullSync.isRunning()
+            && isRunning()
+            && group.log().flush(SEAL_TIMEOUT)
+            && tryResign();
     group.events.run(() -> group.pending.failAll("another node is being promoted to primary"));
     return sealed;
   }
@@ -107,7 +111,7 @@ public final class EpochTransition {
         || next.isElected()
         || !isRunning()
         || !group.epochGate.isClosed()
-        || isInFullSync()) {
+        || group.fullSync.isRunning()) {
       return false;
     }
     if (history.initialSet().primary().equals(group.self())) {
@@ -123,18 +127,6 @@ public final class EpochTransition {
             .forkPoint(group.origin())
             .filter(split -> reached.compareTo(split) <= 0)
             .isPresent();
-  }
-
-  /**
-   * Returns whether this node is receiving or installing a snapshot (a full sync). This remains
-   * true until the snapshot has replaced the local data, even if Ratis already considers the
-   * installation finished.
-   */
-  private boolean isInFullSync() {
-    RaftServer.Division current = group.division.current();
-    return group.snapshot.exists()
-        || (current != null
-            && current.getRaftLog().getSnapshotIndex() > group.local.state().applied().index());
   }
 
   private boolean isLearner() {
@@ -153,21 +145,16 @@ public final class EpochTransition {
     RaftServer.Division current = Objects.requireNonNull(group.division.current());
     boolean isFirstPrimary =
         next.voters().stream().anyMatch(voter -> voter.id().equals(group.self()));
-    List<RaftPeer> members = RaftPeerConverter.of(next.voters(), next.learners());
+    LogConfiguration.Epoch epoch = RaftPeerConverter.epoch(next);
     TermIndex end = group.log().end();
-    if (isFirstPrimary || !isLearner()) {
-      // Persist the new configuration, so that the local Raft member keeps its new role even if it
-      // restarts before the next entry arrives.
-      Path directory = current.getRaftStorage().getStorageDir().getCurrentDir().toPath();
-      EpochLogMigration.writeConfiguration(
-          directory, next, end, isFirstPrimary || group.log().endsInConfiguration());
-    }
     if (isFirstPrimary) {
       enterEpoch(next);
-      RoleAssignment.becomeLeader(current, members, next.termBefore());
+      RoleAssignment.becomeLeader(current, epoch);
     } else {
-      if (!isLearner()) {
-        RoleAssignment.becomeLearner(current, members, next.termBefore());
+      if (isLearner()) {
+        LogConfiguration.of(current).enter(epoch);
+      } else {
+        RoleAssignment.becomeLearner(current, epoch);
         if (!group.log().end().equals(end)) {
           throw new IOException(
               "the demoted primary appended an entry after its log was frozen for the promotion");

@@ -4,10 +4,9 @@ import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.ratis.log.LogSegmentFile;
-import io.quorate.server.ratis.log.RaftMeta;
+import io.quorate.server.storage.datadir.GroupDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +16,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftConfiguration;
@@ -45,6 +43,7 @@ final class LocalRaftMember implements RaftMemberLifecycle {
   private final PendingEntries pending;
   private final RaftEventExecutor events;
   private final PeerAddressRegistry registry;
+  private final MemberFullSync fullSync;
 
   private volatile RaftServer.@Nullable Division current;
   private volatile @Nullable Throwable logFailure;
@@ -73,7 +72,8 @@ final class LocalRaftMember implements RaftMemberLifecycle {
       RaftAdminRequestFactory requests,
       PendingEntries pending,
       RaftEventExecutor events,
-      PeerAddressRegistry registry) {
+      PeerAddressRegistry registry,
+      MemberFullSync fullSync) {
     this.host = host;
     this.spec = spec;
     this.group = RaftServerHost.id(spec);
@@ -81,6 +81,7 @@ final class LocalRaftMember implements RaftMemberLifecycle {
     this.pending = pending;
     this.events = events;
     this.registry = registry;
+    this.fullSync = fullSync;
   }
 
   /** Records the Ratis division (local Raft member) that is being started. Thread-safe. */
@@ -214,20 +215,28 @@ final class LocalRaftMember implements RaftMemberLifecycle {
 
   @Override
   public void deleteLogSegments(long upTo) throws IOException {
-    LogSegmentFile.delete(directory().resolve("current"), upTo);
+    LogSegmentFile.delete(directory().log(), upTo);
   }
 
-  /** The apply thread and a snapshot notification may call this at the same time. */
-  synchronized void storeConfiguration(LogEntryProto entry) throws IOException {
-    RaftMeta.storeConfiguration(directory().resolve("current"), entry);
+  @Override
+  public boolean hasDownloadedSnapshot() {
+    return fullSync.isDownloaded();
   }
 
-  private Path directory() {
-    return host.hosted(group).settings().storage().resolve(spec.groupId());
+  @Override
+  public void installSnapshot() throws IOException {
+    fullSync.install();
+  }
+
+  GroupDirectory directory() {
+    return new GroupDirectory(host.hosted(group).settings().storage().resolve(spec.groupId()));
   }
 
   @Override
   public void start() throws IOException {
+    if (events.isStopped()) {
+      throw new IOException("the group has been closed");
+    }
     CompletableFuture<RaftClientReply> start = pendingStart;
     // If an earlier start request timed out, Ratis is still processing it and would reject a
     // second one, so keep waiting for the same request.
@@ -262,18 +271,9 @@ final class LocalRaftMember implements RaftMemberLifecycle {
   private CompletableFuture<RaftClientReply> requestStart() {
     logFailure = null;
     applyFailure = null;
-    Membership known = lastKnown;
-    // No membership is known yet when the Raft member first starts in this process, so use the
-    // initial member list.
-    if (known.peers().isEmpty()) {
-      return host.open(
-          requests.addGroup(spec.voters(), spec.learners()), Files.notExists(directory()));
-    }
-    List<PeerAddress> voters =
-        known.peers().stream().filter(peer -> known.voters().contains(peer.id())).toList();
-    List<PeerAddress> learners =
-        known.peers().stream().filter(peer -> known.learners().contains(peer.id())).toList();
-    return host.open(requests.addGroup(voters, learners), false);
+    // The members in the request are replaced as soon as the log is open; see LogConfiguration.
+    boolean isNew = lastKnown.peers().isEmpty() && Files.notExists(directory().root());
+    return host.open(requests.addGroup(spec.voters(), spec.learners()), isNew);
   }
 
   /**

@@ -96,13 +96,6 @@ public final class RaftLogProgress implements RetainedLog {
     return last == null ? state.applied() : new TermIndex(last.getTerm(), last.getIndex());
   }
 
-  /** Returns whether the last entry in the local log is a membership configuration. */
-  boolean endsInConfiguration() throws IOException {
-    RaftServer.Division current = division.current();
-    LogEntryProto last = current == null ? null : current.getRaftLog().get(lastIndex());
-    return last != null && last.hasConfigurationEntry();
-  }
-
   /**
    * Blocks until the last entry in the local log is on disk. Returns false if the timeout expires
    * first.

@@ -48,6 +48,12 @@ interface RaftMemberLifecycle {
    */
   void deleteLogSegments(long upTo) throws IOException;
 
+  /** Returns whether a full sync is waiting for {@link #installSnapshot}. */
+  boolean hasDownloadedSnapshot();
+
+  /** Replaces the state with the downloaded snapshot. The local Raft member must be stopped. */
+  void installSnapshot() throws IOException;
+
   /** Starts the local Raft member from its files on disk. A failed start leaks no resources. */
   void start() throws IOException;
 }

@@ -32,6 +32,8 @@ import org.slf4j.LoggerFactory;
  *       division is restarted.
  *   <li>The node was removed from the configuration: the division is stopped and the removal is
  *       reported.
+ *   <li>A full sync has downloaded its snapshot: the division is stopped, the snapshot is
+ *       installed, and the division is started again.
  *   <li>A start failed: it is retried with exponential backoff.
  *   <li>An election was aborted because the vote could not be persisted: the vote is rewritten, and
  *       the node starts another election.
@@ -46,6 +48,9 @@ public final class RaftMemberSupervisor implements AutoCloseable {
   public static final String RESYNC_ADVICE =
       "This node has stopped serving requests. To replace its data with the leader's, run: quorate"
           + " replication resync NODE";
+
+  /** The {@link #stopReason} while the snapshot of a full sync is being installed. */
+  public static final String FULL_SYNC = "this node is installing the snapshot of a full sync";
 
   /** The time between checks for the failures that Ratis does not report. */
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
@@ -198,10 +203,23 @@ public final class RaftMemberSupervisor implements AutoCloseable {
     Optional<String> problem = division.failureReason().or(state::diskFullReason);
     if (problem.isPresent()) {
       handleFailure(problem.get());
+    } else if (division.hasDownloadedSnapshot()) {
+      finishFullSync();
     } else {
       repairVoteFile();
       checkRole();
     }
+  }
+
+  private void finishFullSync() throws IOException {
+    stop(FULL_SYNC);
+    try {
+      // A start would install the snapshot too, but a large one could exceed its time limit.
+      division.installSnapshot();
+    } catch (IOException | StorageException e) {
+      LOG.warn("the snapshot cannot be installed, will retry: {}", e.toString());
+    }
+    start();
   }
 
   private void repairVoteFile() {
@@ -318,8 +336,7 @@ public final class RaftMemberSupervisor implements AutoCloseable {
     boolean learner = membership.learners().contains(replicator.self());
     return switch (replicator.leadership().role()) {
       // The local Raft member started without a role, because its Raft configuration did not
-      // include this node. It has since installed a snapshot whose configuration does include this
-      // node.
+      // include this node. It has since received a configuration that does.
       case NONE -> (voter || learner) && division.isStarting();
       case LEARNER -> voter;
       case LEADER, FOLLOWER, CANDIDATE -> learner;

@@ -1,5 +1,6 @@
 package io.quorate.server.ratis;
 
+import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.Role;
@@ -13,6 +14,7 @@ import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftConfiguration;
+import org.apache.ratis.server.impl.LogConfiguration;
 
 /** Converts between Quorate's membership types and Ratis' peers and roles. */
 final class RaftPeerConverter {
@@ -23,6 +25,11 @@ final class RaftPeerConverter {
     voters.forEach(peer -> peers.add(peer(peer, RaftPeerRole.FOLLOWER)));
     learners.forEach(peer -> peers.add(peer(peer, RaftPeerRole.LISTENER)));
     return peers;
+  }
+
+  static LogConfiguration.Epoch epoch(GroupSpec group) {
+    GroupSpec initial = group.withInitialVoters();
+    return new LogConfiguration.Epoch(of(initial.voters(), initial.learners()), group.termBefore());
   }
 
   private static RaftPeer peer(PeerAddress peer, RaftPeerRole role) {
@@ -68,7 +75,7 @@ final class RaftPeerConverter {
         .collect(Collectors.toUnmodifiableSet());
   }
 
-  private static PeerAddress address(RaftPeer peer, Map<String, PeerAddress> names) {
+  static PeerAddress address(RaftPeer peer, Map<String, PeerAddress> names) {
     String id = peer.getId().toString();
     PeerAddress known = names.get(id);
     // Prefer the registry, because Ratis keeps the old address of a member that has moved.

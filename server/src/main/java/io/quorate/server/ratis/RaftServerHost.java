@@ -14,8 +14,6 @@ import io.quorate.server.ratis.workaround.TcpUserTimeout;
 import io.quorate.server.security.PeerVerifier;
 import io.quorate.server.storage.disk.FileDescriptorBudget;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,8 +28,6 @@ import java.util.function.Function;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.server.PeerConnections;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.GroupManagementRequest;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -223,8 +219,7 @@ public final class RaftServerHost implements AutoCloseable {
             .handle((done, failure) -> null)
             .thenCompose(
                 ignored -> {
-                  RatisProperties.setGroup(
-                      server.getProperties(), settings, isNew, isSoleVoter(add, settings));
+                  RatisProperties.setGroup(server.getProperties(), settings, isNew);
                   return server.groupManagementAsync(add);
                 });
     lastOpening = opening;
@@ -246,33 +241,6 @@ public final class RaftServerHost implements AutoCloseable {
       throw new CompletionException(e);
     }
     open.add(group);
-  }
-
-  /**
-   * Returns whether this node is the only voter. The configuration stored in the group's directory
-   * takes precedence over the request, because it may include members that were added later.
-   */
-  private boolean isSoleVoter(GroupManagementRequest add, RaftSettings settings) {
-    Path stored =
-        settings
-            .storage()
-            .resolve(add.getRaftGroupId().getUuid().toString())
-            .resolve("current/raft-meta.conf");
-    if (Files.notExists(stored)) {
-      return add.getAdd().getGroup().getPeers().stream()
-          .filter(peer -> peer.getStartupRole() != RaftPeerRole.LISTENER)
-          .allMatch(peer -> peer.getId().equals(server.getId()));
-    }
-    try {
-      var configuration =
-          LogEntryProto.parseFrom(Files.readAllBytes(stored)).getConfigurationEntry();
-      return configuration.getOldPeersCount() == 0
-          && configuration.getPeersList().stream()
-              .allMatch(peer -> peer.getId().equals(server.getId().toByteString()));
-    } catch (IOException e) {
-      // Ignore the unreadable configuration file, because Ratis reports it when it opens the group.
-      return false;
-    }
   }
 
   /**

@@ -23,7 +23,6 @@ import io.quorate.server.ratis.workaround.DurableAppendInterceptor;
 import io.quorate.server.ratis.workaround.FollowerLog;
 import io.quorate.server.ratis.workaround.NextIndexBackoffFix;
 import io.quorate.server.ratis.workaround.PeerChannels;
-import io.quorate.server.ratis.workaround.StalledSnapshotInstallFix;
 import io.quorate.server.ratis.workaround.UnverifiedCommitFix;
 import io.quorate.server.storage.state.StateMachineResources;
 import java.io.IOException;
@@ -36,6 +35,7 @@ import java.util.function.Consumer;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.impl.LastLeaderContact;
+import org.apache.ratis.server.impl.LogConfiguration;
 import org.apache.ratis.server.impl.PromotedLearner;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -70,7 +70,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   final LeaderReadiness readiness;
   final DamagedLogVoteGuard voteGuard;
   final FollowerAppendMonitor appendMonitor = new FollowerAppendMonitor(System::nanoTime);
-  final StalledSnapshotInstallFix snapshot;
+  final MemberFullSync fullSync;
   final DiskFence fence = new DiskFence();
   final PendingEntries pending;
   final RaftEventExecutor events = new RaftEventExecutor();
@@ -126,12 +126,11 @@ public final class RatisGroup implements Replicator, AutoCloseable {
         new DurableAppendInterceptor(
             FollowerLog.of(this::ratisDivision),
             LoggerFactory.getLogger(DurableAppendInterceptor.class));
-    this.snapshot =
-        new StalledSnapshotInstallFix(this::ratisDivision, local.snapshots()::discardStaged);
+    this.fullSync = new MemberFullSync(local.snapshots(), this::currentTerm);
     this.requests = new RaftAdminRequestFactory(self, group);
     RaftExceptionTranslator failures = new RaftExceptionTranslator(this::leaderAddress);
     this.pending = new PendingEntries(failures);
-    this.division = new LocalRaftMember(host, spec, requests, pending, events, registry);
+    this.division = new LocalRaftMember(host, spec, requests, pending, events, registry, fullSync);
     this.admin = new RaftAdminClient(server, requests, failures);
     this.watermarkGate =
         new HighWatermarkGate(
@@ -170,8 +169,9 @@ public final class RatisGroup implements Replicator, AutoCloseable {
             () -> leadership().isFollowing() && appends.isDiskKeepingUp(),
             List.of(
                 new UnverifiedCommitFix(),
+                new LogConfiguration.Interceptor(),
                 appends,
-                snapshot,
+                fullSync,
                 new NextIndexBackoffFix(FollowerLog.of(this::ratisDivision)),
                 appendMonitor,
                 voteGuard,
@@ -370,7 +370,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     if (now.isLeader() || now.leader().isEmpty()) {
       return Optional.empty();
     }
-    return snapshot.exists()
+    return fullSync.isRunning()
         ? Optional.of("this node accepts no entries until its full sync has finished")
         : appendMonitor.blockedReason();
   }

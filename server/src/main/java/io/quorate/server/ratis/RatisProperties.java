@@ -50,20 +50,20 @@ final class RatisProperties {
    * nonexistent storage directory.
    *
    * @param isNew whether Ratis may create the group's directory
-   * @param soleVoter whether this node is the only voter, in which case there is no leader to wait
-   *     for
    */
-  static void setGroup(
-      RaftProperties properties, RaftSettings settings, boolean isNew, boolean soleVoter) {
+  static void setGroup(RaftProperties properties, RaftSettings settings, boolean isNew) {
     File storage = settings.storage().toFile();
     RaftServerConfigKeys.setStorageDir(
         properties, isNew ? List.of(storage) : List.of(storage, nonexistentDirectory(settings)));
     snapshots(properties);
     timing(properties, settings);
-    if (soleVoter) {
-      setFirstElectionTimeouts(properties, IMMEDIATE, IMMEDIATE);
-    }
+
     log(properties, settings);
+  }
+
+  /** Makes a starting member campaign at once, because a sole voter has no leader to wait for. */
+  static void campaignImmediately(RaftProperties properties) {
+    setFirstElectionTimeouts(properties, IMMEDIATE, IMMEDIATE);
   }
 
   private static File nonexistentDirectory(RaftSettings settings) {

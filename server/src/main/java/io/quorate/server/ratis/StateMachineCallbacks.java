@@ -6,15 +6,20 @@ import io.quorate.engine.Engine;
 import io.quorate.ratis.StateMachineHost;
 import io.quorate.server.concurrent.FatalErrorHandler;
 import io.quorate.server.raft.PeerAddress;
+import io.quorate.server.ratis.log.LogRecovery;
 import io.quorate.server.ratis.workaround.AdjustableElectionTimeouts;
 import io.quorate.server.storage.state.ApplyScheduler;
 import java.io.IOException;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import java.util.function.Function;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.impl.DurableStorage;
+import org.apache.ratis.server.impl.LogConfiguration;
 import org.apache.ratis.server.impl.TransientTransactions;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Handles the callbacks of a group's state machine. Ratis invokes them on its own threads while
  * holding its locks, so notifications only set fields, complete futures or hand work to the {@link
- * RaftEventExecutor} thread. The exception is a new configuration, which is written to disk first.
+ * RaftEventExecutor} thread.
  */
 final class StateMachineCallbacks implements StateMachineHost {
   private static final Logger LOG = LoggerFactory.getLogger(StateMachineCallbacks.class);
@@ -45,16 +50,33 @@ final class StateMachineCallbacks implements StateMachineHost {
   public void starting(RaftServer.Division started) throws IOException {
     AdjustableElectionTimeouts.install(started, group.elections()::ratisTimeout);
     group.division.onStarting(started);
-    DurableStorage.install(started);
+    DurableStorage.install(started, log -> onLogOpened(started, log));
     TransientTransactions.install(started);
     group.voteGuard.starting(started);
     group.appendMonitor.reset(false);
   }
 
+  private void onLogOpened(RaftServer.Division started, RaftLog log) {
+    Engine engine = group.local.state().query(Function.identity()).orElseThrow();
+    LogConfiguration.install(started, log, engine, RaftPeerConverter.epoch(group.origin()));
+    if (RaftPeerConverter.membership(started.getRaftConf(), Map.of())
+        .allVoters()
+        .toList()
+        .equals(List.of(group.self()))) {
+      RatisProperties.campaignImmediately(started.getRaftServer().getProperties());
+    }
+  }
+
   @Override
   public Engine open() throws IOException {
-    group.local.snapshots().installStaged();
+    group.fullSync.install();
     Engine engine = group.local.source().get();
+    try {
+      LogRecovery.discardUnlessMatching(group.division.directory(), engine.durable());
+    } catch (IOException | RuntimeException e) {
+      engine.close();
+      throw e;
+    }
     group.watermarkGate.opened(engine.applied().index(), engine.replicas());
     group.local.state().onOpened(engine);
     return engine;
@@ -125,27 +147,29 @@ final class StateMachineCallbacks implements StateMachineHost {
   }
 
   @Override
-  public CompletableFuture<Optional<TermIndex>> fetchSnapshot(
-      String leader, TermIndex firstAvailable) {
-    Optional<PeerAddress> source = group.membership().peer(leader);
-    // This node may not know the address of the leader from which to fetch the snapshot, if that
-    // leader joined after the last Raft configuration that this node has. Return without an error
-    // in that case, because Ratis adopts the leader's configuration only after this call succeeds.
+  public CompletableFuture<?> fetchSnapshot(long firstIndex) {
+    Optional<PeerAddress> source = leader();
     if (source.isEmpty()) {
-      return CompletableFuture.completedFuture(Optional.empty());
+      return CompletableFuture.failedFuture(new IOException("the leader's address is unknown"));
     }
     group.appendMonitor.onFullSync();
     LOG.info(
         "full sync from {}: its log no longer has the entries after index {}",
         source.get().name(),
         group.local.state().applied().index());
+    // The notification wakes the supervisor, which installs the snapshot.
     return group
-        .local
-        .snapshots()
-        .fetch(
-            () -> group.membership().peer(group.leadership().leader()).orElse(source.get()),
-            firstAvailable.index() - 1)
-        .thenApply(Optional::of);
+        .fullSync
+        .start(() -> leader().orElse(source.get()), firstIndex)
+        .thenRun(group.events::leadershipChanged);
+  }
+
+  /** Returns the leader's address, even if this member has no role or does not list the leader. */
+  private Optional<PeerAddress> leader() {
+    return Optional.ofNullable(group.ratisDivision())
+        .map(division -> division.getInfo().getLeaderId())
+        .map(Object::toString)
+        .flatMap(id -> group.membership().peer(id).or(() -> group.fullSync.addressOf(id)));
   }
 
   @Override
@@ -174,8 +198,7 @@ final class StateMachineCallbacks implements StateMachineHost {
   }
 
   @Override
-  public void configurationChanged(LogEntryProto entry) throws IOException {
-    group.division.storeConfiguration(entry);
+  public void configurationChanged() {
     group.events.leadershipChanged();
   }
 

@@ -16,10 +16,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /**
  * A temporary Raft group of three voters that runs in this JVM on the loopback interface. Its
@@ -133,8 +131,7 @@ public final class WarmupGroup implements AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<Optional<TermIndex>> fetchSnapshot(
-        String leader, TermIndex firstAvailable) {
+    public CompletableFuture<?> fetchSnapshot(long firstIndex) {
       return CompletableFuture.failedFuture(new IOException("a warm-up group has no snapshots"));
     }
 
@@ -154,7 +151,7 @@ public final class WarmupGroup implements AutoCloseable {
     public void notLeader() {}
 
     @Override
-    public void configurationChanged(LogEntryProto entry) {}
+    public void configurationChanged() {}
 
     @Override
     public void logFailed(Throwable cause) {}

@@ -90,9 +90,7 @@ public final class LogCursor {
 
   private ShippedEntry read(long index) throws ShippingException, IOException {
     Optional<ShippedEntry> entry = log.entry(index);
-    long appliedTerm = state.query(engine -> engine.termAt(index)).orElse(0L);
-    // A full sync can leave uncommitted entries in the log, at indexes that its snapshot covers.
-    if (entry.isEmpty() || (appliedTerm != 0 && appliedTerm != entry.get().getTerm())) {
+    if (entry.isEmpty()) {
       requireSameState();
       throw new ShippingException(
           TailEnd.Reason.PURGED, "log entry " + index + " has already been purged");

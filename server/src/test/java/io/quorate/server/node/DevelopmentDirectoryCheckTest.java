@@ -68,7 +68,7 @@ class DevelopmentDirectoryCheckTest {
 
   private void storeConfiguration(GroupSpec group) throws IOException {
     Path log = DataDirectory.groupDirectory(directory, group.groupId()).log();
-    EpochLogMigration.prepare(log, group, new TermIndex(1, 1), true);
+    EpochLogMigration.startLog(log, group, TermIndex.NONE);
   }
 
   private void assertRejected() {

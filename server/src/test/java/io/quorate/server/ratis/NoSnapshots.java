@@ -18,7 +18,4 @@ final class NoSnapshots implements SnapshotTransfer {
 
   @Override
   public void installStaged() {}
-
-  @Override
-  public void discardStaged(long index) {}
 }

@@ -1,9 +1,7 @@
 package io.quorate.server.ratis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
@@ -21,13 +19,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
@@ -36,6 +33,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -48,9 +46,7 @@ class PendingSnapshotTest implements SnapshotTransfer {
 
   private final Ticker ticker = new Ticker();
   private final BlockingQueue<CompletableFuture<TermIndex>> fetches = new LinkedBlockingQueue<>();
-  private final List<Long> discarded = new CopyOnWriteArrayList<>();
   private final LocalState state = new LocalState(Runnable::run);
-  private final AtomicInteger openings = new AtomicInteger();
   private final int port = TestRatis.freePort();
   private final GroupSpec group;
   private final RaftServerHost host;
@@ -58,7 +54,9 @@ class PendingSnapshotTest implements SnapshotTransfer {
   private final SimulatedLeader first;
   private final SimulatedLeader second;
   private volatile Supplier<String> source = () -> "nobody";
-  private volatile CompletableFuture<Boolean> mayInstall = CompletableFuture.completedFuture(true);
+  private final Path stateDirectory;
+  private final RaftMemberSupervisor supervisor;
+  private volatile Optional<TermIndex> staged = Optional.empty();
 
   PendingSnapshotTest(@TempDir Path directory) throws IOException {
     var settings = TestRatis.settings(directory.resolve("raft"), port, Duration.ofMinutes(5));
@@ -67,17 +65,20 @@ class PendingSnapshotTest implements SnapshotTransfer {
                 SimulatedLeader.GROUP.toString(),
                 List.of(TestRatis.peer("first", 1), TestRatis.peer("second", 2)))
             .withLearner(TestRatis.peer("member", port));
+    stateDirectory = directory.resolve("state");
     host = TestRatis.host("member", settings);
     member =
         new RatisGroup(
             host,
             settings,
             group,
-            new StateMachineResources(state, () -> open(directory.resolve("state")), this),
+            new StateMachineResources(
+                state, () -> Engine.open(stateDirectory, StoreOptions.SMALL), this),
             new ReplicationTracker(Runnable::run),
             new PeerAddressRegistry(List.of()),
             ticker);
     member.start();
+    supervisor = new RaftMemberSupervisor(member, state, () -> true, () -> {});
     first = new SimulatedLeader("first", 1, "member", port);
     second = new SimulatedLeader("second", 2, "member", port);
   }
@@ -86,28 +87,15 @@ class PendingSnapshotTest implements SnapshotTransfer {
   void stop() throws IOException {
     first.close();
     second.close();
+    supervisor.close();
     member.close();
     host.close();
     ticker.close();
   }
 
-  /**
-   * Opens the storage engine. The first call returns an empty engine, and later calls simulate an
-   * engine into which the downloaded snapshot has been installed.
-   */
-  private Engine open(Path directory) {
-    Engine engine = Engine.open(directory, StoreOptions.SMALL);
-    if (openings.incrementAndGet() > 1) {
-      mayInstall.join();
-      engine.advance(FETCHED.term(), FETCHED.index());
-      engine.flush();
-    }
-    return engine;
-  }
-
-  private void assertInstalls(long firstIndex) throws Exception {
-    assertEquals(InstallSnapshotResult.SNAPSHOT_INSTALLED, second.notifySnapshot(firstIndex));
-    Awaitility.await().until(() -> state.applied().equals(FETCHED));
+  private void awaitInstalled(TermIndex snapshot) {
+    Awaitility.await()
+        .until(() -> state.applied().equals(snapshot) && supervisor.stopReason().isEmpty());
   }
 
   @Override
@@ -115,15 +103,18 @@ class PendingSnapshotTest implements SnapshotTransfer {
     source = () -> leader.get().name();
     var fetch = new CompletableFuture<TermIndex>();
     fetches.add(fetch);
-    return fetch;
+    return fetch.whenComplete((position, _) -> staged = Optional.ofNullable(position));
   }
 
   @Override
-  public void installStaged() {}
-
-  @Override
-  public void discardStaged(long index) {
-    discarded.add(index);
+  public void installStaged() {
+    staged.ifPresent(
+        position -> {
+          try (Engine engine = Engine.open(stateDirectory, StoreOptions.SMALL)) {
+            engine.advance(position.term(), position.index());
+            engine.flush();
+          }
+        });
   }
 
   private CompletableFuture<TermIndex> beginFetch() throws Exception {
@@ -139,13 +130,37 @@ class PendingSnapshotTest implements SnapshotTransfer {
   }
 
   @Test
-  void discardsTheSnapshotWhenALaterLeaderSendsEntries() throws Exception {
+  void installsTheSnapshotEvenIfALaterLeaderSendsNoNotice() throws Exception {
     var fetch = beginFetch();
     assertEquals(AppendResult.INCONSISTENCY, append(second, 3));
     fetch.complete(FETCHED);
+    awaitInstalled(FETCHED);
+    second.append(0, 3);
+    assertEquals(FETCHED.index() + 1, second.reply().getNextIndex());
+  }
 
+  @Test
+  void acceptsEntriesAgainAfterTheDownloadHasFailed() throws Exception {
+    beginFetch().completeExceptionally(new IOException("the sender is gone"));
     assertEquals(AppendResult.SUCCESS, append(second, 3));
-    assertEquals(List.of(FETCHED.index()), discarded);
+    assertEquals(Optional.empty(), member.appendBlockedReason());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"5, 1, false", "130, 2, false", "120, 2, false", "120, 1, true", "130, 1, true"})
+  void keepsOnlyALogThatMatchesTheSnapshot(long logEnd, long snapshotTerm, boolean kept)
+      throws Exception {
+    assertEquals(AppendResult.SUCCESS, append(first, logEnd));
+    var snapshot = new TermIndex(snapshotTerm, FETCHED.index());
+    assertEquals(InstallSnapshotResult.IN_PROGRESS, second.notifySnapshot(FIRST));
+    fetches.remove().complete(snapshot);
+    awaitInstalled(snapshot);
+
+    assertEquals(kept, member.log().entry(5).isPresent());
+    assertEquals(kept ? new TermIndex(1, logEnd) : snapshot, member.log().end());
+    assertEquals(2, member.currentTerm());
+    second.append(snapshotTerm, List.of(SimulatedLeader.placeholder(2, snapshot.index() + 1)));
+    assertEquals(AppendResult.SUCCESS, second.reply().getResult());
   }
 
   @Test
@@ -164,7 +179,8 @@ class PendingSnapshotTest implements SnapshotTransfer {
     assertEquals(InstallSnapshotResult.IN_PROGRESS, second.notifySnapshot(FIRST - 10));
     fetch.complete(FETCHED);
 
-    assertInstalls(FIRST - 10);
+    awaitInstalled(FETCHED);
+    assertEquals(InstallSnapshotResult.ALREADY_INSTALLED, second.notifySnapshot(FIRST - 10));
   }
 
   @Test
@@ -178,25 +194,15 @@ class PendingSnapshotTest implements SnapshotTransfer {
   }
 
   @Test
-  void keepsTheSnapshotOnAHeartbeatOrAnAppendFromAFormerLeader() throws Exception {
-    beginFetch().complete(FETCHED);
-    second.append(List.of());
-    assertEquals(AppendResult.INCONSISTENCY, second.reply().getResult());
-    assertEquals(AppendResult.NOT_LEADER, append(first, 3));
-
-    assertInstalls(FIRST);
-    assertEquals(List.of(), discarded);
-  }
-
-  @Test
   void fetchesFromALeaderThatJoinedWhileTheMemberWasDown() throws Exception {
     var members =
         RaftPeerConverter.of(
             List.of(TestRatis.peer("joined", 3), TestRatis.peer("member", port)), List.of());
     try (var joined = new SimulatedLeader("joined", 2, "member", port)) {
-      assertEquals(
-          InstallSnapshotResult.SNAPSHOT_UNAVAILABLE, joined.notifySnapshot(FIRST, members));
+
       assertEquals(InstallSnapshotResult.IN_PROGRESS, joined.notifySnapshot(FIRST, members));
+      assertEquals("joined", source.get());
+      assertEquals(Set.of("first", "second"), member.membership().voters());
     }
   }
 
@@ -209,29 +215,11 @@ class PendingSnapshotTest implements SnapshotTransfer {
     if (fetching) {
       var _ = beginFetch();
     }
-    assertTrue(member.epochs().seal());
+    assertEquals(!fetching, member.epochs().seal());
 
     // The promotion rolls back the last entry that the downloaded snapshot covers.
     assertEquals(
         !fetching, member.epochs().canContinueIn(nextEpoch(new TermIndex(1, FETCHED.index() - 1))));
-  }
-
-  @Test
-  void cannotContinueInTheNextEpochWhileInstalling() throws Exception {
-    first.commit(3);
-    assertEquals(AppendResult.SUCCESS, append(first, 3));
-    Awaitility.await().until(() -> state.applied().index() == 3);
-    beginFetch().complete(FETCHED);
-    mayInstall = new CompletableFuture<>();
-    try {
-      assertEquals(InstallSnapshotResult.SNAPSHOT_INSTALLED, first.notifySnapshot(FIRST));
-
-      assertFalse(
-          member.epochs().seal()
-              && member.epochs().canContinueIn(nextEpoch(new TermIndex(1, FETCHED.index() - 1))));
-    } finally {
-      mayInstall.complete(true);
-    }
   }
 
   private GroupSpec nextEpoch(TermIndex end) {

@@ -5,20 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.command.TermIndex;
 import io.quorate.ratis.StateMachineHost;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -30,10 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PurgedLogTest {
   @TempDir Path directory;
 
-  private final CompletableFuture<TermIndex> requested = new CompletableFuture<>();
-
-  /** The position of the latest configuration that each member was asked to store. */
-  private final Map<Path, TermIndex> configurations = new ConcurrentHashMap<>();
+  private final CompletableFuture<Long> requested = new CompletableFuture<>();
 
   private final AtomicBoolean failAppender = new AtomicBoolean();
   private volatile @Nullable Thread failedAppender;
@@ -56,13 +48,10 @@ class PurgedLogTest {
             new Class<?>[] {StateMachineHost.class},
             (_, method, arguments) -> {
               if (method.getName().equals("fetchSnapshot")) {
-                requested.complete((TermIndex) arguments[1]);
-                return CompletableFuture.completedFuture(Optional.empty());
+                requested.complete((Long) arguments[0]);
+                return new CompletableFuture<>();
               }
-              if (method.getName().equals("configurationChanged")) {
-                var entry = (LogEntryProto) arguments[0];
-                configurations.put(state, new TermIndex(entry.getTerm(), entry.getIndex()));
-              }
+
               if (Thread.currentThread().getName().endsWith("LogAppenderDaemon")
                   && failAppender.getAndSet(false)) {
                 failedAppender = Thread.currentThread();
@@ -103,15 +92,8 @@ class PurgedLogTest {
       // The leader must request a snapshot that covers the first entry remaining in its purged
       // log. The member would decline an older snapshot as unnecessary, and would then never catch
       // up.
-      assertEquals(last + 2, requested.get(30, TimeUnit.SECONDS).index());
+      assertEquals(last + 2, requested.get(30, TimeUnit.SECONDS));
     }
-
-    // The notification carries the leader's configuration. Without its term, the member would keep
-    // the one that it has stored.
-    var position = new TermIndex(division(restarted).getInfo().getCurrentTerm(), last + 1);
-    Awaitility.await()
-        .untilAsserted(
-            () -> assertEquals(List.of(position, position), List.copyOf(configurations.values())));
   }
 
   @Test

@@ -61,11 +61,24 @@ class RaftMemberSupervisorTest {
     boolean starting;
     Optional<IOException> startFailure = Optional.empty();
     boolean voteFails;
+    boolean downloaded;
     private boolean stopped;
 
     @Override
     public Optional<String> failureReason() {
       return stopped ? Optional.empty() : failureReason;
+    }
+
+    @Override
+    public boolean hasDownloadedSnapshot() {
+      return downloaded;
+    }
+
+    @Override
+    public void installSnapshot() {
+      calls.add("install");
+      downloaded = false;
+      throw new CorruptStateException("the download is damaged");
     }
 
     @Override
@@ -151,6 +164,14 @@ class RaftMemberSupervisorTest {
     assertEquals(List.of(), pollAfter(0), "a follower that is listed as a learner");
     assertEquals(List.of(), pollAfter(1_000));
     assertEquals(List.of("stop", "start"), pollAfter(1));
+    assertEquals(Optional.empty(), supervisor.stopReason());
+  }
+
+  @Test
+  void doesNotHaltForADamagedSnapshot() throws IOException {
+    division.downloaded = true;
+    assertEquals(List.of("stop", "install", "start"), pollAfter(0));
+    assertEquals(List.of(), pollAfter(0));
     assertEquals(Optional.empty(), supervisor.stopReason());
   }
 

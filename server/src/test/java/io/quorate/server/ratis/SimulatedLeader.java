@@ -62,20 +62,28 @@ final class SimulatedLeader implements StreamObserver<AppendEntriesReplyProto>, 
 
   /** Sends placeholder entries for the given inclusive range of indexes. */
   void append(long from, long to) {
-    append(
-        LongStream.rangeClosed(from, to)
-            .mapToObj(
-                index ->
-                    LogEntryProto.newBuilder()
-                        .setTerm(term)
-                        .setIndex(index)
-                        .setMetadataEntry(MetadataProto.newBuilder().setCommitIndex(-1))
-                        .build())
-            .toList());
+    append(LongStream.rangeClosed(from, to).mapToObj(index -> placeholder(term, index)).toList());
+  }
+
+  static LogEntryProto placeholder(long term, long index) {
+    return LogEntryProto.newBuilder()
+        .setTerm(term)
+        .setIndex(index)
+        .setMetadataEntry(MetadataProto.newBuilder().setCommitIndex(-1))
+        .build();
   }
 
   /** Sends an AppendEntries request, which is a heartbeat if the list is empty. */
   void append(List<LogEntryProto> entries) {
+    append(term, entries);
+  }
+
+  /** Sends entries that follow one of the given term. */
+  void append(long previousTerm, List<LogEntryProto> entries) {
+    stream.onNext(request(previousTerm, entries));
+  }
+
+  AppendEntriesRequestProto request(long previousTerm, List<LogEntryProto> entries) {
     var request =
         AppendEntriesRequestProto.newBuilder()
             .setServerRequest(header())
@@ -83,9 +91,10 @@ final class SimulatedLeader implements StreamObserver<AppendEntriesReplyProto>, 
             .setLeaderCommit(commit)
             .addAllEntries(entries);
     if (!entries.isEmpty() && entries.getFirst().getIndex() > 0) {
-      request.setPreviousLog(TermIndex.valueOf(term, entries.getFirst().getIndex() - 1).toProto());
+      request.setPreviousLog(
+          TermIndex.valueOf(previousTerm, entries.getFirst().getIndex() - 1).toProto());
     }
-    stream.onNext(request.build());
+    return request.build();
   }
 
   /**

@@ -75,14 +75,6 @@ class LogCursorTest {
   }
 
   @Test
-  void doesNotShipAnUncommittedEntryThatAFullSyncLeftInTheLog() throws Exception {
-    node.entries.put(3L, ShippedEntry.newBuilder().setTerm(1).build());
-
-    assertEquals(Reason.PURGED, failure(node.cursor(new TermIndex(1, 2))).getReason());
-    assertEquals(1, node.cursor(new TermIndex(3, 3)).next(ALL).orElseThrow().getEntriesCount());
-  }
-
-  @Test
   void detectsADiscardedPositionByItsTerm() {
     for (TermIndex lost : List.of(new TermIndex(1, 3), new TermIndex(2, 3), new TermIndex(1, 9))) {
       TailEnd end = failure(node.cursor(lost));

@@ -2,6 +2,7 @@ package io.quorate.server.node.group;
 
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.Command;
+import io.quorate.command.Entry;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
@@ -13,10 +14,9 @@ import io.quorate.server.peer.SnapshotClient;
 import io.quorate.server.peer.SnapshotRequester;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.QuorumCalculator;
 import io.quorate.server.ratis.EpochLogMigration;
-import io.quorate.server.ratis.log.LogSegmentFile;
+import io.quorate.server.ratis.log.LogRecovery;
 import io.quorate.server.ratis.log.OfflineLogEditor;
 import io.quorate.server.replication.promotion.PromotionParticipant;
 import io.quorate.server.replication.snapshot.SnapshotFetcher;
@@ -24,7 +24,6 @@ import io.quorate.server.replication.snapshot.SnapshotInstaller;
 import io.quorate.server.replication.snapshot.StagedSnapshot;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.datadir.GroupDirectory;
-import io.quorate.server.storage.index.SearchIndexes;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.DurableFiles;
@@ -41,8 +40,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -82,36 +81,32 @@ public final class EpochMigration {
       // replace the local data when the Raft group opens.
       SnapshotFetcher.discard(groupDirectory.root(), end -> !history.containsEntry(end));
       OfflineLogEditor.repairTail(groupDirectory.log());
-      boolean isFirstPrimary = history.initialSet().primary().equals(directory.nodeId());
-      TermIndex end =
-          isFirstPrimary && !history.restored()
-              ? startEpoch(groupDirectory, former)
-              : joinEpoch(node, groupDirectory, former, next, history, resources);
-      EpochLogMigration.prepare(groupDirectory.log(), next, end, isFirstPrimary);
+      if (history.initialSet().primary().equals(directory.nodeId()) && !history.restored()) {
+        startEpoch(groupDirectory, former);
+      } else {
+        joinEpoch(node, groupDirectory, former, next, history, resources);
+      }
+      EpochLogMigration.finish(groupDirectory.log(), next);
     }
     // Delete any backup that was downloaded for a restore. By now it has either been installed or
     // is not needed.
     groupDirectory.discardRestored();
   }
 
-  /**
-   * Prepares this node's files for its own promotion to primary, keeping all local data. Returns
-   * the log position at which that data ends.
-   */
-  private static TermIndex startEpoch(GroupDirectory groupDirectory, GroupSpec former)
+  /** Prepares this node's files for its own promotion to primary, keeping all local data. */
+  private static void startEpoch(GroupDirectory groupDirectory, GroupSpec former)
       throws IOException {
-    TermIndex logged = OfflineLogEditor.end(groupDirectory.log());
-    // The state machine can be ahead of the log only if it was installed from a snapshot. In all
-    // other cases, avoid opening the state machine here, because writes are unavailable until the
+    // Open the state only if it was ever replaced, because writes are unavailable until the
     // promotion finishes.
-    TermIndex applied =
-        Files.exists(groupDirectory.installedSnapshot()) ? applied(groupDirectory) : TermIndex.NONE;
-    if (TermHistory.epochOf(applied.term()) > TermHistory.epochOf(logged.term())
-        || !isInHistory(former, applied)) {
-      LogSegmentFile.deleteAll(groupDirectory.log());
-      return applied;
+    if (Files.notExists(groupDirectory.installedSnapshot())) {
+      return;
     }
-    return later(logged, applied);
+    TermIndex applied = applied(groupDirectory);
+    if (isInHistory(former, applied)) {
+      LogRecovery.discardUnlessMatching(groupDirectory, applied);
+    } else {
+      OfflineLogEditor.discard(groupDirectory.log());
+    }
   }
 
   /**
@@ -125,10 +120,9 @@ public final class EpochMigration {
 
   /**
    * Prepares this node's files for following a newly promoted primary. The node keeps the log
-   * prefix that it shares with that primary, or else replaces its data with a snapshot. Returns the
-   * log position at which the local data then ends.
+   * prefix that it shares with that primary, or else replaces its data with a snapshot.
    */
-  private static TermIndex joinEpoch(
+  private static void joinEpoch(
       NodeContext node,
       GroupDirectory groupDirectory,
       GroupSpec former,
@@ -143,9 +137,7 @@ public final class EpochMigration {
     boolean isOldState =
         TermHistory.epochOf(applied.term()) <= former.epoch() || !history.containsEntry(applied);
     boolean inHistory = isInHistory(former, applied);
-    if (isOldState
-        && inHistory
-        && later(OfflineLogEditor.end(groupDirectory.log()), applied).compareTo(split) > 0) {
+    if (isOldState && inHistory && end(groupDirectory, applied).compareTo(split) > 0) {
       saveRolledBackWrites(node, groupDirectory, former, next, split);
     }
     if (history.restored()) {
@@ -155,20 +147,18 @@ public final class EpochMigration {
       if (!isComplete.test(applied)) {
         applied = replaceState(node, groupDirectory, next, isComplete, resources);
       }
-      LogSegmentFile.deleteAll(groupDirectory.log());
+      OfflineLogEditor.discard(groupDirectory.log());
       if (applied.equals(history.startPosition())) {
         EpochLogMigration.startLog(groupDirectory.log(), next, applied);
       }
     } else if (!inHistory || applied.compareTo(split) > 0) {
       if (isOldState) {
-        applied =
-            replaceState(node, groupDirectory, next, inHistoryFrom(history, split), resources);
+        replaceState(node, groupDirectory, next, inHistoryFrom(history, split), resources);
       }
-      LogSegmentFile.deleteAll(groupDirectory.log());
+      OfflineLogEditor.discard(groupDirectory.log());
     } else {
       OfflineLogEditor.truncateAfter(groupDirectory.log(), split);
     }
-    return later(OfflineLogEditor.end(groupDirectory.log()), applied);
   }
 
   /**
@@ -179,8 +169,26 @@ public final class EpochMigration {
     return end -> history.containsEntry(end) && end.compareTo(min) >= 0;
   }
 
-  private static TermIndex later(TermIndex a, TermIndex b) {
-    return a.compareTo(b) > 0 ? a : b;
+  /**
+   * Returns the position at which the node's data ends. A log that does not match the state does
+   * not count. It remains after an interrupted full sync, until the Raft member starts.
+   */
+  private static TermIndex end(GroupDirectory groupDirectory, TermIndex applied)
+      throws IOException {
+    TermIndex logged = OfflineLogEditor.end(groupDirectory.log());
+    return logged.index() > applied.index()
+            && OfflineLogEditor.matches(groupDirectory.log(), applied)
+        ? logged
+        : applied;
+  }
+
+  /** Passes the command entries that continue the state to the consumer, oldest first. */
+  private static void forEachUnapplied(
+      GroupDirectory groupDirectory, TermIndex applied, BiConsumer<TermIndex, Entry> consumer)
+      throws IOException {
+    if (OfflineLogEditor.matches(groupDirectory.log(), applied)) {
+      OfflineLogEditor.forEachAfter(groupDirectory.log(), applied.index(), consumer);
+    }
   }
 
   /**
@@ -201,9 +209,9 @@ public final class EpochMigration {
     new StateDirectory(groupDirectory.state()).copyTo(copy);
     boolean witness = groupDirectory.isWitness(false);
     try (Engine engine = Engine.open(copy, StoreOptions.SMALL)) {
-      OfflineLogEditor.forEachAfter(
-          groupDirectory.log(),
-          engine.applied().index(),
+      forEachUnapplied(
+          groupDirectory,
+          engine.applied(),
           (position, entry) ->
               engine.apply(
                   position.term(), position.index(), witness ? entry.withoutData() : entry));
@@ -238,10 +246,8 @@ public final class EpochMigration {
       throws IOException {
     Optional<TermIndex> backup = groupDirectory.restoredPosition().filter(acceptable);
     if (backup.isPresent()) {
-      groupDirectory.markInstalled(backup.get().index());
       try {
-        new StateDirectory(groupDirectory.state())
-            .install(Checkpoint.read(groupDirectory.restored()));
+        groupDirectory.install(Checkpoint.read(groupDirectory.restored()));
         return backup.get();
       } catch (CorruptStateException damaged) {
         LOG.warn(
@@ -270,11 +276,7 @@ public final class EpochMigration {
                   next.groupId(),
                   new SnapshotFetcher.Requirement(acceptable, "a state of epoch " + next.epoch()))
               .get();
-      TermIndex position = staged.manifest().position();
-      groupDirectory.markInstalled(position.index());
-      SearchIndexes.receive(staged.directory(), groupDirectory.root());
-      SnapshotInstaller.install(new StateDirectory(groupDirectory.state()), staged);
-      return position;
+      return SnapshotInstaller.install(groupDirectory, staged);
     } catch (ExecutionException e) {
       throw new IOException("the new state could not be fetched: " + e.getCause(), e);
     } catch (InterruptedException e) {
@@ -302,15 +304,17 @@ public final class EpochMigration {
     Map<String, GroupSpec.Member> members = new TreeMap<>();
     TermIndex applied;
     Set<String> witnesses;
+    List<Set<String>> voters;
+    OfflineLogEditor.repairTail(groupDirectory.log());
     try (Engine state = Engine.open(groupDirectory.state(), StoreOptions.SMALL)) {
       applied = state.applied();
       state.replicas().ifPresent(logged::add);
       witnesses = addMembers(group, state, members);
+      voters = EpochLogMigration.voters(groupDirectory.log(), state, group);
     }
-    OfflineLogEditor.repairTail(groupDirectory.log());
-    OfflineLogEditor.forEachAfter(
-        groupDirectory.log(),
-        applied.index(),
+    forEachUnapplied(
+        groupDirectory,
+        applied,
         (position, entry) ->
             entry.commands().stream()
                 .map(ProposedCommand::command)
@@ -324,18 +328,16 @@ public final class EpochMigration {
                         members.remove(forgotten.id());
                       }
                     }));
-    List<Set<String>> voters = EpochLogMigration.voters(groupDirectory.log());
+
     TermIndex end =
         directory.formerGroup().filter(former -> !isInHistory(former, applied)).isPresent()
             ? applied
-            : effectiveEnd(
-                later(OfflineLogEditor.end(groupDirectory.log()), applied), directory, group);
+            : effectiveEnd(end(groupDirectory, applied), directory, group);
     return new PromotionParticipant.ParticipantState(
         group.with(List.copyOf(members.values())),
         end,
         applied,
-        QuorumCalculator.inDoubt(
-            group, end, applied, logged, voters.isEmpty() ? initialVoters(group) : voters),
+        QuorumCalculator.inDoubt(group, end, applied, logged, voters),
         false,
         groupDirectory.isWitness(false) ? GroupPromotionParticipant.WITNESS_INELIGIBLE_REASON : "",
         witnesses);
@@ -353,10 +355,6 @@ public final class EpochMigration {
         .flatMap(former -> Objects.requireNonNull(history).forkPoint(former))
         .filter(split -> split.compareTo(end) < 0)
         .orElse(end);
-  }
-
-  private static List<Set<String>> initialVoters(GroupSpec group) {
-    return List.of(group.voters().stream().map(PeerAddress::id).collect(Collectors.toSet()));
   }
 
   /**

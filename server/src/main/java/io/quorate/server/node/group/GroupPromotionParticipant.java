@@ -8,7 +8,6 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.raft.EffectiveReplicationMode;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.QuorumCalculator;
 import io.quorate.server.ratis.EpochLogMigration;
 import io.quorate.server.ratis.RatisGroup;
@@ -21,7 +20,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /**
  * Handles this node's part in the promotion of a node to primary. If the local Raft group is
@@ -107,11 +105,7 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
     TermIndex end = replicator.log().end();
     List<ReplicaSet> logged =
         replicator.log().replicas(replicator.replicas(), applied.index(), highWatermark.index());
-    Membership membership = replicator.membership();
-    List<Set<String>> voters =
-        Stream.of(membership.previousVoters(), membership.voters())
-            .filter(voterSet -> !voterSet.isEmpty())
-            .toList();
+    List<Set<String>> voters = replicator.membership().voterSets();
     return new ParticipantState(
         group.spec(),
         end,

@@ -7,6 +7,7 @@ import io.quorate.server.config.ElectionSettings;
 import io.quorate.server.config.NodeSettings;
 import io.quorate.server.config.RequestSettings;
 import io.quorate.server.raft.ElectionTimeout;
+import io.quorate.server.ratis.RaftMemberSupervisor;
 import io.quorate.server.ratis.RatisGroup;
 import io.quorate.server.replication.consistency.ConsistencyChecker;
 import io.quorate.server.replication.promotion.PromotionCoordinator;
@@ -57,11 +58,14 @@ record NodeStatusPopulator(GroupCoreComponents core, ConsistencyChecker checker)
     Optional<String> appendObstacle = replicator.appendBlockedReason();
     status.setCannotAppend(appendObstacle.isPresent());
     Optional<String> halted = Optional.ofNullable(core.state.haltReason());
+    Optional<String> stopped = core.supervisor.stopReason();
     Optional<String> unconfirmed = replicator.unconfirmedReason();
     if (halted.isPresent()) {
       status.setState(NodeState.HALTED.label()).setReason(halted.get());
-    } else if (core.supervisor.stopReason().isPresent()) {
-      String reason = core.supervisor.stopReason().get();
+    } else if (stopped.equals(Optional.of(RaftMemberSupervisor.FULL_SYNC))) {
+      status.setState(NodeState.SYNCING.label()).setReason(stopped.get()).setCannotAppend(true);
+    } else if (stopped.isPresent()) {
+      String reason = stopped.get();
       boolean full = reason.equals(NodeState.DISK_FULL.label());
       status.setState((full ? NodeState.DISK_FULL : NodeState.STOPPED).label()).setReason(reason);
     } else if (replicator.fenceReason().isPresent()) {

@@ -10,14 +10,12 @@ import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.ratis.log.LogDamagedException;
 import io.quorate.server.ratis.log.LogRecovery;
-import io.quorate.server.ratis.log.LogSegmentFile;
 import io.quorate.server.ratis.log.LogSummary;
 import io.quorate.server.replication.snapshot.SnapshotFetcher;
 import io.quorate.server.replication.snapshot.SnapshotInstaller;
 import io.quorate.server.replication.snapshot.StagedSnapshot;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.datadir.GroupDirectory;
-import io.quorate.server.storage.index.SearchIndexes;
 import io.quorate.server.storage.state.SnapshotTransfer;
 import io.quorate.store.RocksLibrary;
 import io.quorate.store.StateDirectory;
@@ -26,7 +24,6 @@ import io.quorate.store.StoreOptions;
 import io.quorate.store.UnknownFormatException;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -117,16 +114,7 @@ public final class StateMachineRecovery implements SnapshotTransfer, AutoCloseab
         applied = closeGap(log, group, directory.nodeId());
       }
       recovery.repairMetadata(log, applied.compareTo(log.last()) > 0 ? applied : log.last());
-      // Discard a log that ends before the last applied entry, because Ratis cannot append after a
-      // gap.
-      if (!log.isEmpty() && log.last().index() < applied.index()) {
-        LOG.info(
-            "discarding the log, which ends at {}, before the state at {}",
-            log.last().index(),
-            applied.index());
-        groupDirectory.markInstalled(applied.index());
-        LogSegmentFile.deleteAll(groupDirectory.log());
-      }
+
     } catch (StorageException e) {
       throw unreadableState(groupDirectory, e);
     }
@@ -166,7 +154,7 @@ public final class StateMachineRecovery implements SnapshotTransfer, AutoCloseab
    */
   private static void checkEmptyLog(GroupDirectory groupDirectory, GroupSpec group, long applied)
       throws IOException {
-    if (applied > 0 && applied != installedIndex(groupDirectory)) {
+    if (applied > 0 && applied != groupDirectory.installedIndex()) {
       new LogRecovery(groupDirectory.log(), group)
           .markLost("the log is empty, but the state has applied entries up to " + applied);
       groupDirectory.markInstalled(applied);
@@ -323,26 +311,8 @@ public final class StateMachineRecovery implements SnapshotTransfer, AutoCloseab
     if (unusableReason().isEmpty() && isObsolete(position)) {
       return;
     }
-    groupDirectory.markInstalled(position.index());
-    SearchIndexes.receive(staged.get().directory(), groupDirectory.root());
-    SnapshotInstaller.install(new StateDirectory(groupDirectory.state()), staged.get());
+    SnapshotInstaller.install(groupDirectory, staged.get());
     LOG.info("full sync done: the state is now at {}", position);
-  }
-
-  @Override
-  public synchronized void discardStaged(long index) {
-    LOG.info("canceling the full sync: the leader's log has the missing entries");
-    try {
-      Optional<StagedSnapshot> staged = fetcher.staged();
-      if (staged.isPresent() && staged.get().manifest().position().index() == index) {
-        staged.get().delete();
-      }
-    } catch (IOException e) {
-      LOG.warn(
-          "cannot delete the snapshot of the canceled full sync; it stays on disk until the next"
-              + " start",
-          e);
-    }
   }
 
   private boolean isObsolete(TermIndex staged) throws IOException {
@@ -379,15 +349,6 @@ public final class StateMachineRecovery implements SnapshotTransfer, AutoCloseab
 
   Optional<String> unusableReason() throws IOException {
     return new StateDirectory(groupDirectory.state()).unusableReason();
-  }
-
-  /**
-   * Returns the last log index covered by the most recently installed snapshot, or -1 if none was
-   * installed.
-   */
-  private static long installedIndex(GroupDirectory groupDirectory) throws IOException {
-    Path mark = groupDirectory.installedSnapshot();
-    return Files.exists(mark) ? Long.parseLong(Files.readString(mark).strip()) : -1;
   }
 
   /**

@@ -2,6 +2,7 @@ package io.quorate.server.ratis.log;
 
 import io.quorate.command.TermIndex;
 import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.storage.datadir.GroupDirectory;
 import io.quorate.store.DurableFiles;
 import io.quorate.text.TermFormat;
 import java.io.IOException;
@@ -72,6 +73,20 @@ public final class LogRecovery {
         }
         salvage(segments, damaged, damage, applied.get());
       }
+    }
+  }
+
+  /**
+   * Discards the log unless it {@linkplain OfflineLogEditor#matches matches} the state.
+   *
+   * @param state the position of the state, which must be durable
+   */
+  public static void discardUnlessMatching(GroupDirectory directory, TermIndex state)
+      throws IOException {
+    if (!OfflineLogEditor.matches(directory.log(), state)) {
+      LOG.info("discarding the log, which does not contain entry {} of the state", state);
+      directory.markInstalled(state.index());
+      OfflineLogEditor.discard(directory.log());
     }
   }
 

@@ -61,11 +61,6 @@ public record LogSegmentFile(
     }
   }
 
-  /** Deletes all segments, including the open one. The log must not be open. */
-  public static void deleteAll(Path current) throws IOException {
-    delete(current, Long.MAX_VALUE);
-  }
-
   private static void add(List<LogSegmentFile> segments, Path file, Matcher name)
       throws IOException {
     boolean open = name.group(3) != null;

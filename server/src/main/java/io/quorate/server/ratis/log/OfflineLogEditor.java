@@ -5,15 +5,14 @@ import io.quorate.command.TermIndex;
 import io.quorate.ratis.QuorateStateMachine;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
@@ -41,66 +40,82 @@ public final class OfflineLogEditor {
     return TermIndex.NONE;
   }
 
-  /** Returns the last entry of any type, or empty if the log is empty. */
-  public static Optional<LogEntryProto> last(Path current) throws IOException {
-    AtomicReference<LogEntryProto> last = new AtomicReference<>();
-    for (LogSegmentFile segment : LogSegmentFile.scan(current).reversed()) {
-      read(segment, last::set);
-      if (last.get() != null) {
-        break;
-      }
+  /**
+   * Returns whether the log may be kept with a state at the given position (Raft dissertation,
+   * section 5.1). It may not if it has another term at that index, or ends before it. A log that
+   * starts later matches unless it starts in an earlier term.
+   */
+  public static boolean matches(Path current, TermIndex state) throws IOException {
+    List<LogSegmentFile> segments = LogSegmentFile.scan(current);
+    if (segments.isEmpty()) {
+      return true;
     }
+    LogSegmentFile nearest =
+        segments.reversed().stream()
+            .filter(segment -> segment.start() <= state.index())
+            .findFirst()
+            .orElse(segments.getFirst());
+    // The entries of a segment have the same term, because Ratis starts a new one for each term.
+    TermIndex last = LogSegmentScan.scan(nearest, new TermIndex(0, nearest.start() - 1)).last();
+    if (last.index() < nearest.start()) {
+      return nearest.start() == state.index() + 1;
+    }
+    return nearest.start() > state.index()
+        ? last.term() >= state.term()
+        : last.term() == state.term() && last.index() >= state.index();
+  }
+
+  /**
+   * Durably removes all entries, and keeps the term, the vote and the vote floor. After a crash,
+   * the next start removes the rest, which could otherwise pass for a matching log.
+   */
+  public static void discard(Path current) throws IOException {
+    TruncationMarker.begin(current, -1);
+    TruncationMarker.finish(current);
+  }
+
+  /** Returns the last configuration entry above the index, or empty if there is none. */
+  public static Optional<LogEntryProto> lastConfigurationAfter(Path current, long index)
+      throws IOException {
+    AtomicReference<LogEntryProto> last = new AtomicReference<>();
+    readAfter(
+        current,
+        index,
+        entry -> {
+          if (entry.hasConfigurationEntry()) {
+            last.set(entry);
+          }
+        });
     return Optional.ofNullable(last.get());
-  }
-
-  /**
-   * Returns the committed configuration that Ratis stored in {@code raft-meta.conf}, or empty if
-   * the group has never been opened.
-   */
-  public static Optional<LogEntryProto> committedConfiguration(Path current) throws IOException {
-    Path file = current.resolve("raft-meta.conf");
-    return Files.exists(file)
-        ? Optional.of(LogEntryProto.parseFrom(Files.readAllBytes(file)))
-        : Optional.empty();
-  }
-
-  /**
-   * Returns the latest Raft configuration. This is the last configuration entry in the log if that
-   * is newer than the committed configuration, and the committed configuration otherwise.
-   */
-  public static Optional<RaftConfigurationProto> configuration(Path current) throws IOException {
-    AtomicReference<LogEntryProto> last = new AtomicReference<>();
-    committedConfiguration(current).ifPresent(last::set);
-    for (LogSegmentFile segment : LogSegmentFile.scan(current)) {
-      long known = last.get() == null ? -1 : last.get().getIndex();
-      if (segment.end().orElse(Long.MAX_VALUE) > known) {
-        read(
-            segment,
-            entry -> {
-              if (entry.hasConfigurationEntry() && entry.getIndex() > known) {
-                last.set(entry);
-              }
-            });
-      }
-    }
-    return Optional.ofNullable(last.get()).map(LogEntryProto::getConfigurationEntry);
   }
 
   /** Passes each command entry above the index to the consumer, oldest first. */
   public static void forEachAfter(Path current, long index, BiConsumer<TermIndex, Entry> consumer)
       throws IOException {
-    for (LogSegmentFile segment : LogSegmentFile.scan(current)) {
-      if (segment.end().orElse(Long.MAX_VALUE) > index) {
-        read(segment, entry -> acceptIfAfter(entry, index, consumer));
-      }
-    }
+    readAfter(
+        current,
+        index,
+        entry -> {
+          if (entry.hasStateMachineLogEntry()) {
+            consumer.accept(
+                new TermIndex(entry.getTerm(), entry.getIndex()),
+                QuorateStateMachine.decode(entry));
+          }
+        });
   }
 
-  private static void acceptIfAfter(
-      LogEntryProto entry, long after, BiConsumer<TermIndex, Entry> consumer) {
-    if (entry.getIndex() > after && entry.hasStateMachineLogEntry()) {
-      consumer.accept(
-          new TermIndex(entry.getTerm(), entry.getIndex()), QuorateStateMachine.decode(entry));
+  private static void readAfter(Path current, long index, Consumer<LogEntryProto> consumer)
+      throws IOException {
+    for (LogSegmentFile segment : LogSegmentFile.scan(current)) {
+      if (segment.end().orElse(Long.MAX_VALUE) > index) {
+        read(
+            segment,
+            entry -> {
+              if (entry.getIndex() > index) {
+                consumer.accept(entry);
+              }
+            });
+      }
     }
   }
 

@@ -16,14 +16,7 @@ public enum PrivateField {
   DIVISION_PROPERTIES("server.impl.RaftServerImpl", "divisionProperties", "DivisionProperties"),
   TRANSACTION_MANAGER("server.impl.RaftServerImpl", "transactionManager", "TransactionManager"),
   SERVER_EXECUTOR("server.impl.RaftServerImpl", "serverExecutor", "ExecutorService"),
-  SNAPSHOT_HANDLER(
-      "server.impl.RaftServerImpl", "snapshotInstallationHandler", "SnapshotInstallationHandler"),
-  SNAPSHOT_IN_PROGRESS(
-      "server.impl.SnapshotInstallationHandler", "inProgressInstallSnapshotIndex", "AtomicLong"),
-  SNAPSHOT_INSTALLED(
-      "server.impl.SnapshotInstallationHandler",
-      "installedSnapshotTermIndex",
-      "AtomicReference<TermIndex>"),
+  CONFIGURATIONS("server.impl.ServerState", "configurationManager", "ConfigurationManager"),
 
   STORAGE(
       "server.impl.ServerState",

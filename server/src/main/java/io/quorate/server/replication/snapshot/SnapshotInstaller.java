@@ -1,6 +1,8 @@
 package io.quorate.server.replication.snapshot;
 
 import io.quorate.command.TermIndex;
+import io.quorate.server.storage.datadir.GroupDirectory;
+import io.quorate.server.storage.index.SearchIndexes;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.StateDirectory;
@@ -27,14 +29,13 @@ public final class SnapshotInstaller {
   private SnapshotInstaller() {}
 
   /**
-   * Installs the snapshot and returns its log position. The new state takes effect when the state
-   * directory is next opened, so the caller must reopen the engine, which may be closed before or
-   * after this call.
+   * Installs the snapshot with its search indexes, and returns its log position. The Raft member
+   * must be stopped.
    *
    * @throws CorruptStateException if the staged files were corrupted after they were received; the
    *     staging directory is deleted and the state is unchanged
    */
-  public static TermIndex install(StateDirectory state, StagedSnapshot staged) throws IOException {
+  public static TermIndex install(GroupDirectory group, StagedSnapshot staged) throws IOException {
     try {
       Checkpoint snapshot = Checkpoint.read(staged.directory());
       if (!snapshot.applied().equals(staged.manifest().position())) {
@@ -42,7 +43,8 @@ public final class SnapshotInstaller {
             "the snapshot's manifest specifies position %s, but its data is at %s"
                 .formatted(staged.manifest().position(), snapshot.applied()));
       }
-      state.install(snapshot);
+      SearchIndexes.receive(staged.directory(), group.root());
+      group.install(snapshot);
     } catch (CorruptStateException e) {
       staged.delete();
       throw e;

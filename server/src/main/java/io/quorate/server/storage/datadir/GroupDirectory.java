@@ -4,6 +4,7 @@ import io.quorate.command.TermIndex;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.CorruptStateException;
 import io.quorate.store.DurableFiles;
+import io.quorate.store.StateDirectory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -45,6 +46,23 @@ public record GroupDirectory(Path root) {
   public void markInstalled(long index) throws IOException {
     DurableFiles.replace(
         installedSnapshot(), Long.toString(index).getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Returns the index that {@link #markInstalled} last recorded, or -1 if there is none. */
+  public long installedIndex() throws IOException {
+    Path mark = installedSnapshot();
+    return Files.exists(mark) ? Long.parseLong(Files.readString(mark).strip()) : -1;
+  }
+
+  /**
+   * Atomically replaces the state, including its Raft configuration. The Raft member must be
+   * stopped. When it starts, it discards a log that does not match the new state.
+   *
+   * @throws CorruptStateException if the snapshot is damaged, in which case the state is unchanged
+   */
+  public void install(Checkpoint snapshot) throws IOException {
+    markInstalled(snapshot.applied().index());
+    new StateDirectory(state()).install(snapshot);
   }
 
   /** Returns the highest revision that a rollback or a restore has discarded here, or 0. */

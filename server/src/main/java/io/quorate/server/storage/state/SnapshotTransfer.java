@@ -22,7 +22,4 @@ public interface SnapshotTransfer {
    * engine must be closed. This method is idempotent.
    */
   void installStaged() throws IOException;
-
-  /** Deletes the downloaded snapshot with the given log index without installing it. */
-  void discardStaged(long index);
 }

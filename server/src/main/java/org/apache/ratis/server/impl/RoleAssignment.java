@@ -1,13 +1,8 @@
 package org.apache.ratis.server.impl;
 
 import java.io.IOException;
-import java.util.Collection;
-import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
-import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 
 /**
@@ -19,22 +14,16 @@ import org.apache.ratis.server.RaftServer;
 public final class RoleAssignment {
   private RoleAssignment() {}
 
-  /**
-   * Makes this member the only voter and the leader of the next term. Blocks briefly.
-   *
-   * @param members all members with their roles: FOLLOWER for this member and LISTENER for the
-   *     others
-   * @param term the term that precedes the new leader's term
-   */
-  public static void becomeLeader(
-      RaftServer.Division division, Collection<RaftPeer> members, long term) throws IOException {
+  /** Makes this member the only voter and the first leader of the epoch. Blocks briefly. */
+  public static void becomeLeader(RaftServer.Division division, LogConfiguration.Epoch epoch)
+      throws IOException {
     RaftServerImpl server = (RaftServerImpl) division;
     // Wait for the old role's threads before taking the server lock, because they may need that
     // lock to exit.
-    stopRole(server, term).join();
+    stopRole(server, epoch.term()).join();
     synchronized (server) {
-      configure(server, members);
-      server.getState().updateCurrentTerm(term);
+      LogConfiguration.of(server).enter(epoch);
+      server.getState().updateCurrentTerm(epoch.term());
       server.getRole().transitionRole(RaftPeerRole.FOLLOWER);
       // Becoming a candidate also persists the term, so no separate write is needed.
       server.changeToCandidate(true);
@@ -42,15 +31,15 @@ public final class RoleAssignment {
   }
 
   /**
-   * Makes this member a learner that follows the leader of any term after the given one. Blocks
-   * until the role has changed.
+   * Makes this member a learner that follows the leader of the epoch. Blocks until the role has
+   * changed.
    */
-  public static void becomeLearner(
-      RaftServer.Division division, Collection<RaftPeer> members, long term) throws IOException {
+  public static void becomeLearner(RaftServer.Division division, LogConfiguration.Epoch epoch)
+      throws IOException {
     RaftServerImpl server = (RaftServerImpl) division;
-    stopRole(server, term).join();
+    stopRole(server, epoch.term()).join();
     synchronized (server) {
-      configure(server, members);
+      LogConfiguration.of(server).enter(epoch);
       server.getRole().transitionRole(RaftPeerRole.LISTENER);
       server.getRole().startFollowerState(server, "a new epoch");
     }
@@ -78,20 +67,5 @@ public final class RoleAssignment {
               : server.changeToFollowerAndPersistMetadata(term, false, "a new epoch");
       return CompletableFuture.allOf(stopped, server.getRole().shutdownFollowerState());
     }
-  }
-
-  private static void configure(RaftServerImpl server, Collection<RaftPeer> members) {
-    ServerState state = server.getState();
-    long next = state.getNextIndex();
-    state.truncate(next);
-    Map<Boolean, List<RaftPeer>> voters =
-        members.stream()
-            .collect(
-                Collectors.partitioningBy(peer -> peer.getStartupRole() != RaftPeerRole.LISTENER));
-    state.setRaftConf(
-        RaftConfigurationImpl.newBuilder()
-            .setConf(voters.get(true), voters.get(false))
-            .setLogEntryIndex(next)
-            .build());
   }
 }

@@ -28,9 +28,7 @@ public final class SnapshotNotice {
   public static InstallSnapshotRequestProto of(
       RaftServer.Division leader, RaftPeerId member, long term, TermIndex first) {
     var request = LeaderProtoUtils.toInstallSnapshotRequestProto(leader, member, first).toBuilder();
-    // Ratis omits the term of the configuration, which the member compares with its stored one.
-    // Every leader starts its term with a configuration entry, so the terms are the same.
-    request.getLastRaftConfigurationLogEntryProtoBuilder().setTerm(term);
+
     return request.setLeaderTerm(term).build();
   }
 }

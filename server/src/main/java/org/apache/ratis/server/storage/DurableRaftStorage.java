@@ -59,10 +59,7 @@ public final class DurableRaftStorage extends RaftStorageImpl implements RaftSto
     durable = metadata;
   }
 
-  /**
-   * Does nothing, because this method cannot report a failure. Ratis notifies the state machine
-   * next, which stores the configuration.
-   */
+  /** Does nothing, because the state machine stores the configuration. */
   @Override
   public void writeRaftConfiguration(LogEntryProto configuration) {}
 

@@ -203,16 +203,6 @@ class LogVerifierTest {
   }
 
   @Test
-  void anUnreadableConfigurationIsDamage() throws IOException {
-    Path conf = log.resolve("raft-meta.conf");
-    assertTrue(Files.exists(conf));
-    Files.write(conf, new byte[] {(byte) 0xff, 1, 2});
-    assertDamagedAt(conf, 0);
-    Files.write(conf, new byte[0]);
-    assertDamagedAt(conf, 0);
-  }
-
-  @Test
   void recoveryRaisesATermThatAPowerFailureRolledBack() throws IOException {
     Path meta = log.resolve("raft-meta");
     Files.writeString(meta, Files.readString(meta).replaceAll("term=\\d+", "term=0"));

@@ -1,12 +1,15 @@
 package io.quorate.server.ratis.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.TermIndex;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -52,8 +55,36 @@ class OfflineLogEditorTest {
       LogSummary remaining = LogVerifier.verify(log);
       assertEquals(index, remaining.last().index());
       assertEquals(Optional.empty(), remaining.tornRecord());
-      assertEquals(index, OfflineLogEditor.last(log).orElseThrow().getIndex());
+      assertEquals(index, OfflineLogEditor.end(log).index());
     }
+  }
+
+  @Test
+  void matchesOnlyAStateThatItContainsOrContinues() throws IOException {
+    LogSegmentFile.delete(log, LogSegmentFile.scan(log).getFirst().end().orElseThrow());
+    for (long index = LogVerifier.verify(log).first() - 1; index <= last.index(); index++) {
+      assertTrue(OfflineLogEditor.matches(log, new TermIndex(last.term(), index)));
+      assertFalse(OfflineLogEditor.matches(log, new TermIndex(last.term() + 1, index)));
+    }
+    assertFalse(OfflineLogEditor.matches(log, new TermIndex(last.term(), last.index() + 1)));
+  }
+
+  @Test
+  void anInterruptedDiscardIsCompletedAndKeepsTheVoteAndItsFloor() throws IOException {
+    var floor = new VoteRestriction(1, last, "damaged");
+    floor.raise(log);
+    RaftMeta vote = RaftMeta.read(log);
+    Path segment = LogSegmentFile.scan(log).get(1).file();
+    Files.delete(segment);
+    Path obstacle = Files.createDirectories(segment.resolve("obstacle"));
+    assertThrows(IOException.class, () -> OfflineLogEditor.discard(log));
+    Files.delete(obstacle);
+
+    OfflineLogEditor.repairTail(log);
+
+    assertEquals(List.of(), LogSegmentFile.scan(log));
+    assertEquals(vote, RaftMeta.read(log));
+    assertEquals(Optional.of(floor), VoteRestriction.read(log));
   }
 
   @Test

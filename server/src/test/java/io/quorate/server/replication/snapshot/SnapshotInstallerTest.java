@@ -10,6 +10,7 @@ import io.quorate.command.TermIndex;
 import io.quorate.server.peer.Manifest;
 import io.quorate.server.peer.ManifestFile;
 import io.quorate.server.peer.SnapshotRequester;
+import io.quorate.server.storage.datadir.GroupDirectory;
 import io.quorate.store.AppliedPosition;
 import io.quorate.store.Batch;
 import io.quorate.store.Checkpoint;
@@ -50,6 +51,7 @@ class SnapshotInstallerTest {
   private SnapshotFetcher fetcher;
   private Path stateDir;
   private StateDirectory state;
+  private GroupDirectory group;
   private StagedSnapshot staged;
 
   @BeforeEach
@@ -62,7 +64,8 @@ class SnapshotInstallerTest {
                 (directory, member) -> Checkpoint.create(senderStore, directory),
                 (directory, member) -> List.of()),
             TransferConfig.DEFAULT);
-    stateDir = temp.resolve("receiver/state");
+    group = new GroupDirectory(temp.resolve("receiver"));
+    stateDir = group.state();
     state = new StateDirectory(stateDir);
     createStore(state, "old", OLD).close();
     fetcher =
@@ -127,7 +130,7 @@ class SnapshotInstallerTest {
   @Test
   void installsTheNewStateAndDeletesTheStagingDirectory() throws IOException {
     assertEquals(NEW, staged.manifest().position());
-    assertEquals(NEW, SnapshotInstaller.install(state, staged));
+    assertEquals(NEW, SnapshotInstaller.install(group, staged));
     assertTrue(fetcher.staged().isEmpty());
     assertEquals("new", recover());
     assertEquals("new", recover());
@@ -178,7 +181,7 @@ class SnapshotInstallerTest {
     assertEquals(switched, fetcher.staged().isEmpty());
     if (!switched) {
       // The snapshot is still staged, so it does not have to be downloaded again.
-      SnapshotInstaller.install(state, fetcher.staged().orElseThrow());
+      SnapshotInstaller.install(group, fetcher.staged().orElseThrow());
       assertEquals("new", recover());
     }
   }
@@ -217,7 +220,7 @@ class SnapshotInstallerTest {
     content[content.length / 2] ^= 1;
     Files.write(file, content);
 
-    assertThrows(CorruptStateException.class, () -> SnapshotInstaller.install(state, staged));
+    assertThrows(CorruptStateException.class, () -> SnapshotInstaller.install(group, staged));
 
     assertTrue(fetcher.staged().isEmpty());
     assertEquals("old", recover());
@@ -231,7 +234,7 @@ class SnapshotInstallerTest {
         CorruptStateException.class,
         () ->
             SnapshotInstaller.install(
-                state, new StagedSnapshot(staged.directory(), SendingNode.GROUP, other)));
+                group, new StagedSnapshot(staged.directory(), SendingNode.GROUP, other)));
     assertEquals("old", recover());
     assertFalse(Files.exists(staged.directory()));
   }

@@ -1,0 +1,182 @@
+package io.quorate.server.ratis;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.command.ReplicaSet;
+import io.quorate.engine.Engine;
+import io.quorate.server.concurrent.Ticker;
+import io.quorate.server.raft.EpochHistory;
+import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.PeerAddress;
+import io.quorate.server.raft.ReplicationTracker;
+import io.quorate.server.ratis.log.OfflineLogEditor;
+import io.quorate.server.storage.state.LocalState;
+import io.quorate.server.storage.state.StateMachineResources;
+import io.quorate.store.StoreOptions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests which voters the member "a" uses. It starts with the voters a, b and c, in a committed
+ * entry at index 0. Voters are written as a string with one letter each.
+ */
+@Timeout(60)
+class LogConfigurationTest {
+  private final int port = TestRatis.freePort();
+  private final Ticker ticker = new Ticker();
+  private final LocalState state = new LocalState(Runnable::run);
+  private final RaftServerHost host;
+  private final RatisGroup member;
+
+  LogConfigurationTest(@TempDir Path directory) throws Exception {
+    var settings = TestRatis.settings(directory.resolve("raft"), port, Duration.ofMinutes(5));
+    host = TestRatis.host("a", settings);
+    member =
+        new RatisGroup(
+            host,
+            settings,
+            GroupSpec.bootstrap(SimulatedLeader.GROUP.toString(), peers("abc")),
+            new StateMachineResources(
+                state,
+                () -> Engine.open(directory.resolve("state"), StoreOptions.SMALL),
+                new NoSnapshots()),
+            new ReplicationTracker(Runnable::run),
+            new PeerAddressRegistry(List.of()),
+            ticker);
+    member.start();
+    commit(configuration(1, 0, "abc"));
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    member.close();
+    host.close();
+    ticker.close();
+  }
+
+  @Test
+  void adoptsAConfigurationFromTheRequestThatTruncatesItsLog() throws Exception {
+    append(SimulatedLeader.placeholder(1, 1));
+    append(configuration(2, 1, "abc"), configuration(2, 2, "abcd"));
+    assertVotersSurviveARestart("abcd");
+  }
+
+  @Test
+  void keepsAConfigurationThatFollowsARepeatedRequest() throws Exception {
+    append(SimulatedLeader.placeholder(1, 1), configuration(1, 2, "abcd"));
+    append(SimulatedLeader.placeholder(1, 1));
+    assertVotersSurviveARestart("abcd");
+  }
+
+  @Test
+  void returnsToAnUncommittedConfigurationWhenALaterOneIsTruncated() throws Exception {
+    append(configuration(1, 1, "abcd"), configuration(1, 2, "abcde"));
+    append(SimulatedLeader.placeholder(2, 2));
+    assertVotersSurviveARestart("abcd");
+  }
+
+  @Test
+  void returnsToTheConfigurationOfItsStateWhenTheLogHasNoOther() throws Exception {
+    commit(configuration(1, 1, "abcd"));
+    state.query(Engine::flush).orElseThrow();
+    member.division.stop();
+    OfflineLogEditor.discard(member.division.directory().log());
+    member.division.start();
+    assertVoters("abcd");
+
+    append(configuration(1, 2, "abcde"));
+    append(SimulatedLeader.placeholder(2, 2));
+    assertVotersSurviveARestart("abcd");
+  }
+
+  @Test
+  void ignoresTheConfigurationsOfAnEarlierTerm() throws Exception {
+    append(configuration(2, 1, "abcd"));
+    try (var deposed = new SimulatedLeader("c", 1, "a", port)) {
+      assertEquals(
+          InstallSnapshotResult.NOT_LEADER,
+          deposed.notifySnapshot(1, RaftPeerConverter.of(peers("ac"), List.of())));
+      deposed.append(List.of(configuration(1, 1, "ac")));
+      assertEquals(AppendResult.NOT_LEADER, deposed.reply().getResult());
+    }
+    assertVotersSurviveARestart("abcd");
+  }
+
+  @Test
+  void usesTheInitialVotersOfAnEpochUntilItHasAConfigurationOfThatEpoch() throws Exception {
+    GroupSpec first = member.origin();
+    var history =
+        new EpochHistory(
+            "next",
+            List.of(new EpochHistory.Ancestor(first.epochId(), 1, 1, 1, false)),
+            new ReplicaSet("b", Set.of("a", "b"), 1, "async", 1, false, 2, false),
+            List.of());
+    GroupSpec next = new GroupSpec(first.groupId(), 2, first.peers(), history).withInitialVoters();
+    assertTrue(member.epochs().seal());
+    member.epochs().continueIn(next);
+    assertVoters("b");
+
+    try (var primary = new SimulatedLeader("b", next.termBefore() + 1, "a", port)) {
+      primary.append(1, List.of(configuration(1, 1, "a")));
+      assertEquals(AppendResult.SUCCESS, primary.reply().getResult());
+    }
+    assertVotersSurviveARestart("b");
+
+    append(configuration(next.termBefore() + 1, 2, "bc"));
+    assertVoters("bc");
+  }
+
+  private void assertVotersSurviveARestart(String expected) throws IOException {
+    assertVoters(expected);
+    member.division.stop();
+    member.division.start();
+    assertVoters(expected);
+  }
+
+  private void assertVoters(String expected) {
+    assertEquals(expected, String.join("", member.membership().allVoters().sorted().toList()));
+  }
+
+  private void commit(LogEntryProto entry) throws InterruptedException {
+    send(entry.getIndex(), entry);
+    await().until(() -> state.applied().index() == entry.getIndex());
+  }
+
+  private void append(LogEntryProto... entries) throws InterruptedException {
+    send(-1, entries);
+  }
+
+  /** Sends entries that follow one of term 1, as the leader "b" of their own term. */
+  private void send(long commitIndex, LogEntryProto... entries) throws InterruptedException {
+    try (var leader = new SimulatedLeader("b", entries[0].getTerm(), "a", port)) {
+      leader.commit(commitIndex);
+      leader.append(1, List.of(entries));
+      assertEquals(AppendResult.SUCCESS, leader.reply().getResult());
+    }
+  }
+
+  private LogEntryProto configuration(long term, long index, String voters) {
+    var entry = LogEntryProto.newBuilder().setTerm(term).setIndex(index);
+    RaftPeerConverter.of(peers(voters), List.of())
+        .forEach(peer -> entry.getConfigurationEntryBuilder().addPeers(peer.getRaftPeerProto()));
+    return entry.build();
+  }
+
+  private List<PeerAddress> peers(String ids) {
+    return ids.chars()
+        .mapToObj(id -> TestRatis.peer(Character.toString(id), id == 'a' ? port : 1))
+        .toList();
+  }
+}
