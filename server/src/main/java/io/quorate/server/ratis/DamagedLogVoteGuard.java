@@ -8,7 +8,6 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.impl.ElectionPause;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
@@ -35,8 +34,6 @@ final class DamagedLogVoteGuard implements ServerInterceptor {
    */
   private volatile @Nullable VoteRestriction floor;
 
-  private RaftServer.@Nullable Division division;
-
   DamagedLogVoteGuard(Supplier<GroupSpec> group, Supplier<TermIndex> logEnd) {
     this.group = group;
     this.logEnd = logEnd;
@@ -47,11 +44,10 @@ final class DamagedLogVoteGuard implements ServerInterceptor {
    * while the local Raft member is starting, before it takes a role.
    */
   synchronized void starting(RaftServer.Division started) throws IOException {
-    division = started;
+
     floor =
         VoteRestriction.read(started.getRaftStorage().getStorageDir().getCurrentDir().toPath())
             .orElse(null);
-    ElectionPause.set(started, floor != null);
   }
 
   /**
@@ -66,9 +62,9 @@ final class DamagedLogVoteGuard implements ServerInterceptor {
   }
 
   private synchronized void lift() {
-    if (floor != null && division != null) {
+    if (floor != null) {
       floor = null;
-      ElectionPause.set(division, false);
+
       LOG.info("the damaged log has been restored; this node may start elections again");
     }
   }

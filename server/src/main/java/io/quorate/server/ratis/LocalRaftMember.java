@@ -44,6 +44,7 @@ final class LocalRaftMember implements RaftMemberLifecycle {
   private final RaftEventExecutor events;
   private final PeerAddressRegistry registry;
   private final MemberFullSync fullSync;
+  private final RaftSelfCheck selfCheck;
 
   private volatile RaftServer.@Nullable Division current;
   private volatile @Nullable Throwable logFailure;
@@ -73,7 +74,8 @@ final class LocalRaftMember implements RaftMemberLifecycle {
       PendingEntries pending,
       RaftEventExecutor events,
       PeerAddressRegistry registry,
-      MemberFullSync fullSync) {
+      MemberFullSync fullSync,
+      RaftSelfCheck selfCheck) {
     this.host = host;
     this.spec = spec;
     this.group = RaftServerHost.id(spec);
@@ -82,6 +84,7 @@ final class LocalRaftMember implements RaftMemberLifecycle {
     this.events = events;
     this.registry = registry;
     this.fullSync = fullSync;
+    this.selfCheck = selfCheck;
   }
 
   /** Records the Ratis division (local Raft member) that is being started. Thread-safe. */
@@ -171,6 +174,14 @@ final class LocalRaftMember implements RaftMemberLifecycle {
         && division.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING
         && (VoteFile.isStuckCandidate(division) || !VoteFile.isCurrent(division))) {
       VoteFile.repair(division);
+    }
+  }
+
+  @Override
+  public void runSelfCheck() {
+    RaftServer.Division division = current;
+    if (division != null) {
+      var _ = selfCheck.run(division);
     }
   }
 

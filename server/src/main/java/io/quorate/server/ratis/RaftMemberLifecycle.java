@@ -37,6 +37,9 @@ interface RaftMemberLifecycle {
 
   boolean isStopped();
 
+  /** Runs the {@link RaftSelfCheck}. */
+  void runSelfCheck();
+
   /**
    * Stops the local Raft member and keeps its files. Pending proposals fail with outcome UNKNOWN.
    */

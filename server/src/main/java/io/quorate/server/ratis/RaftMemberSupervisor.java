@@ -206,6 +206,7 @@ public final class RaftMemberSupervisor implements AutoCloseable {
     } else if (division.hasDownloadedSnapshot()) {
       finishFullSync();
     } else {
+      division.runSelfCheck();
       repairVoteFile();
       checkRole();
     }

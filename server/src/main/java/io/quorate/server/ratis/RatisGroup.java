@@ -84,6 +84,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   private final RaftAdminRequestFactory requests;
   private final RaftAdminClient admin;
   private final RaftLogProgress log;
+  private final RaftSelfCheck selfCheck;
   private final ElectionMonitor elections;
   private final PeerChannels channels;
   private final RatisElectionControl electionControl;
@@ -127,10 +128,12 @@ public final class RatisGroup implements Replicator, AutoCloseable {
             FollowerLog.of(this::ratisDivision),
             LoggerFactory.getLogger(DurableAppendInterceptor.class));
     this.fullSync = new MemberFullSync(local.snapshots(), this::currentTerm);
+    this.selfCheck = new RaftSelfCheck(local.state());
     this.requests = new RaftAdminRequestFactory(self, group);
     RaftExceptionTranslator failures = new RaftExceptionTranslator(this::leaderAddress);
     this.pending = new PendingEntries(failures);
-    this.division = new LocalRaftMember(host, spec, requests, pending, events, registry, fullSync);
+    this.division =
+        new LocalRaftMember(host, spec, requests, pending, events, registry, fullSync, selfCheck);
     this.admin = new RaftAdminClient(server, requests, failures);
     this.watermarkGate =
         new HighWatermarkGate(
@@ -153,7 +156,8 @@ public final class RatisGroup implements Replicator, AutoCloseable {
             division::current,
             appends,
             channels::reset,
-            () -> !fence.isRaised() && voteGuard.damage().isEmpty(),
+            () ->
+                !fence.isRaised() && voteGuard.damage().isEmpty() && selfCheck.failure().isEmpty(),
             LoggerFactory.getLogger(RatisElectionControl.class));
     this.epochs = new EpochTransition(this);
     this.callbacks = new StateMachineCallbacks(this);
@@ -229,6 +233,10 @@ public final class RatisGroup implements Replicator, AutoCloseable {
 
   public RaftLogProgress log() {
     return log;
+  }
+
+  public RaftSelfCheck selfCheck() {
+    return selfCheck;
   }
 
   public EpochTransition epochs() {
@@ -355,7 +363,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
    * Returns the reason why this node may be unable to append the leader's entries, such as a
    * damaged log or a snapshot installation. Returns empty if there is no such problem.
    */
-  public Optional<String> appendBlockedReason() {
+  Optional<String> appendBlockedReason() {
     Optional<String> damage = logDamage();
     if (damage.isPresent()) {
       return Optional.of(
@@ -373,6 +381,14 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     return fullSync.isRunning()
         ? Optional.of("this node accepts no entries until its full sync has finished")
         : appendMonitor.blockedReason();
+  }
+
+  /**
+   * Returns why this node must not report ready or count as a healthy member, or empty if Raft
+   * gives no reason.
+   */
+  public Optional<String> recoveryReason() {
+    return selfCheck.failure().or(this::appendBlockedReason);
   }
 
   @Override

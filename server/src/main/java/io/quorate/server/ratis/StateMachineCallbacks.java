@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.impl.DurableStorage;
+import org.apache.ratis.server.impl.ElectionGate;
 import org.apache.ratis.server.impl.LogConfiguration;
 import org.apache.ratis.server.impl.TransientTransactions;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -53,6 +54,8 @@ final class StateMachineCallbacks implements StateMachineHost {
     DurableStorage.install(started, log -> onLogOpened(started, log));
     TransientTransactions.install(started);
     group.voteGuard.starting(started);
+    ElectionGate.install(
+        started, () -> group.logDamage().isEmpty() && group.selfCheck().run(started));
     group.appendMonitor.reset(false);
   }
 
@@ -78,6 +81,7 @@ final class StateMachineCallbacks implements StateMachineHost {
       throw e;
     }
     group.watermarkGate.opened(engine.applied().index(), engine.replicas());
+    group.selfCheck().onStateOpened(engine.applied());
     group.local.state().onOpened(engine);
     return engine;
   }

@@ -5,12 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.ReplicaSet;
+import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.ReplicationTracker;
+import io.quorate.server.raft.Role;
 import io.quorate.server.ratis.log.OfflineLogEditor;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.server.storage.state.StateMachineResources;
@@ -19,10 +21,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -138,8 +143,68 @@ class LogConfigurationTest {
     assertVoters("bc");
   }
 
+  @Test
+  void rebuildsAWrongConfigurationInsteadOfCampaigning() throws Exception {
+    append(configuration(1, 1, "a"));
+    appendUnnoticed(configuration(1, 2, "ab"));
+    assertVoters("a");
+
+    member.electionControl().start("b", 1);
+
+    assertEquals(Role.FOLLOWER, member.leadership().role());
+    assertEquals(1, member.currentTerm());
+    assertVoters("ab");
+    assertTrue(member.recoveryReason().orElseThrow().contains("has rebuilt it"));
+    member.division.runSelfCheck();
+    assertEquals(Optional.empty(), member.recoveryReason());
+    assertEquals(1, member.selfCheck().failureCount());
+  }
+
+  @Test
+  void theSupervisorMakesALeaderWithAWrongConfigurationStepDown() throws Exception {
+    append(configuration(1, 1, "a"));
+    member.electionControl().start("b", 1);
+    await().until(() -> member.leadership().ready());
+    appendUnnoticed(configuration(2, 3, "ab"));
+
+    try (var _ = new RaftMemberSupervisor(member, state, () -> true, () -> {})) {
+      await().until(() -> member.leadership().role() == Role.FOLLOWER);
+      assertVoters("ab");
+    }
+  }
+
+  @Test
+  void votesAndAppendsButDoesNotCampaignWhileItsLogDoesNotMatchItsState() throws Exception {
+    append(SimulatedLeader.placeholder(1, 1));
+    state.query(engine -> engine).orElseThrow().advance(2, 1);
+
+    member.electionControl().start("b", 1);
+    assertEquals(1, member.currentTerm());
+    member.division.runSelfCheck();
+    assertTrue(
+        member.recoveryReason().orElseThrow().contains("does not match its state at index 1"));
+
+    append(SimulatedLeader.placeholder(1, 2));
+    var election =
+        RatisElectionControl.request(
+            RaftServerHost.id(member.origin()), "c", "a", 1, new TermIndex(1, 2));
+    var vote =
+        RequestVoteRequestProto.newBuilder()
+            .setServerRequest(election.getServerRequest())
+            .setCandidateTerm(2)
+            .setCandidateLastEntry(election.getLeaderLastEntry());
+    assertTrue(host.server().requestVote(vote.build()).getServerReply().getSuccess());
+  }
+
+  /** Simulates a bug, by appending an entry without updating the configuration. */
+  private void appendUnnoticed(LogEntryProto entry) {
+    Objects.requireNonNull(member.currentDivision()).getRaftLog().appendEntry(entry).join();
+  }
+
   private void assertVotersSurviveARestart(String expected) throws IOException {
     assertVoters(expected);
+    member.division.runSelfCheck();
+    assertEquals(0, member.selfCheck().failureCount());
     member.division.stop();
     member.division.start();
     assertVoters(expected);

@@ -82,6 +82,9 @@ class RaftMemberSupervisorTest {
     }
 
     @Override
+    public void runSelfCheck() {}
+
+    @Override
     public boolean isStarting() {
       return starting;
     }

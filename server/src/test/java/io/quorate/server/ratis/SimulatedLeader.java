@@ -80,10 +80,7 @@ final class SimulatedLeader implements StreamObserver<AppendEntriesReplyProto>, 
 
   /** Sends entries that follow one of the given term. */
   void append(long previousTerm, List<LogEntryProto> entries) {
-    stream.onNext(request(previousTerm, entries));
-  }
 
-  AppendEntriesRequestProto request(long previousTerm, List<LogEntryProto> entries) {
     var request =
         AppendEntriesRequestProto.newBuilder()
             .setServerRequest(header())
@@ -94,7 +91,7 @@ final class SimulatedLeader implements StreamObserver<AppendEntriesReplyProto>, 
       request.setPreviousLog(
           TermIndex.valueOf(previousTerm, entries.getFirst().getIndex() - 1).toProto());
     }
-    return request.build();
+    stream.onNext(request.build());
   }
 
   /**

@@ -115,6 +115,7 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
         Optional.of(WITNESS_INELIGIBLE_REASON)
             .filter(_ -> core.witness)
             .or(replicator::fenceReason)
+            .or(replicator.selfCheck()::failure)
             .or(() -> Optional.ofNullable(core.state.haltReason()))
             .or(() -> core.isDiskFull() ? Optional.of("its disk is full") : Optional.empty())
             .or(() -> group.isDrained() ? Optional.of(DRAINED_REASON) : Optional.empty())

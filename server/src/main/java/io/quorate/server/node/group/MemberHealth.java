@@ -60,9 +60,9 @@ final class MemberHealth {
   }
 
   private Optional<String> incompleteReason() {
-    Optional<String> appendObstacle = replicator.appendBlockedReason();
-    if (appendObstacle.isPresent()) {
-      return appendObstacle;
+    Optional<String> recovery = replicator.recoveryReason();
+    if (recovery.isPresent()) {
+      return recovery;
     }
     if (replicator.log().isReplaying()) {
       return Optional.of(replicator.log().toString());

@@ -55,8 +55,8 @@ record NodeStatusPopulator(GroupCoreComponents core, ConsistencyChecker checker)
         .setMinMs(timeout.min().toMillis())
         .setMaxMs(timeout.max().toMillis())
         .setReason(timeout.reason().toString());
-    Optional<String> appendObstacle = replicator.appendBlockedReason();
-    status.setCannotAppend(appendObstacle.isPresent());
+    Optional<String> recovery = replicator.recoveryReason();
+    status.setCannotAppend(recovery.isPresent());
     Optional<String> halted = Optional.ofNullable(core.state.haltReason());
     Optional<String> stopped = core.supervisor.stopReason();
     Optional<String> unconfirmed = replicator.unconfirmedReason();
@@ -76,8 +76,8 @@ record NodeStatusPopulator(GroupCoreComponents core, ConsistencyChecker checker)
       status.setState(NodeState.STARTING.label());
     } else if (core.fetcher.isFetching()) {
       status.setState(NodeState.SYNCING.label());
-    } else if (appendObstacle.isPresent()) {
-      status.setState(NodeState.RECOVERING.label()).setReason(appendObstacle.get());
+    } else if (recovery.isPresent()) {
+      status.setState(NodeState.RECOVERING.label()).setReason(recovery.get());
     } else if (replicator.log().isReplaying() && NodeRole.of(status) != NodeRole.NONE) {
       status.setState(NodeState.REPLAYING.label()).setReason(replicator.log().toString());
     } else if (unconfirmed.isPresent()) {

@@ -16,6 +16,7 @@ public enum PrivateField {
   DIVISION_PROPERTIES("server.impl.RaftServerImpl", "divisionProperties", "DivisionProperties"),
   TRANSACTION_MANAGER("server.impl.RaftServerImpl", "transactionManager", "TransactionManager"),
   SERVER_EXECUTOR("server.impl.RaftServerImpl", "serverExecutor", "ExecutorService"),
+  ROLE("server.impl.RaftServerImpl", "role", "RoleInfo"),
   CONFIGURATIONS("server.impl.ServerState", "configurationManager", "ConfigurationManager"),
 
   STORAGE(

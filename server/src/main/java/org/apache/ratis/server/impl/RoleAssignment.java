@@ -1,6 +1,7 @@
 package org.apache.ratis.server.impl;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.server.RaftServer;
@@ -52,6 +53,23 @@ public final class RoleAssignment {
   public static void resign(RaftServer.Division division) throws IOException {
     RaftServerImpl server = (RaftServerImpl) division;
     var _ = stopRole(server, server.getState().getCurrentTerm());
+  }
+
+  /**
+   * Makes a leader or a candidate a follower in its current term. The caller must hold the member's
+   * lock.
+   */
+  public static void stepDown(RaftServer.Division division) {
+    RaftServerImpl server = (RaftServerImpl) division;
+    try {
+      if (server.getInfo().isLeader() || server.getInfo().isCandidate()) {
+        var _ =
+            server.changeToFollowerAndPersistMetadata(
+                server.getState().getCurrentTerm(), false, "a failed self-check");
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /**
