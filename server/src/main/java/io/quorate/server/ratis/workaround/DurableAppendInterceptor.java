@@ -82,6 +82,9 @@ public final class DurableAppendInterceptor implements ServerInterceptor {
   /** The index of the last entry in the last AppendEntries request that was passed to Ratis. */
   private volatile long lastIndex;
 
+  /** The term of the last heartbeat that waited for the appends before it. */
+  private volatile long heartbeatTerm;
+
   /**
    * Creates the interceptor.
    *
@@ -121,6 +124,15 @@ public final class DurableAppendInterceptor implements ServerInterceptor {
             if (lastTruncationSequence > settledSequence) {
               log.afterQueuedWrites(() -> settle(admitted.sequence()));
             }
+          }
+        } else if (message instanceof AppendEntriesRequestProto heartbeat
+            && heartbeat.getLeaderTerm() > heartbeatTerm) {
+          // An earlier leader's append may have passed the term check. It must not truncate an
+          // entry
+          // after this heartbeat has committed it.
+          synchronized (appendLock) {
+            super.onMessage(message);
+            heartbeatTerm = heartbeat.getLeaderTerm();
           }
         } else {
           super.onMessage(message);

@@ -19,6 +19,7 @@ import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.slf4j.helpers.NOPLogger;
 
@@ -127,6 +128,29 @@ class DurableAppendInterceptorTest {
     other.sendAppend(2, TERM, 5, 6);
     other.success(2, 6);
     assertEquals(AppendResult.SUCCESS, other.lastSent().getResult());
+  }
+
+  /** The append could otherwise truncate an entry that the heartbeat has just committed. */
+  @Test
+  void theFirstHeartbeatOfATermWaitsForAnAppendOfAnEarlierOne() throws InterruptedException {
+    assertTrue(heartbeatWaitsForAnAppend(TERM));
+    assertFalse(heartbeatWaitsForAnAppend(TERM));
+    assertTrue(heartbeatWaitsForAnAppend(TERM + 1));
+  }
+
+  private boolean heartbeatWaitsForAnAppend(long term) throws InterruptedException {
+    var request = AppendEntriesRequestProto.newBuilder().setLeaderTerm(term).build();
+    var heartbeat = new Thread(() -> connection.requests.onMessage(request));
+    boolean waited =
+        appends.withAppendsBlocked(
+            () -> {
+              heartbeat.start();
+              return Awaitility.await()
+                      .until(heartbeat::getState, it -> it != Thread.State.RUNNABLE)
+                  == Thread.State.BLOCKED;
+            });
+    heartbeat.join();
+    return waited;
   }
 
   @Test
