@@ -19,8 +19,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.storage.RaftStorageMetadata;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -138,6 +141,15 @@ class FollowerMismatchTest {
       next.append(0, 1);
       await().until(() -> follower.appendBlockedReason().orElse("").contains("cannot append"));
     }
+  }
+
+  @Test
+  void aDelayedWriteDoesNotLowerTheStoredTerm() throws IOException {
+    var file =
+        Objects.requireNonNull(follower.currentDivision()).getRaftStorage().getMetadataFile();
+    file.persist(RaftStorageMetadata.valueOf(3, RaftPeerId.valueOf("new")));
+    file.persist(RaftStorageMetadata.valueOf(2, RaftPeerId.valueOf("a")));
+    assertEquals(3, LogVerifier.verify(log).term());
   }
 
   @Test

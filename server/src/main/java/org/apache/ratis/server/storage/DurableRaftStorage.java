@@ -46,7 +46,8 @@ public final class DurableRaftStorage extends RaftStorageImpl implements RaftSto
 
   @Override
   public synchronized void persist(RaftStorageMetadata metadata) throws IOException {
-    if (metadata.equals(durable)) {
+    // A candidate's thread calls this without the member's lock, so its term may be outdated.
+    if (metadata.equals(durable) || metadata.getTerm() < durable.getTerm()) {
       return;
     }
     var properties = new Properties();
