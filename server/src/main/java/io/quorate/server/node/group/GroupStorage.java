@@ -149,9 +149,15 @@ final class GroupStorage {
    * {@link Group#copyFrom}.
    */
   void copyFrom(String source) throws IOException, InterruptedException {
+    // The log may be empty after an earlier snapshot. An older one would then make this node forget
+    // entries that it has acknowledged.
+    long minimum = Math.min(core.directory.installedIndex(), core.state.applied().index());
     StagedSnapshot fetched;
     try {
-      fetched = core.fetcher.fetch(List.of(source), core.replicator.groupId(), 0).get();
+      fetched =
+          core.fetcher
+              .fetch(List.of(source), core.replicator.groupId(), Math.max(0, minimum))
+              .get();
     } catch (ExecutionException e) {
       throw new IOException(String.valueOf(e.getCause()), e);
     }

@@ -136,11 +136,16 @@ public final class StateMachineRecovery implements SnapshotTransfer, AutoCloseab
           }
         };
     try {
+      if (!repair(groupDirectory, group, applied).isEmpty()) {
+        return;
+      }
       // Open the state machine's directory only if it exists, because opening creates it. A node
       // that has this directory can no longer become a witness, which stores no data.
-      if (repair(groupDirectory, group, applied).isEmpty()
-          && Files.exists(groupDirectory.state())) {
+      if (Files.exists(groupDirectory.state())) {
         checkEmptyLog(groupDirectory, group, applied.get());
+      } else if (groupDirectory.installedIndex() > 0) {
+        new LogRecovery(groupDirectory.log(), group)
+            .markLost("the log is empty, and the snapshot that replaced it is missing");
       }
     } catch (StorageException e) {
       throw unreadableState(groupDirectory, e);

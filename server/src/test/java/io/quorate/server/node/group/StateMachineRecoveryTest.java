@@ -69,6 +69,17 @@ class StateMachineRecoveryTest {
   }
 
   @Test
+  void aLostSnapshotSetsTheVoteFloorIfNoLogFollowsIt() throws IOException {
+    applyUpTo(5);
+    files.markInstalled(5);
+    Files.move(files.state(), root.resolve("moved"));
+
+    StateMachineRecovery.recoverLog(directory, group);
+
+    assertEquals(Optional.of(new TermIndex(3, VoteRestriction.UNKNOWN_INDEX)), floor());
+  }
+
+  @Test
   void aNewNodeCanStillBecomeAWitness() throws IOException {
     StateMachineRecovery.recoverLog(directory, group);
 
