@@ -104,11 +104,11 @@ public final class PromotionAcceptor {
    * a new primary was promoted in the meantime.
    */
   void persistMembers() {
-    Optional<GroupSpec> current = participant.group();
-    // Take the lock, so that a promotion cannot change the epoch while the members are written.
+    // Take the lock, so that a promotion cannot change the epoch after the group has been read.
     if (step.tryLock()) {
       try {
-        current
+        participant
+            .group()
             .filter(group -> group.peer(directory.nodeId()).isPresent())
             .filter(group -> directory.enteredGroup().filter(group::isEquivalentTo).isEmpty())
             .ifPresent(directory::enter);
