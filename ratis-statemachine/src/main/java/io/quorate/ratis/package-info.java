@@ -3,8 +3,8 @@
  * engine does not depend on Ratis; only this package and the server's {@code raft.ratis} package
  * do.
  *
- * <p>Applying entries, reinitialization and term updates run on Ratis's apply thread (the state
- * machine updater). All other callbacks are notifications that are forwarded to the {@link
+ * <p>Applying entries and term updates run on Ratis's apply thread (the state machine updater). All
+ * other callbacks are notifications that are forwarded to the {@link
  * io.quorate.ratis.StateMachineHost}, which must not wait for other threads.
  */
 @NullMarked
