@@ -2,15 +2,18 @@ package io.quorate.server.ratis;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.Engine;
+import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.ReplicationTracker;
+import io.quorate.server.storage.state.LocalState;
+import io.quorate.server.storage.state.StateMachineResources;
+import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.IntStream;
-import org.apache.ratis.server.RaftServer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,20 +34,25 @@ class SingleVoterTest {
     var self = TestRatis.peer("a", TestRatis.freePort());
     var port = Integer.parseInt(self.raft().replaceFirst(".*:", ""));
     var group = GroupSpec.bootstrap(TestGroup.ID.toString(), List.of(self));
-    RaftServer server =
-        TestRatis.start(
-            "a",
-            group,
-            new RaftServerHost.HostedGroup(
-                TestRatis.settings(directory.resolve("raft"), port, NEVER),
-                TestRatis.host(directory.resolve("state")),
+    var settings = TestRatis.settings(directory.resolve("raft"), port, NEVER);
+    var resources =
+        new StateMachineResources(
+            new LocalState(Runnable::run),
+            () -> Engine.open(directory.resolve("state"), StoreOptions.SMALL),
+            new NoSnapshots());
+    try (var ticker = new Ticker();
+        var host = TestRatis.host("a", settings);
+        var member =
+            new RatisGroup(
+                host,
+                settings,
+                group,
+                resources,
                 new ReplicationTracker(Runnable::run),
-                _ -> Optional.empty(),
-                new DiskFence(),
-                () -> false,
-                List.of()));
-    try (server) {
-      Awaitility.await().until(() -> TestGroup.division(server).getInfo().isLeader());
+                new PeerAddressRegistry(List.of()),
+                ticker)) {
+      member.start();
+      Awaitility.await().until(() -> member.leadership().isLeader());
     }
   }
 
