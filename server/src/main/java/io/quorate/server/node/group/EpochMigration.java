@@ -77,9 +77,7 @@ public final class EpochMigration {
     EpochHistory history = next.history();
     GroupSpec former = directory.formerGroup().orElse(null);
     if (history != null && former != null) {
-      // Discard any downloaded snapshot that contains rolled-back entries. It would otherwise
-      // replace the local data when the Raft group opens.
-      SnapshotFetcher.discard(groupDirectory.root(), end -> !history.containsEntry(end));
+
       OfflineLogEditor.repairTail(groupDirectory.log());
       if (history.initialSet().primary().equals(directory.nodeId()) && !history.restored()) {
         startEpoch(groupDirectory, former);

@@ -1,11 +1,13 @@
 package io.quorate.server.node.group;
 
+import io.quorate.cluster.TermHistory;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
 import io.quorate.server.api.MemoryMonitor;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.StorageSettings;
+import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.ratis.log.LogDamagedException;
@@ -45,6 +47,7 @@ public final class StateMachineRecovery implements SnapshotTransfer, AutoCloseab
 
   private static final Duration SYNC_RETRY_DELAY = Duration.ofSeconds(1);
 
+  private final DataDirectory directory;
   private final GroupDirectory groupDirectory;
   private final StoreOptions options;
   private final SnapshotFetcher fetcher;
@@ -53,11 +56,13 @@ public final class StateMachineRecovery implements SnapshotTransfer, AutoCloseab
   private @Nullable Engine initialEngine;
 
   private StateMachineRecovery(
+      DataDirectory directory,
       GroupDirectory groupDirectory,
       StoreOptions options,
       SnapshotFetcher fetcher,
       String groupId) {
     this.groupDirectory = groupDirectory;
+    this.directory = directory;
     this.options = options;
     this.fetcher = fetcher;
     this.groupId = groupId;
@@ -76,12 +81,13 @@ public final class StateMachineRecovery implements SnapshotTransfer, AutoCloseab
     GroupDirectory groupDirectory = directory.groupDirectory(group.groupId());
     StateMachineRecovery recovery =
         new StateMachineRecovery(
+            directory,
             groupDirectory,
             groupDirectory.isWitness(false) ? StoreOptions.SMALL : options(config),
             fetcher,
             group.groupId());
     try {
-      recovery.open(directory, group);
+      recovery.open(group);
     } catch (IOException | RuntimeException e) {
       recovery.close();
       throw e;
@@ -100,7 +106,7 @@ public final class StateMachineRecovery implements SnapshotTransfer, AutoCloseab
                     reason));
   }
 
-  private void open(DataDirectory directory, GroupSpec group) throws IOException {
+  private void open(GroupSpec group) throws IOException {
     try {
       installStaged();
       initialEngine = Engine.open(groupDirectory.state(), options);
@@ -280,7 +286,10 @@ public final class StateMachineRecovery implements SnapshotTransfer, AutoCloseab
   private boolean tryFetch(List<String> addresses, long minimumIndex)
       throws IOException, InterruptedException {
     try {
-      fetcher.fetch(addresses, groupId, minimumIndex).get();
+      var usable =
+          new SnapshotFetcher.Requirement(
+              end -> end.index() >= minimumIndex && !isRolledBack(end), "index " + minimumIndex);
+      fetcher.fetch(addresses, groupId, usable).get();
       return true;
     } catch (ExecutionException e) {
       if (fetcher.isClosed()) {
@@ -307,6 +316,7 @@ public final class StateMachineRecovery implements SnapshotTransfer, AutoCloseab
 
   @Override
   public synchronized void installStaged() throws IOException {
+    SnapshotFetcher.discard(groupDirectory.root(), this::isRolledBack);
     Optional<StagedSnapshot> staged = fetcher.staged();
     if (staged.isEmpty() || !staged.get().groupId().equals(groupId)) {
       return;
@@ -318,6 +328,18 @@ public final class StateMachineRecovery implements SnapshotTransfer, AutoCloseab
     }
     SnapshotInstaller.install(groupDirectory, staged.get());
     LOG.info("full sync done: the state is now at {}", position);
+  }
+
+  /**
+   * Returns whether a promotion has rolled back a snapshot's last entry, perhaps during its
+   * download.
+   */
+  private boolean isRolledBack(TermIndex end) {
+    GroupSpec group = directory.enteredGroup().orElseThrow();
+    EpochHistory history = group.history();
+    return history != null
+        && TermHistory.epochOf(end.term()) < group.epoch()
+        && !history.containsEntry(end);
   }
 
   private boolean isObsolete(TermIndex staged) throws IOException {

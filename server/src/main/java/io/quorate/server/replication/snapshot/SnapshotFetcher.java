@@ -448,7 +448,7 @@ public final class SnapshotFetcher implements AutoCloseable {
 
   /**
    * Deletes the downloaded snapshots, complete or partial, whose last log position matches the
-   * predicate. Must be called before a fetcher is created for the directory.
+   * predicate. A download that loses its files starts again.
    */
   public static void discard(Path groupDirectory, Predicate<TermIndex> positionFilter)
       throws IOException {

@@ -6,11 +6,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.ProposedCommand;
+import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
+import io.quorate.server.config.TestConfigs;
+import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.ratis.log.VoteRestriction;
+import io.quorate.server.replication.snapshot.EngineSnapshotFactory;
+import io.quorate.server.replication.snapshot.SendingNode;
+import io.quorate.server.replication.snapshot.SnapshotFetcher;
+import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.datadir.GroupDirectory;
 import io.quorate.store.StoreOptions;
@@ -18,16 +25,19 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
+import java.util.Set;
+import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the recovery of a log that has no segments, which runs before the node responds to
- * promotion requests.
+ * Tests the recovery of a log that has no segments, and the installation of a downloaded snapshot.
  */
 class StateMachineRecoveryTest {
   @TempDir private Path root;
@@ -39,7 +49,7 @@ class StateMachineRecoveryTest {
   void joinGroup() {
     directory = DataDirectory.open(root.resolve("data"), "c", "n1");
     var self = new PeerAddress(directory.nodeId(), "n1", "n1:1", "n1:2", "n1:3");
-    group = GroupSpec.bootstrap(UUID.randomUUID().toString(), List.of(self));
+    group = GroupSpec.bootstrap(SendingNode.GROUP, List.of(self));
     directory.enter(group);
     files = directory.groupDirectory(group.groupId());
   }
@@ -85,6 +95,41 @@ class StateMachineRecoveryTest {
 
     assertEquals(Optional.empty(), floor());
     assertTrue(files.isWitness(true));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"5, 5", "4, -1"})
+  void installsADownloadUnlessAPromotionHasRolledItBack(long epochStart, long expected)
+      throws Exception {
+    try (Engine source = Engine.open(root.resolve("source"), StoreOptions.SMALL);
+        var sender =
+            new SendingNode(
+                root.resolve("sender"),
+                new EngineSnapshotFactory(
+                    (target, _) -> source.checkpoint(target), (_, _) -> List.of()),
+                TransferConfig.DEFAULT);
+        var fetcher =
+            new SnapshotFetcher(
+                files.root(), sender.client("b"), TransferConfig.DEFAULT, new LongAdder());
+        var recovery =
+            StateMachineRecovery.prepare(TestConfigs.of(Map.of()), directory, group, fetcher)) {
+      source.advance(1, 5);
+      fetcher.fetch(List.of(sender.address()), group.groupId(), 0).get();
+      var history =
+          new EpochHistory(
+              "next",
+              List.of(new EpochHistory.Ancestor(group.epochId(), 1, 1, epochStart, false)),
+              ReplicaSet.ofVoters("b", Set.of("b"), true, 2),
+              List.of());
+      directory.enterEpoch(new GroupSpec(group.groupId(), 2, group.peers(), history));
+
+      recovery.installStaged();
+
+      try (Engine state = recovery.takeEngine()) {
+        assertEquals(expected, state.applied().index());
+      }
+      assertEquals(Optional.empty(), fetcher.staged());
+    }
   }
 
   private void applyUpTo(long index) throws IOException {

@@ -25,8 +25,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * A test node that serves snapshots over gRPC on loopback. Tests can break its connections and
  * restart it.
  */
-final class SendingNode implements AutoCloseable {
-  static final String GROUP = "group-1";
+public final class SendingNode implements AutoCloseable {
+  public static final String GROUP = "group-1";
 
   private final Path data;
   private final SnapshotFactory factory;
@@ -38,7 +38,7 @@ final class SendingNode implements AutoCloseable {
   private Server server;
   private int port;
 
-  SendingNode(Path data, SnapshotFactory factory, TransferConfig config) throws IOException {
+  public SendingNode(Path data, SnapshotFactory factory, TransferConfig config) throws IOException {
     this.data = data;
     this.factory = factory;
     this.config = config;
@@ -79,11 +79,11 @@ final class SendingNode implements AutoCloseable {
     return snapshots;
   }
 
-  String address() {
+  public String address() {
     return "127.0.0.1:" + port;
   }
 
-  SnapshotClient client(String nodeId) {
+  public SnapshotClient client(String nodeId) {
     return new SnapshotClient(
         address ->
             channels.computeIfAbsent(
