@@ -20,12 +20,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.awaitility.core.ConditionFactory;
 
 /**
- * Runs a primary, n1, and its replicas in this JVM. Each node keeps its data directory and address
- * across restarts.
+ * Runs a primary, n1, and its replicas in this JVM, or a cluster of {@link #voters}. Each node
+ * keeps its data directory and address across restarts.
  */
 public final class ReplicatedNodes implements AutoCloseable {
   private final Path directory;
@@ -33,14 +34,28 @@ public final class ReplicatedNodes implements AutoCloseable {
   private final Map<String, EmbeddedNode> running = new ConcurrentHashMap<>();
 
   private final Map<String, String> settings = new TreeMap<>();
+  private final Map<String, Map<String, String>> nodeSettings = new TreeMap<>();
 
   /** Assigns ports to {@code count} nodes without starting them. */
   public ReplicatedNodes(Path directory, String mode, int count) {
     this.directory = directory;
     settings.put("replication.mode", mode);
+    settings.put("preset", "lan");
     for (var i = 1; i <= count; i++) {
       ports.put("n" + i, TestPorts.allocate());
     }
+  }
+
+  /** Assigns ports to {@code count} nodes that elect their leader, without starting them. */
+  public static ReplicatedNodes voters(Path directory, String mode, int count) {
+    var nodes = new ReplicatedNodes(directory, mode, count);
+    var members = nodes.names().stream().map(name -> name + "=" + nodes.address(name)).toList();
+    nodes.set("members", String.join(",", members));
+    nodes.set("preset", "ci");
+    if (!mode.equals("consensus")) {
+      nodes.set("replication.auto_failover", "true");
+    }
+    return nodes;
   }
 
   public static ConditionFactory soon() {
@@ -53,6 +68,16 @@ public final class ReplicatedNodes implements AutoCloseable {
   /** Sets a configuration key for all nodes that start from now on. */
   public void set(String key, String value) {
     settings.put(key, value);
+  }
+
+  /** Overrides a configuration key for one node, from its next start. */
+  public void set(String name, String key, String value) {
+    nodeSettings.computeIfAbsent(name, _ -> new TreeMap<>()).put(key, value);
+  }
+
+  /** Assigns ports to an additional node, which joins the cluster when it starts. */
+  public void add(String name) {
+    ports.put(name, TestPorts.allocate());
   }
 
   public List<String> names() {
@@ -105,15 +130,30 @@ public final class ReplicatedNodes implements AutoCloseable {
    */
   public void start(String name) {
     var node = Quorate.embedded();
-    settings.forEach(node::set);
-    running.put(
-        name,
-        (name.equals("n1") ? node.primary() : node.replicaOf(address("n1")))
-            .name(name)
-            .dataDir(directory.resolve(name))
-            .listen("127.0.0.1", Objects.requireNonNull(ports.get(name)))
-            .set("preset", "lan")
-            .start());
+    settings(name).forEach(node::set);
+    if (!settings.containsKey("members")) {
+      node = name.equals("n1") ? node.primary() : node.replicaOf(address("n1"));
+    }
+    running.put(name, node.dataDir(directory.resolve(name)).start());
+  }
+
+  /** Starts nodes concurrently, so that they can elect a leader, and blocks until all serve. */
+  public void start(List<String> names) {
+    names.stream()
+        .map(name -> CompletableFuture.runAsync(() -> start(name), Thread.ofPlatform()::start))
+        .toList()
+        .forEach(CompletableFuture::join);
+  }
+
+  /** Returns the settings with which a node starts, except for its replication role. */
+  public Map<String, String> settings(String name) {
+    var all = new TreeMap<>(settings);
+    all.putAll(nodeSettings.getOrDefault(name, Map.of()));
+    all.put("node.name", name);
+    all.put("node.data_dir", directory.resolve(name).toString());
+    all.put("listen.host", "127.0.0.1");
+    all.put("listen.base_port", String.valueOf(ports.get(name)));
+    return all;
   }
 
   /** Returns the status code and the body of the node's readiness probe. */
