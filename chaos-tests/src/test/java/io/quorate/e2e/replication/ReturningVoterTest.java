@@ -18,7 +18,10 @@ import io.quorate.client.WriteConcern;
 import io.quorate.e2e.ReplicatedNodes;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.Consistency;
+import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.server.ServerNodes;
 import io.quorate.server.config.NodeConfig;
@@ -144,7 +147,7 @@ class ReturningVoterTest {
           () -> assertResyncBringsFiveVoters(nodes),
           () -> {
             nodes.start("n1");
-            assertVoters(nodes, FIVE);
+            assertAll("after a restart", () -> assertVoters(nodes, FIVE));
           });
     }
   }
@@ -264,12 +267,29 @@ class ReturningVoterTest {
   }
 
   @Test
+  void entriesThatAFullSyncDiscardedAreNotReplicated() {
+    try (var nodes = cluster("async", 5)) {
+      var acknowledged = fullSyncOverLongerLog(nodes, List.of("n2", "n3", "n4"), () -> {});
+      transferLeadership(nodes, "n1");
+
+      // The log of n5 ends where the discarded entries began.
+      nodes.start("n5");
+
+      awaitCaughtUp(nodes, FIVE);
+      for (var name : FIVE) {
+        assertEquals(acknowledged, keys(nodes, name), "the keys on " + name);
+      }
+    }
+  }
+
+  @Test
   void aConfigurationThatAFullSyncDiscardedDoesNotReturnAfterARestart() {
     try (var nodes = cluster("async", 3);
         var client = nodes.client("n1").timeout(SHORT_TIMEOUT).build()) {
       var _ =
           fullSyncOverLongerLog(
               nodes,
+              others(nodes),
               () -> {
                 assertThrows(QuorateException.class, () -> client.admin().forceRemoveNode("n3"));
                 soon().until(() -> voters(nodes, "n1"), voters -> voters.size() == 2);
@@ -283,9 +303,11 @@ class ReturningVoterTest {
    * Starts the cluster, and makes n1 install a snapshot whose index is in the middle of its
    * uncommitted entries. Returns the committed keys.
    *
+   * @param majority the nodes that continue without n1; the remaining ones stay stopped
    * @param append an action that appends further uncommitted entries on n1, below that index
    */
-  private static List<String> fullSyncOverLongerLog(ReplicatedNodes nodes, Runnable append) {
+  private static List<String> fullSyncOverLongerLog(
+      ReplicatedNodes nodes, List<String> majority, Runnable append) {
     nodes.set("raft.log_retention_bytes", "8MiB");
     startWithLeader(nodes, "n1");
     long lastIndex = 0;
@@ -299,8 +321,8 @@ class ReturningVoterTest {
       }
       nodes.stop("n1");
     }
-    nodes.start(others(nodes));
-    var acknowledged = writeUntilPurged(nodes, others(nodes));
+    nodes.start(majority);
+    var acknowledged = writeUntilPurged(nodes, majority);
     nodes.start("n1");
     awaitCaughtUp(nodes, THREE);
     var synced = status(nodes, "n1");
@@ -445,7 +467,7 @@ class ReturningVoterTest {
         () -> {
           nodes.stop("n1");
           nodes.start("n1");
-          assertVoters(nodes, names);
+          assertAll("after a restart", () -> assertVoters(nodes, names));
         });
   }
 
@@ -473,6 +495,17 @@ class ReturningVoterTest {
     try (var channels = new NodeChannels()) {
       return ClusterGrpc.newBlockingStub(channels.to(nodes.address(name)))
           .localStatus(StatusRequest.getDefaultInstance());
+    }
+  }
+
+  /** Returns the result of a linearizable scan on one node. */
+  private static List<String> keys(ReplicatedNodes nodes, String name) {
+    var request = ReadRequest.newBuilder();
+    request.getOptionsBuilder().setConsistency(Consistency.LINEARIZABLE);
+    request.getScanBuilder().setKeysOnly(true);
+    try (var channels = new NodeChannels()) {
+      var reply = KvGrpc.newBlockingStub(channels.to(nodes.address(name))).read(request.build());
+      return reply.getScan().getKvsList().stream().map(kv -> kv.getKey().toStringUtf8()).toList();
     }
   }
 
