@@ -3,6 +3,7 @@ package io.quorate.server.raft;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.quorate.cluster.TermHistory;
+import io.quorate.command.ReplicaSet;
 import io.quorate.proto.internal.v1.GroupDescription;
 import io.quorate.proto.internal.v1.Peer;
 import io.quorate.text.TermFormat;
@@ -86,6 +87,24 @@ public record GroupSpec(
             peers.stream()
                 .map(peer -> Member.of(peer.address(), history.initialSet().hasVote(peer.id)))
                 .toList());
+  }
+
+  /**
+   * Returns whether a member knows enough about this epoch to start an election. One that enters
+   * the epoch late learns only of those initial voters that are still members. A majority of them
+   * is no quorum, so it must wait for a leader's entry.
+   *
+   * @param lastTerm the term of the member's last entry
+   * @param voters the voters in the member's configuration
+   */
+  public boolean mayCampaign(String member, long lastTerm, Set<String> voters) {
+    if (history == null || lastTerm > termBefore()) {
+      return true;
+    }
+    ReplicaSet initial = history.initialSet();
+    // Unless the epoch starts from a backup, it has no leader before its first primary.
+    return (!history.restored() && initial.primary().equals(member))
+        || initial.members().stream().filter(initial::hasVote).allMatch(voters::contains);
   }
 
   /**

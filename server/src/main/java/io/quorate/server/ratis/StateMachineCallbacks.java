@@ -10,11 +10,12 @@ import io.quorate.server.ratis.log.LogRecovery;
 import io.quorate.server.ratis.workaround.AdjustableElectionTimeouts;
 import io.quorate.server.storage.state.ApplyScheduler;
 import java.io.IOException;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.impl.DurableStorage;
 import org.apache.ratis.server.impl.ElectionGate;
@@ -54,18 +55,29 @@ final class StateMachineCallbacks implements StateMachineHost {
     DurableStorage.install(started, log -> onLogOpened(started, log));
     TransientTransactions.install(started);
     group.voteGuard.starting(started);
-    ElectionGate.install(
-        started, () -> group.logDamage().isEmpty() && group.selfCheck().run(started));
+    ElectionGate.install(started, () -> mayCampaign(started));
     group.appendMonitor.reset(false);
+  }
+
+  private boolean mayCampaign(RaftServer.Division division) {
+    var last = division.getRaftLog().getLastEntryTermIndex();
+    long lastTerm = last == null ? group.local.state().applied().term() : last.getTerm();
+    return group.logDamage().isEmpty()
+        && group.selfCheck().run(division)
+        && group.origin().mayCampaign(group.self(), lastTerm, voters(division));
+  }
+
+  /** Returns the voters of a member, which may still be starting. */
+  private static Set<String> voters(RaftServer.Division division) {
+    return RaftPeerConverter.membership(division.getRaftConf(), Map.of())
+        .allVoters()
+        .collect(Collectors.toSet());
   }
 
   private void onLogOpened(RaftServer.Division started, RaftLog log) {
     Engine engine = group.local.state().query(Function.identity()).orElseThrow();
     LogConfiguration.install(started, log, engine, RaftPeerConverter.epoch(group.origin()));
-    if (RaftPeerConverter.membership(started.getRaftConf(), Map.of())
-        .allVoters()
-        .toList()
-        .equals(List.of(group.self()))) {
+    if (voters(started).equals(Set.of(group.self()))) {
       RatisProperties.campaignImmediately(started.getRaftServer().getProperties());
     }
   }

@@ -28,6 +28,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.server.impl.VoteFile;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -121,14 +122,8 @@ class LogConfigurationTest {
 
   @Test
   void usesTheInitialVotersOfAnEpochUntilItHasAConfigurationOfThatEpoch() throws Exception {
-    GroupSpec first = member.origin();
-    var history =
-        new EpochHistory(
-            "next",
-            List.of(new EpochHistory.Ancestor(first.epochId(), 1, 1, 1, false)),
-            new ReplicaSet("b", Set.of("a", "b"), 1, "async", 1, false, 2, false),
-            List.of());
-    GroupSpec next = new GroupSpec(first.groupId(), 2, first.peers(), history).withInitialVoters();
+    GroupSpec next =
+        nextEpoch(new ReplicaSet("b", Set.of("a", "b"), 1, "async", 1, false, 2, false), "abc");
     assertTrue(member.epochs().seal());
     member.epochs().continueIn(next);
     assertVoters("b");
@@ -141,6 +136,28 @@ class LogConfigurationTest {
 
     append(configuration(next.termBefore() + 1, 2, "bc"));
     assertVoters("bc");
+  }
+
+  @Test
+  void doesNotElectItselfInAnEpochWhoseOtherInitialVotersHaveBeenRemoved() throws Exception {
+    member.division.stop();
+    member.setOrigin(nextEpoch(ReplicaSet.ofVoters("b", Set.of("a", "b", "c"), false, 2), "ade"));
+    member.division.start();
+
+    var info = Objects.requireNonNull(member.currentDivision()).getInfo();
+    await()
+        .until(
+            () ->
+                info.isLeader()
+                    || VoteFile.isStuckCandidate(Objects.requireNonNull(member.currentDivision())));
+    assertEquals(1, info.getCurrentTerm());
+  }
+
+  private GroupSpec nextEpoch(ReplicaSet initialSet, String members) {
+    GroupSpec first = GroupSpec.bootstrap(member.groupId(), peers(members));
+    var ancestor = new EpochHistory.Ancestor(first.epochId(), 1, 1, 1, false);
+    var history = new EpochHistory("next", List.of(ancestor), initialSet, List.of());
+    return new GroupSpec(first.groupId(), 2, first.peers(), history).withInitialVoters();
   }
 
   @Test
