@@ -96,6 +96,20 @@ public final class PeerRequestDispatcher implements AutoCloseable {
     notifications.put(kind, handler);
   }
 
+  /**
+   * Registers a handler like {@link #onNotification}, but drops the notifications of all peers
+   * except the current leader.
+   */
+  public void onLeaderNotification(KindCase kind, BiConsumer<String, PeerFrame> handler) {
+    onNotification(
+        kind,
+        (peer, frame) -> {
+          if (peer.equals(consensus.leadership().leader())) {
+            handler.accept(peer, frame);
+          }
+        });
+  }
+
   /** Registers the API that executes the writes that other members forward to this node. */
   public void onForwardedWrites(WriteApi api) {
     onRequest(KindCase.FORWARD, (peer, frame) -> forward(api, frame.getForward(), peer));

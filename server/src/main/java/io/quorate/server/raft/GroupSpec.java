@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.ReplicaSet;
+import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.GroupDescription;
 import io.quorate.proto.internal.v1.Peer;
 import io.quorate.text.TermFormat;
@@ -145,6 +146,13 @@ public record GroupSpec(
     return history == null
         ? TermHistory.epochOf(term) == 1
         : term >= termBefore() && term < termBefore() + TERMS_PER_RANGE;
+  }
+
+  /** Returns whether an entry belongs to an earlier epoch, and did not carry over into this one. */
+  public boolean hasRolledBack(TermIndex entry) {
+    return history != null
+        && TermHistory.epochOf(entry.term()) < epoch
+        && !history.containsEntry(entry);
   }
 
   public GroupSpec with(List<Member> members) {

@@ -60,7 +60,7 @@ final class GroupStorage {
             () -> core.replicator.log().startIndex() - 1,
             fullSyncs);
 
-    core.dispatcher.onNotification(
+    core.dispatcher.onLeaderNotification(
         KindCase.MIN_MATCH_INDEX,
         (leader, frame) -> onLeaderUpdate(leader, frame.getMinMatchIndex()));
     core.statusFields.add(this::addStatus);

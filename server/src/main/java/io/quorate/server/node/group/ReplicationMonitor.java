@@ -67,7 +67,7 @@ final class ReplicationMonitor implements ProgressReporter.Source {
     this.promptReport = core.resources.add(core.ticker.newTask(progress::reportChange));
     core.dispatcher.onNotification(
         KindCase.PROGRESS, (_, frame) -> onProgress(frame.getProgress()));
-    core.dispatcher.onNotification(
+    core.dispatcher.onLeaderNotification(
         KindCase.REPLICAS, (_, frame) -> onReplicaStatuses(frame.getReplicas()));
     core.dispatcher.onNotification(
         KindCase.PROGRESS_REQUEST,
@@ -121,6 +121,12 @@ final class ReplicationMonitor implements ProgressReporter.Source {
   }
 
   private void onProgress(Progress report) {
+    // A replica that has missed a promotion reports indexes that now belong to other entries.
+    if (core.replicator
+        .origin()
+        .hasRolledBack(new TermIndex(report.getTerm(), report.getAppliedIndex()))) {
+      return;
+    }
     core.tracker.onApplied(report.getNodeId(), report.getAppliedIndex());
     lagMonitor.onProgress(report);
     core.holds.onFollowerReport(

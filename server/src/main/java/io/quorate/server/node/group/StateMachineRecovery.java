@@ -1,13 +1,11 @@
 package io.quorate.server.node.group;
 
-import io.quorate.cluster.TermHistory;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
 import io.quorate.server.api.MemoryMonitor;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.StorageSettings;
-import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.ratis.log.LogDamagedException;
@@ -335,11 +333,7 @@ public final class StateMachineRecovery implements SnapshotTransfer, AutoCloseab
    * download.
    */
   private boolean isRolledBack(TermIndex end) {
-    GroupSpec group = directory.enteredGroup().orElseThrow();
-    EpochHistory history = group.history();
-    return history != null
-        && TermHistory.epochOf(end.term()) < group.epoch()
-        && !history.containsEntry(end);
+    return directory.enteredGroup().orElseThrow().hasRolledBack(end);
   }
 
   private boolean isObsolete(TermIndex staged) throws IOException {
