@@ -247,6 +247,7 @@ class LogConfigurationTest {
       leader.append(1, List.of(entries));
       assertEquals(AppendResult.SUCCESS, leader.reply().getResult());
     }
+    member.division.runSelfCheck();
   }
 
   private LogEntryProto configuration(long term, long index, String voters) {

@@ -128,8 +128,7 @@ public final class DurableAppendInterceptor implements ServerInterceptor {
         } else if (message instanceof AppendEntriesRequestProto heartbeat
             && heartbeat.getLeaderTerm() > heartbeatTerm) {
           // An earlier leader's append may have passed the term check. It must not truncate an
-          // entry
-          // after this heartbeat has committed it.
+          // entry after this heartbeat has committed it.
           synchronized (appendLock) {
             super.onMessage(message);
             heartbeatTerm = heartbeat.getLeaderTerm();

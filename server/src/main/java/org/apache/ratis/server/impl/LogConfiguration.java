@@ -5,7 +5,6 @@ import io.quorate.engine.Engine;
 import io.quorate.server.ratis.workaround.PrivateField;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -58,8 +57,7 @@ public final class LogConfiguration extends ConfigurationManager {
   /** The last request that changed the configuration. */
   private @Nullable Append lastChange;
 
-  /** The entry that was last read from the log. Reading it again could load a whole segment. */
-  private LogEntryProto lastRead = LogEntryProto.getDefaultInstance();
+  private @Nullable Scan lastScan;
 
   /**
    * The start of an epoch.
@@ -99,6 +97,12 @@ public final class LogConfiguration extends ConfigurationManager {
           : (RaftConfigurationImpl) LogProtoUtils.toRaftConfiguration(entry);
     }
   }
+
+  /**
+   * The last configuration among the unapplied entries up to {@code end}. It stays valid while the
+   * log contains that entry, by the Log Matching Property.
+   */
+  private record Scan(TermIndex end, Optional<LogEntryProto> configuration) {}
 
   private static final class Append {
     /** The entries of the request, or an empty list once Ratis has appended or rejected them. */
@@ -258,16 +262,27 @@ public final class LogConfiguration extends ConfigurationManager {
     // The lock keeps the entries from being purged after the applied index has been read.
     try (var _ = log.readLock()) {
       long start = state.applied().index() + 1;
-      for (LogEntryHeader header :
-          Arrays.asList(log.getEntries(start, Math.max(start, end))).reversed()) {
+      Optional<LogEntryProto> found = Optional.empty();
+      // Continue the last scan, because the self-check would otherwise read a backlog repeatedly.
+      Scan scan = lastScan;
+      if (scan != null
+          && scan.end.getIndex() >= start
+          && scan.end.getIndex() < end
+          && log.contains(scan.end)) {
+        start = scan.end.getIndex() + 1;
+        found = scan.configuration;
+      }
+      List<LogEntryHeader> headers = List.of(log.getEntries(start, Math.max(start, end)));
+      for (LogEntryHeader header : headers.reversed()) {
         if (header.getLogEntryBodyCase() == LogEntryBodyCase.CONFIGURATIONENTRY) {
-          if (!header.getTermIndex().equals(TermIndex.valueOf(lastRead))) {
-            lastRead = log.get(header.getIndex());
-          }
-          return Optional.of(lastRead);
+          found = Optional.of(log.get(header.getIndex()));
+          break;
         }
       }
-      return Optional.empty();
+      if (!headers.isEmpty()) {
+        lastScan = new Scan(headers.getLast().getTermIndex(), found);
+      }
+      return found;
     }
   }
 
