@@ -41,6 +41,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -339,6 +340,15 @@ public final class EpochMigration {
         false,
         groupDirectory.isWitness(false) ? GroupPromotionParticipant.WITNESS_INELIGIBLE_REASON : "",
         witnesses);
+  }
+
+  /** Passes the command entries above an index to the consumer, while the Raft group is closed. */
+  static void entriesAfter(GroupDirectory groupDirectory, long index, Consumer<Entry> consumer)
+      throws IOException {
+    if (OfflineLogEditor.matches(groupDirectory.log(), applied(groupDirectory))) {
+      OfflineLogEditor.forEachAfter(
+          groupDirectory.log(), index, (_, entry) -> consumer.accept(entry));
+    }
   }
 
   /**

@@ -11,7 +11,6 @@ import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.QuorumCalculator;
 import io.quorate.server.ratis.EpochLogMigration;
 import io.quorate.server.ratis.RatisGroup;
-import io.quorate.server.ratis.log.OfflineLogEditor;
 import io.quorate.server.replication.promotion.PromotionParticipant;
 import io.quorate.server.storage.datadir.DataDirectory;
 import java.io.IOException;
@@ -149,8 +148,7 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
       open.get().replicator.log().entriesAfter(index, (entry, _) -> consumer.accept(entry));
     } else {
       String group = directory.enteredGroup().orElseThrow().groupId();
-      OfflineLogEditor.forEachAfter(
-          directory.groupDirectory(group).log(), index, (_, entry) -> consumer.accept(entry));
+      EpochMigration.entriesAfter(directory.groupDirectory(group), index, consumer);
     }
   }
 
