@@ -24,4 +24,6 @@
   <logger name="org.apache.ratis.server.RaftServer$Division" level="OFF"/>
   <!-- StateMachineCallbacks already logs entries that fail to apply. This logger would repeat that with a stack trace. -->
   <logger name="org.apache.ratis.server.impl.StateMachineUpdater" level="OFF"/>
+  <!-- StateMachineCallbacks also logs failed full syncs. This logger would add each notice that reaches a stopping member. -->
+  <logger name="org.apache.ratis.server.impl.SnapshotInstallationHandler" level="OFF"/>
 </configuration>

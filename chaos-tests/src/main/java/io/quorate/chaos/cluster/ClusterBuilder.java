@@ -38,12 +38,8 @@ public final class ClusterBuilder {
   private final Map<String, List<String>> mirrors = new LinkedHashMap<>();
   private final Map<String, String> settings = new LinkedHashMap<>();
 
-  /**
-   * The patterns of logged errors that do not fail a test. The default pattern matches the error
-   * that Apache Ratis logs when a shutdown interrupts a snapshot transfer.
-   */
-  private final List<Pattern> allowedErrors =
-      new ArrayList<>(List.of(Pattern.compile("InstallSnapshot.* shutting down")));
+  /** The patterns of logged errors that do not fail a test. */
+  private final List<Pattern> allowedErrors = new ArrayList<>();
 
   private UnaryOperator<Map<String, String>> environment = node -> node;
   private Body preparation = cluster -> {};

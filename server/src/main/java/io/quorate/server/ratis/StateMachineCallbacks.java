@@ -4,6 +4,7 @@ import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
 import io.quorate.ratis.StateMachineHost;
+import io.quorate.server.api.ExceptionMessages;
 import io.quorate.server.concurrent.FatalErrorHandler;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.ratis.log.LogRecovery;
@@ -177,7 +178,15 @@ final class StateMachineCallbacks implements StateMachineHost {
     return group
         .fullSync
         .start(() -> leader().orElse(source.get()), firstIndex)
-        .thenRun(group.events::leadershipChanged);
+        .whenComplete(
+            (_, failure) -> {
+              if (failure == null) {
+                group.events.leadershipChanged();
+              } else if (!group.events.isStopped()) {
+                LOG.error(
+                    "the full sync failed and will be retried: {}", ExceptionMessages.of(failure));
+              }
+            });
   }
 
   /** Returns the leader's address, even if this member has no role or does not list the leader. */
