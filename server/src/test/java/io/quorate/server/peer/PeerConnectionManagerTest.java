@@ -171,7 +171,17 @@ class PeerConnectionManagerTest {
   }
 
   @Test
+  void dropsTheNotificationsOfADeposedLeader() {
+    send(TERM).join();
+    connections.sendNotification(
+        "b", PeerFrame.newBuilder().setMinMatchIndex(MinMatchIndex.getDefaultInstance()).build());
+    send(TERM).join();
+    assertEquals(List.of(), server.minMatchIndexes);
+  }
+
+  @Test
   void deliversStatusRequestsAndNotifications() {
+    remote.becomeFollower("a", 7);
     var request =
         PeerFrame.newBuilder().setStatusRequest(NodeStatusRequest.getDefaultInstance()).build();
     assertEquals("status of b", send(request).join().getStatus().getId());

@@ -116,7 +116,7 @@ public final class TestPeerServer implements AutoCloseable {
     dispatcher.onNotification(KindCase.REPLICAS, (_, _) -> {});
     dispatcher.onNotification(
         KindCase.PROGRESS_REQUEST, (_, _) -> progressWanted.incrementAndGet());
-    dispatcher.onNotification(
+    dispatcher.onLeaderNotification(
         KindCase.MIN_MATCH_INDEX,
         (_, frame) -> minMatchIndexes.add(frame.getMinMatchIndex().getMatchIndex()));
     dispatcher.onNotification(
