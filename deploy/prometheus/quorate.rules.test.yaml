@@ -262,6 +262,32 @@ tests:
               runbook_url: docs/runbooks/nodes.md#inconsistent-data
       - {eval_time: 2m, alertname: QuorateDataDivergent}
 
+  - name: the self-check fails on n1 before its first scrape, and later on n2
+    interval: 1m
+    input_series:
+      - series: 'quorate_raft_self_check_failures_total{cluster="c", node="n1"}'
+        values: '1x140'
+      - series: 'quorate_raft_self_check_failures_total{cluster="c", node="n2"}'
+        values: '0x69 1x70'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: QuorateSelfCheckFailed
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: c, node: n1}
+            exp_annotations:
+              summary: The Raft self-check failed on n1
+              description: The node's log gives the reason. Run quorate debug bundle before you restart the node.
+              runbook_url: docs/runbooks/nodes.md#failed-self-check
+      - eval_time: 70m
+        alertname: QuorateSelfCheckFailed
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: c, node: n2}
+            exp_annotations:
+              summary: The Raft self-check failed on n2
+              description: The node's log gives the reason. Run quorate debug bundle before you restart the node.
+              runbook_url: docs/runbooks/nodes.md#failed-self-check
+      - {eval_time: 135m, alertname: QuorateSelfCheckFailed}
+
   - name: m1 loses contact, m2 needs a full sync every 5 minutes, and f1 is a file-based replica
     interval: 1m
     input_series:

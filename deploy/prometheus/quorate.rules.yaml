@@ -109,6 +109,16 @@ groups:
           summary: "The data of {{ $labels.node }} differs from that of other nodes"
           description: "Run quorate status to see when it diverged and how to repair it."
           runbook_url: docs/runbooks/nodes.md#inconsistent-data
+      - alert: QuorateSelfCheckFailed
+        # The second term catches a failure before the node's first scrape.
+        expr: |
+          sum by (cluster, node) (increase(quorate_raft_self_check_failures_total[1h])) > 0
+          or sum by (cluster, node) (quorate_raft_self_check_failures_total unless quorate_raft_self_check_failures_total offset 1h) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The Raft self-check failed on {{ $labels.node }}"
+          description: "The node's log gives the reason. Run quorate debug bundle before you restart the node."
+          runbook_url: docs/runbooks/nodes.md#failed-self-check
       - alert: QuorateMirrorStale
         # The staleness is measured from the leader, and is +Inf until a leader has confirmed the data.
         expr: max by (cluster, node) (quorate_mirror_staleness_seconds) > 10

@@ -101,6 +101,7 @@ public final class MetricTable {
               .setLagBytes(0);
       metrics.witness(false);
       metrics.leadership(stub(Consensus.class), () -> true);
+      metrics.selfCheckFailures(() -> 0);
       metrics.failureTolerance(() -> 1);
       metrics.contents(new LocalState(Runnable::run));
       metrics.logSize(() -> 0);

@@ -154,6 +154,13 @@ public final class Metrics implements AutoCloseable {
         changes);
   }
 
+  public void selfCheckFailures(LongSupplier failures) {
+    meters.counter(
+        "quorate.raft.self.check.failures",
+        "Times that this node found its Raft configuration or log inconsistent with its state",
+        failures);
+  }
+
   public void failureTolerance(IntSupplier tolerance) {
     meters.gauge(
         "quorate.failure.tolerance",

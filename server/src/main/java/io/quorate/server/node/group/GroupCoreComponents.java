@@ -207,6 +207,7 @@ final class GroupCoreComponents implements Proposer.Source {
 
     metrics.raft(replicator, state);
     metrics.leadership(replicator, this::hasLeader);
+    metrics.selfCheckFailures(() -> 0L);
     metrics.witness(witness);
     metrics.replication().peerConnections(replicator, peerConnections::roundTrip);
   }
