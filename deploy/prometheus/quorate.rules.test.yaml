@@ -262,6 +262,26 @@ tests:
               runbook_url: docs/runbooks/nodes.md#inconsistent-data
       - {eval_time: 2m, alertname: QuorateDataDivergent}
 
+  - name: the Raft configuration of n2 differs until it is resynced
+    interval: 1m
+    input_series:
+      - series: 'quorate_raft_configuration_mismatch{cluster="c", node="n1", peer="n2"}'
+        values: '0 1 0'
+      - series: 'quorate_raft_configuration_mismatch{cluster="c", node="n1", peer="n3"}'
+        values: '0x2'
+      - series: 'quorate_raft_configuration_mismatch{cluster="c", node="n3", peer="n2"}'
+        values: '0x2'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: QuorateConfigurationMismatch
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: c, peer: n2}
+            exp_annotations:
+              summary: The Raft configuration of n2 differs from the leader's
+              description: Do not stop other nodes. Run quorate status to see how to repair it.
+              runbook_url: docs/runbooks/nodes.md#raft-configuration-mismatch
+      - {eval_time: 2m, alertname: QuorateConfigurationMismatch}
+
   - name: the self-check fails on n1 before its first scrape, and later on n2
     interval: 1m
     input_series:

@@ -109,6 +109,13 @@ groups:
           summary: "The data of {{ $labels.node }} differs from that of other nodes"
           description: "Run quorate status to see when it diverged and how to repair it."
           runbook_url: docs/runbooks/nodes.md#inconsistent-data
+      - alert: QuorateConfigurationMismatch
+        expr: max by (cluster, peer) (quorate_raft_configuration_mismatch) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The Raft configuration of {{ $labels.peer }} differs from the leader's"
+          description: "Do not stop other nodes. Run quorate status to see how to repair it."
+          runbook_url: docs/runbooks/nodes.md#raft-configuration-mismatch
       - alert: QuorateSelfCheckFailed
         # The second term catches a failure before the node's first scrape.
         expr: |

@@ -88,8 +88,8 @@ public record ClusterStatus(
    * Describes the cluster's availability and its current problems. Immutable.
    *
    * @param writable whether the cluster accepts writes
-   * @param healthy whether the cluster accepts writes and every member is {@link
-   *     NodeStatus.State#RUNNING}
+   * @param healthy whether the cluster accepts writes, every member is {@link
+   *     NodeStatus.State#RUNNING}, and no member's Raft configuration differs from the leader's
    * @param reason the reason why the cluster does not accept writes; empty if it does
    * @param failureTolerance the number of additional voters that may fail without a loss of quorum
    * @param unreplicated the acknowledged writes that are not replicated yet; empty if there are

@@ -24,7 +24,12 @@ public final class ClusterStatusSummarizer {
     boolean allRunning =
         status.getNodesList().stream()
             .allMatch(node -> node.getReachable() && NodeState.of(node) == NodeState.RUNNING);
-    return status.setHealthy(status.getWritable() && allRunning).setSummary(summary(status));
+    boolean configurationsMatch =
+        status.getNodesList().stream()
+            .allMatch(node -> node.getConfigurationMismatchesCount() == 0);
+    return status
+        .setHealthy(status.getWritable() && allRunning && configurationsMatch)
+        .setSummary(summary(status));
   }
 
   private static ReplicationSummary summary(ClusterStatus.Builder status) {

@@ -34,7 +34,8 @@ public final class StatusCommand extends ClientCommand {
   @Option(
       names = "--check",
       description =
-          "Also exits with 3 if any member is unreachable or in a state other than running.")
+          "Also exits with 3 if any member is unreachable, is in a state other than running, or has"
+              + " a Raft configuration that differs from the leader's.")
   private boolean check;
 
   @Option(names = "--watch", description = "Refreshes the status until interrupted.")

@@ -86,7 +86,6 @@ public final class RecoverCommand extends CommandGroup {
     protected int run(QuorateClient client) {
       var status = client.admin().status();
       var missing = missing(status);
-      var healthy = status.health().healthy();
       if (output().json()) {
         output()
             .document(
@@ -108,7 +107,7 @@ public final class RecoverCommand extends CommandGroup {
                         ? " All members are running."
                         : " Missing members: " + String.join(", ", missing) + "."));
       }
-      return healthy ? ExitCode.OK : ExitCode.UNHEALTHY;
+      return status.writable() && missing.isEmpty() ? ExitCode.OK : ExitCode.UNHEALTHY;
     }
 
     private static List<String> missing(ClusterStatus status) {

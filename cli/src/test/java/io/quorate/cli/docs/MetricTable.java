@@ -110,6 +110,7 @@ public final class MetricTable {
       metrics.replication().replicas(() -> List.of(replica.build()), () -> 0, () -> 0, () -> 0);
       metrics.replication().unreplicatedWrites(Optional::empty);
       metrics.replication().divergence(() -> false);
+      metrics.replication().configurationMismatches(stub(Consensus.class), List::of);
       metrics.replication().heartbeats(() -> 0);
       metrics.proposals(() -> 0, () -> true);
       metrics.cursors(() -> 0);

@@ -2,6 +2,7 @@ package io.quorate.server.metrics;
 
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
+import io.quorate.proto.v1.MemberIssue;
 import io.quorate.proto.v1.ReplicaStatus;
 import io.quorate.proto.v1.UnreplicatedWrites;
 import io.quorate.server.raft.Consensus;
@@ -136,6 +137,31 @@ public final class ReplicationMetrics {
         "quorate.data.divergent",
         "1 if this node's data is known to differ from that of other members",
         divergent);
+  }
+
+  /** Registers the gauge that marks each member whose Raft configuration differs. */
+  public void configurationMismatches(
+      Consensus replicator, Supplier<List<MemberIssue>> mismatches) {
+    MultiGauge gauge =
+        meters.multiGauge(
+            "quorate.raft.configuration.mismatch",
+            "On the leader, 1 if the peer has a different Raft configuration at the same log index;"
+                + " 0 on other nodes");
+    meters.beforeScrape(
+        () -> {
+          var membership = replicator.membership();
+          List<String> differing =
+              mismatches.get().stream().map(it -> membership.nameOf(it.getPeerId())).toList();
+          gauge.register(
+              replicator.otherMemberIds().stream()
+                  .map(membership::nameOf)
+                  .map(
+                      name ->
+                          MultiGauge.Row.of(
+                              Tags.of("peer", name), differing.contains(name) ? 1 : 0))
+                  .toList(),
+              true);
+        });
   }
 
   public void heartbeats(LongSupplier sent) {

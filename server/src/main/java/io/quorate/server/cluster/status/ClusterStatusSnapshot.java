@@ -2,6 +2,7 @@ package io.quorate.server.cluster.status;
 
 import io.quorate.cluster.TermHistory;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.MemberIssue;
 import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.PeerContact;
@@ -71,6 +72,13 @@ record ClusterStatusSnapshot(
     return statuses.values().stream()
         .filter(status -> NodeRole.of(status) == NodeRole.LEADER)
         .max(Comparator.comparingLong(NodeStatus::getTerm));
+  }
+
+  /** Returns the members whose Raft configuration differs from their leader's. */
+  List<MemberIssue> configurationMismatches() {
+    return statuses.values().stream()
+        .flatMap(status -> status.getConfigurationMismatchesList().stream())
+        .toList();
   }
 
   /** Returns the member's applied index, or 0 if the member did not respond. */
@@ -298,6 +306,7 @@ record ClusterStatusSnapshot(
     leader()
         .filter(NodeStatus::hasUnreplicated)
         .ifPresent(it -> status.setUnreplicated(it.getUnreplicated()));
+    configurationMismatches().forEach(mismatch -> status.addWarnings(mismatch.getReason()));
     BackupSummary.addTo(status, statuses.values());
     ArchiveSummary.addTo(status, statuses.values());
     List<MirrorStatus> mirrors =

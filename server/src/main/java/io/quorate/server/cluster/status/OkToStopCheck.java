@@ -1,5 +1,6 @@
 package io.quorate.server.cluster.status;
 
+import io.quorate.proto.v1.MemberIssue;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.OkToStopReply;
 import io.quorate.server.raft.Membership;
@@ -53,6 +54,12 @@ final class OkToStopCheck {
     Optional<String> writeQuorumProblem = view.writeQuorumProblemWithout(node);
     if (responding && writeQuorumProblem.isPresent()) {
       return reply.setOk(false).setReason(writeQuorumProblem.get()).build();
+    }
+    // The checks above assume that the remaining members agree about the voters.
+    for (MemberIssue mismatch : view.configurationMismatches()) {
+      if (!mismatch.getPeerId().equals(node.id())) {
+        return reply.setOk(false).setReason(mismatch.getReason()).build();
+      }
     }
     if (responding) {
       reply.addConsequences(

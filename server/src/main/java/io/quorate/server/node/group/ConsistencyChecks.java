@@ -7,6 +7,7 @@ import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.config.ReplicationSettings;
+import io.quorate.server.replication.consistency.ConfigurationChecker;
 import io.quorate.server.replication.consistency.ConsistencyChecker;
 import io.quorate.server.replication.consistency.ScrubCoordinator;
 import io.quorate.server.replication.consistency.ScrubParticipant;
@@ -15,14 +16,15 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Runs the checks that verify that all members have the same data: comparisons of data digests
- * between members, and scrubs (full scans of the stored data).
+ * Runs the checks that verify that all members have the same data: comparisons of data digests and
+ * Raft configurations between members, and scrubs (full scans of the stored data).
  */
 final class ConsistencyChecks {
   private static final Duration COMPARE_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration ABANDONED_SCRUB_INTERVAL = Duration.ofSeconds(2);
 
   final ConsistencyChecker checker;
+  final ConfigurationChecker configurations;
   final ScrubCoordinator scrub;
 
   private final GroupCoreComponents core;
@@ -39,6 +41,7 @@ final class ConsistencyChecks {
                 leadership::haltForWrongData,
                 core.config.get(ReplicationSettings.CORRUPT_CHECK_INTERVAL),
                 System::nanoTime));
+    this.configurations = new ConfigurationChecker(core.replicator, core.state);
     this.scrubSnapshot =
         core.resources.add(new ScrubParticipant(core.state, leadership::haltForWrongData));
     this.scrub =
@@ -63,6 +66,9 @@ final class ConsistencyChecks {
     core.metrics
         .replication()
         .divergence(() -> checker.dispute().isPresent() || core.state.haltReason() != null);
+    core.metrics.replication().configurationMismatches(core.replicator, configurations::mismatches);
+    core.statusFields.add(
+        status -> status.addAllConfigurationMismatches(configurations.mismatches()));
   }
 
   void start() {

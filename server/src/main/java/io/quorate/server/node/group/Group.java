@@ -80,7 +80,7 @@ public final class Group implements AutoCloseable {
     this.core = new GroupCoreComponents(node, group, resources);
     this.leadership = new LeaderStepDownHandler(core);
     this.checks = new ConsistencyChecks(core, leadership);
-    this.monitor = new ReplicationMonitor(core, checks.checker);
+    this.monitor = new ReplicationMonitor(core, checks);
     this.requests = new RequestPipeline(core, monitor.lagMonitor);
     this.storage = new GroupStorage(core, requests.indexes);
     this.cluster = resources.add(new ClusterManager(core, leadership, requests, checks));

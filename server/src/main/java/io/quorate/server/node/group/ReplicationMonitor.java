@@ -9,6 +9,7 @@ import io.quorate.proto.v1.ReplicaStatus;
 import io.quorate.server.cluster.status.ReplicaStatusMapper;
 import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.config.ReplicationSettings;
+import io.quorate.server.replication.consistency.ConfigurationChecker;
 import io.quorate.server.replication.consistency.ConsistencyChecker;
 import io.quorate.server.replication.monitor.ProgressReporter;
 import io.quorate.server.replication.monitor.ProgressRequester;
@@ -27,13 +28,15 @@ final class ReplicationMonitor implements ProgressReporter.Source {
 
   private final GroupCoreComponents core;
   private final ConsistencyChecker consistencyChecker;
+  private final ConfigurationChecker configurationChecker;
 
   private final ProgressReporter progress;
   private final BackgroundTask promptReport;
 
-  ReplicationMonitor(GroupCoreComponents core, ConsistencyChecker consistencyChecker) {
+  ReplicationMonitor(GroupCoreComponents core, ConsistencyChecks checks) {
     this.core = core;
-    this.consistencyChecker = consistencyChecker;
+    this.consistencyChecker = checks.checker;
+    this.configurationChecker = checks.configurations;
     ReplicaClassifier classifier = ReplicaClassifier.of(core.config);
     this.lagMonitor =
         new ReplicaLagMonitor(
@@ -117,6 +120,7 @@ final class ReplicationMonitor implements ProgressReporter.Source {
         .setDiskFull(core.isDiskFull())
         .setSyncing(core.fetcher.isFetching());
     consistencyChecker.mark().ifPresent(report::setMark);
+    configurationChecker.report().ifPresent(report::setConfiguration);
     core.holds.minLocalIndex().ifPresent(report::setShippedIndex);
   }
 
@@ -126,6 +130,9 @@ final class ReplicationMonitor implements ProgressReporter.Source {
         .origin()
         .hasRolledBack(new TermIndex(report.getTerm(), report.getAppliedIndex()))) {
       return;
+    }
+    if (report.hasConfiguration()) {
+      configurationChecker.onReport(report.getNodeId(), report.getConfiguration());
     }
     core.tracker.onApplied(report.getNodeId(), report.getAppliedIndex());
     lagMonitor.onProgress(report);

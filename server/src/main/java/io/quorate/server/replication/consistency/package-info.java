@@ -7,6 +7,9 @@
  * reports the keys that differ. It does so by running a {@link
  * io.quorate.server.replication.consistency.StateComparison}, which queries each member's {@link
  * io.quorate.server.replication.consistency.ScrubParticipant}.
+ *
+ * <p>{@link io.quorate.server.replication.consistency.ConfigurationChecker} compares the members'
+ * Raft configurations.
  */
 @NullMarked
 package io.quorate.server.replication.consistency;

@@ -107,6 +107,21 @@ class StatusTest {
   }
 
   @Test
+  void aConfigurationMismatchIsUnhealthyAndAllowsStoppingOnlyThatMember() {
+    var leader = get("a").toBuilder();
+    leader.addConfigurationMismatchesBuilder().setPeerId("b").setReason("b differs");
+    nodes.put("a", leader.build());
+    assertTrue(status().getWritable());
+    assertFalse(status().getHealthy());
+    assertEquals(List.of("b differs"), status().getWarningsList());
+    assertFalse(okToStop("a").getOk());
+    assertEquals("b differs", okToStop("c").getReason());
+    assertTrue(okToStop("b").getOk());
+    nodes.remove("c");
+    assertFalse(okToStop("b").getOk());
+  }
+
+  @Test
   void theSummaryCountsALaggingReplicaAsConnectedAndOmitsWitnesses() {
     node("c", "witness", 100);
     node("b", "follower", 90);
