@@ -42,7 +42,8 @@ public interface Replicator extends Consensus {
 
   /**
    * Replaces the Raft configuration using joint consensus. Only one change may be in progress at a
-   * time. The peers must already be running as members or learners.
+   * time. The peers must already be running as members or learners. The future fails with {@code
+   * REFUSED} if more than one voter would be added or removed.
    */
   CompletableFuture<Void> setConfiguration(
       Collection<PeerAddress> voters, Collection<PeerAddress> learners);

@@ -1,6 +1,7 @@
 package io.quorate.server.ratis;
 
 import io.quorate.server.api.RequestException;
+import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import java.io.IOException;
 import java.time.Duration;
@@ -31,8 +32,9 @@ final class RaftAdminClient {
   }
 
   CompletableFuture<Void> setConfiguration(
-      Collection<PeerAddress> voters, Collection<PeerAddress> learners) {
-    return result(() -> server.setConfigurationAsync(requests.setConfiguration(voters, learners)));
+      Membership current, Collection<PeerAddress> voters, Collection<PeerAddress> learners) {
+    return result(
+        () -> server.setConfigurationAsync(requests.setConfiguration(current, voters, learners)));
   }
 
   CompletableFuture<Void> transferLeadership(String target, Duration timeout) {

@@ -1,14 +1,20 @@
 package io.quorate.server.ratis;
 
+import com.google.common.collect.Sets;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.GroupManagementRequest;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
@@ -30,18 +36,42 @@ final class RaftAdminRequestFactory {
     this.group = group;
   }
 
+  /**
+   * Returns a request that changes the configuration only if it still equals {@code current}.
+   *
+   * <p>A new leader in Ratis 3.3.0 leaves a joint configuration even if it is uncommitted. This is
+   * safe only if every majority of the old voters overlaps every majority of the new ones (Raft
+   * dissertation, sections 4.1 and 4.3).
+   *
+   * @throws RequestException {@code REFUSED} if more than one voter would be added or removed
+   */
   SetConfigurationRequest setConfiguration(
-      Collection<PeerAddress> voters, Collection<PeerAddress> learners) {
+      Membership current, Collection<PeerAddress> voters, Collection<PeerAddress> learners) {
+    Set<String> changed =
+        Sets.symmetricDifference(
+            current.voters(), voters.stream().map(PeerAddress::id).collect(Collectors.toSet()));
+    if (changed.size() > 1) {
+      throw RequestException.refused(
+          "cannot add or remove several voters (%s) in one membership change; change one at a time"
+              .formatted(current.names(changed)));
+    }
     return new SetConfigurationRequest(
         client,
         self,
         group,
         calls.incrementAndGet(),
         SetConfigurationRequest.Arguments.newBuilder()
+            .setServersInCurrentConf(peers(current.voters()))
+            .setListenersInCurrentConf(peers(current.learners()))
             .setServersInNewConf(RaftPeerConverter.of(voters, List.of()))
             .setListenersInNewConf(RaftPeerConverter.of(List.of(), learners))
-            .setMode(SetConfigurationRequest.Mode.SET_UNCONDITIONALLY)
+            .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
             .build());
+  }
+
+  /** Returns peers without addresses, because Ratis compares only their IDs. */
+  private static List<RaftPeer> peers(Set<String> ids) {
+    return ids.stream().map(id -> RaftPeer.newBuilder().setId(id).build()).toList();
   }
 
   TransferLeadershipRequest transferLeadership(String target, Duration timeout) {

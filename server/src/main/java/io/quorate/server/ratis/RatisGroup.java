@@ -474,7 +474,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   @Override
   public CompletableFuture<Void> setConfiguration(
       Collection<PeerAddress> voters, Collection<PeerAddress> learners) {
-    return admin.setConfiguration(voters, learners);
+    return admin.setConfiguration(membership(), voters, learners);
   }
 
   @Override

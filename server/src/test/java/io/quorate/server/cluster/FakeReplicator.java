@@ -61,6 +61,9 @@ public final class FakeReplicator implements Replicator {
    */
   public volatile @Nullable RequestException changeFailure;
 
+  /** The action that runs after each successful membership change. */
+  public volatile Runnable afterChange = () -> {};
+
   public volatile long commitIndex = 100;
   public volatile Duration minElectionTimeout = Duration.ofMillis(500);
   public volatile long configurationIndex = 50;
@@ -252,6 +255,7 @@ public final class FakeReplicator implements Replicator {
       return CompletableFuture.failedFuture(failure);
     }
     members(List.copyOf(voters), List.copyOf(learners));
+    afterChange.run();
     return CompletableFuture.completedFuture(null);
   }
 

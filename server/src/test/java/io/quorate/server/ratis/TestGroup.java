@@ -2,6 +2,7 @@ package io.quorate.server.ratis;
 
 import io.quorate.ratis.StateMachineHost;
 import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.ReplicationTracker;
 import java.io.IOException;
@@ -9,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
@@ -73,6 +75,10 @@ final class TestGroup implements AutoCloseable {
 
   static RaftServer.Division division(RaftServer server) throws IOException {
     return server.getDivision(RaftGroupId.valueOf(ID));
+  }
+
+  static Membership membership(RaftServer.Division division) {
+    return RaftPeerConverter.membership(division.getRaftConf(), Map.of());
   }
 
   @Override

@@ -75,7 +75,9 @@ class ThreadHandoffsTest {
         leader.getProperties(), TimeDuration.valueOf(200, TimeUnit.MILLISECONDS));
     await(() -> division(leader).getInfo().isLeaderReady());
     LocalRaftMember.join(
-        leader.setConfigurationAsync(requests.setConfiguration(List.of(a, b), List.of())));
+        leader.setConfigurationAsync(
+            requests.setConfiguration(
+                TestGroup.membership(division(leader)), List.of(a, b), List.of())));
   }
 
   @AfterEach

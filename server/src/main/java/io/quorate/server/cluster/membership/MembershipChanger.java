@@ -1,5 +1,6 @@
 package io.quorate.server.cluster.membership;
 
+import com.google.common.collect.Sets;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
@@ -15,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,6 +57,19 @@ public final class MembershipChanger {
       return new Target(without(voters, peer), with(learners, peer));
     }
 
+    /**
+     * Returns the configurations that lead to this one. Only one voter may change at a time, so a
+     * replacement takes two steps. The old voter is removed first, because it is dead and would
+     * otherwise enlarge the quorum.
+     */
+    private List<Target> stepsFrom(Membership current) {
+      Set<String> ids = voters.stream().map(PeerAddress::id).collect(Collectors.toSet());
+      Set<String> removed = Sets.difference(current.voters(), ids);
+      return removed.isEmpty() || current.voters().containsAll(ids)
+          ? List.of(this)
+          : List.of(without(current, removed), this);
+    }
+
     private static List<PeerAddress> peers(
         Membership membership, Set<String> ids, Set<String> excluded) {
       return membership.peers().stream()
@@ -74,7 +89,8 @@ public final class MembershipChanger {
   /**
    * Changes the configuration to the target that {@code decide} computes from the current
    * membership. Does nothing if {@code decide} returns empty. Exceptions thrown by {@code decide}
-   * propagate to the caller.
+   * propagate to the caller. If the replacement of a voter fails, the old voter may already have
+   * been removed.
    *
    * @throws RequestException {@code NOT_LEADER}; {@code UNAVAILABLE} while a joint configuration is
    *     in effect; or {@code TIMEOUT}, with outcome {@code UNKNOWN} if the change was already
@@ -97,16 +113,15 @@ public final class MembershipChanger {
       if (target.isEmpty()) {
         return;
       }
-      LOG.info(
-          "{}: voters {}, learners {}",
-          action,
-          names(target.get().voters()),
-          names(target.get().learners()));
-      BlockingWaits.result(
-          replicator.setConfiguration(target.get().voters(), target.get().learners()),
-          deadline,
-          Outcome.UNKNOWN,
-          action);
+      for (Target step : target.get().stepsFrom(membership)) {
+        LOG.info(
+            "{}: voters {}, learners {}", action, names(step.voters()), names(step.learners()));
+        BlockingWaits.result(
+            replicator.setConfiguration(step.voters(), step.learners()),
+            deadline,
+            Outcome.UNKNOWN,
+            action);
+      }
     } finally {
       lock.unlock();
     }

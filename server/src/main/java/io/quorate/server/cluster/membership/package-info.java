@@ -16,13 +16,13 @@
  *
  * <p><b>Promotion and replacement.</b> The leader's {@link
  * io.quorate.server.cluster.membership.MembershipReconciler} promotes a learner that is intended to
- * vote once it has caught up, which Ratis does not check. If a dead voter has the same name, the
- * same joint consensus change removes that voter. The number of voters never shrinks automatically,
- * so a quorum is always a majority of the declared cluster size. No change is proposed while a
- * majority of the old or the new voters is unresponsive, because it would stall in the joint
- * configuration. Joint consensus also makes it safe to wipe one of three voters while another is
- * lagging: a majority of the old voters, and therefore the lagging one, must acknowledge the
- * change, and acknowledging an entry covers all earlier entries.
+ * vote once it has caught up, which Ratis does not check. If a dead voter has the same name, it is
+ * removed just before the promotion, in a separate change. If the leader fails in between, the next
+ * leader promotes the learner like any other. No change is proposed while a majority of the old or
+ * the new voters is unresponsive, because it would stall in the joint configuration. Joint
+ * consensus also makes it safe to wipe one of three voters while another is lagging: a majority of
+ * the old voters, and therefore the lagging one, must acknowledge the change, and acknowledging an
+ * entry covers all earlier entries.
  *
  * <p><b>Intended role.</b> A node's configuration determines its intended role when it first
  * registers. After that, the operator's promote and demote commands determine the role, which is

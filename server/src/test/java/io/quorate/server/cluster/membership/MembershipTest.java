@@ -398,7 +398,7 @@ class MembershipTest {
   }
 
   @Test
-  void aWipedVoterIsReplacedInOneChangeOnceItHasCaughtUp() {
+  void aWipedVoterIsRemovedJustBeforeItsReplacementIsPromoted() {
     wipedAndRejoined();
     raft.matchIndexes.put("b2", -1L);
     raft.commitIndex = 5000;
@@ -410,10 +410,30 @@ class MembershipTest {
         "while b2 lags, it stays a learner and b stays a voter");
     raft.matchIndexes.put("b2", 4000L);
     reconciler.tick();
-    assertEquals("a b/b2 c | ", raft.changes.getLast());
-    assertEquals(2, raft.changes.size());
+    assertEquals(List.of("a b c | b/b2", "a c | b/b2", "a b/b2 c | "), raft.changes);
     assertFalse(registry.nodes().containsKey("b"), "the old identity is forgotten");
     assertTrue(registry.log.contains(new ForgetNode("b", true)));
+  }
+
+  @Test
+  void resumesAnInterruptedReplacementInTheNextTerm() {
+    wipedAndRejoined();
+    raft.members(List.of(A, B, C), List.of(B2));
+    raft.afterChange =
+        () -> {
+          raft.follow("c", 6);
+          raft.changeFailure = RequestException.notLeader("", "this node is not the leader");
+        };
+    assertThrows(RequestException.class, reconciler::tick);
+    reconciler.tick();
+    assertEquals(Set.of("a", "c"), raft.membership().voters());
+
+    raft.afterChange = () -> {};
+    raft.changeFailure = null;
+    raft.lead(7);
+    reconciler.tick();
+    assertEquals(Set.of("a", "b2", "c"), raft.membership().voters());
+    assertTrue(registry.isRemoved("b"));
   }
 
   @Test
