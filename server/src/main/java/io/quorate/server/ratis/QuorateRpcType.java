@@ -13,6 +13,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.DuplicateAppender;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
@@ -56,6 +57,7 @@ public final class QuorateRpcType implements RpcType {
     @Override
     public LogAppender newLogAppender(
         RaftServer.Division division, LeaderState state, FollowerInfo follower) {
+      DuplicateAppender.discard(state, follower.getId());
       RaftServerHost.HostedGroup group = host.hosted(division.getMemberId().getGroupId());
       ReplicationTracker tracker = group.tracker();
       var member =

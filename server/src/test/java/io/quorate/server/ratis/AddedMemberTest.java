@@ -135,6 +135,47 @@ class AddedMemberTest {
     changeMembership(leader, List.of(a, b, d), List.of());
   }
 
+  @Test
+  void theNextLeaderCompletesAPromotionOrDemotion() throws Exception {
+    var a = TestRatis.peer("a", TestRatis.freePort());
+    var b = TestRatis.peer("b", TestRatis.freePort());
+    var c = TestRatis.peer("c", TestRatis.freePort());
+    var leader = startTwoVoters(a, b);
+    changeMembership(leader, List.of(a, b), List.of(c));
+
+    changeAcrossAnElection(leader, List.of(a, b, c), List.of());
+    changeAcrossAnElection(leader, List.of(a, b), List.of(c));
+  }
+
+  /**
+   * Fails all appends until the leader steps down. It wins again, because its log is the longest.
+   */
+  private static void changeAcrossAnElection(
+      RaftServer leader, List<PeerAddress> voters, List<PeerAddress> learners) throws IOException {
+    String injectionPoint = "RaftServerImpl.appendEntries";
+    var log = division(leader).getRaftLog();
+    long index = log.getNextIndex();
+    CodeInjectionForTesting.put(
+        injectionPoint,
+        (_, _, _) -> {
+          if (log.getNextIndex() > index) {
+            throw new IllegalStateException("injected append failure");
+          }
+          return false;
+        });
+    try {
+      assertThrows(ExecutionException.class, () -> changeMembership(leader, voters, learners));
+    } finally {
+      CodeInjectionForTesting.remove(injectionPoint);
+    }
+    Awaitility.await("a leader is ready")
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> division(leader).getInfo().isLeaderReady());
+    assertEquals(
+        voters.stream().map(PeerAddress::id).toList(),
+        membership(division(leader)).allVoters().sorted().toList());
+  }
+
   /**
    * Ratis does not invalidate its cache of the followers' progress when it restarts an appender. In
    * 3.3.0, this is harmless only because the cache is never used while the leader is a voter.

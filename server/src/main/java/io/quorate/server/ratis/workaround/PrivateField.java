@@ -43,6 +43,7 @@ public enum PrivateField {
       "segments",
       "TruncationSegments"),
 
+  APPENDERS("server.impl.LeaderStateImpl", "senders", "SenderList"),
   APPEND_TIMEOUTS("grpc.server.GrpcLogAppender", "scheduler", "TimeoutExecutor"),
   SERVER_BOSSES("grpc.server.GrpcServicesImpl", "serverBosses", "EventLoopGroup"),
   SERVER_WORKERS("grpc.server.GrpcServicesImpl", "serverWorkers", "EventLoopGroup"),
