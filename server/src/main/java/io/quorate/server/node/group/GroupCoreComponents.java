@@ -207,7 +207,7 @@ final class GroupCoreComponents implements Proposer.Source {
 
     metrics.raft(replicator, state);
     metrics.leadership(replicator, this::hasLeader);
-    metrics.selfCheckFailures(() -> 0L);
+    metrics.selfCheckFailures(replicator.selfCheck()::failureCount);
     metrics.witness(witness);
     metrics.replication().peerConnections(replicator, peerConnections::roundTrip);
   }
