@@ -173,7 +173,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
             () -> leadership().isFollowing() && appends.isDiskKeepingUp(),
             List.of(
                 new UnverifiedCommitFix(),
-                new LogConfiguration.Interceptor(),
+                new LogConfiguration.Interceptor(this::ratisDivision),
                 appends,
                 fullSync,
                 new NextIndexBackoffFix(FollowerLog.of(this::ratisDivision)),

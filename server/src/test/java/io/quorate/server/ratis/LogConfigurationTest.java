@@ -2,10 +2,10 @@ package io.quorate.server.ratis;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.ReplicaSet;
-import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.EpochHistory;
@@ -27,7 +27,6 @@ import java.util.Set;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.server.impl.VoteFile;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -121,6 +120,16 @@ class LogConfigurationTest {
   }
 
   @Test
+  void votesForAnUnknownCandidateOnlyIfItsLogIsNewer() {
+    try (var unknown = new SimulatedLeader("d", 2, "a", port)) {
+      assertFalse(unknown.requestVote(1, 0));
+      assertEquals(1, member.currentTerm());
+      assertTrue(unknown.requestVote(1, 1));
+    }
+    assertVoters("abc");
+  }
+
+  @Test
   void usesTheInitialVotersOfAnEpochUntilItHasAConfigurationOfThatEpoch() throws Exception {
     GroupSpec next =
         nextEpoch(new ReplicaSet("b", Set.of("a", "b"), 1, "async", 1, false, 2, false), "abc");
@@ -202,15 +211,9 @@ class LogConfigurationTest {
         member.recoveryReason().orElseThrow().contains("does not match its state at index 1"));
 
     append(SimulatedLeader.placeholder(1, 2));
-    var election =
-        RatisElectionControl.request(
-            RaftServerHost.id(member.origin()), "c", "a", 1, new TermIndex(1, 2));
-    var vote =
-        RequestVoteRequestProto.newBuilder()
-            .setServerRequest(election.getServerRequest())
-            .setCandidateTerm(2)
-            .setCandidateLastEntry(election.getLeaderLastEntry());
-    assertTrue(host.server().requestVote(vote.build()).getServerReply().getSuccess());
+    try (var candidate = new SimulatedLeader("c", 2, "a", port)) {
+      assertTrue(candidate.requestVote(1, 2));
+    }
   }
 
   /** Simulates a bug, by appending an entry without updating the configuration. */

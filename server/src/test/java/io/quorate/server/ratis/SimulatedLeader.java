@@ -19,6 +19,7 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.MetadataProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
@@ -147,6 +148,19 @@ final class SimulatedLeader implements StreamObserver<AppendEntriesReplyProto>, 
             .build());
     requests.onCompleted();
     return reply.get(20, TimeUnit.SECONDS).getResult();
+  }
+
+  /** Returns whether the member votes for this node, whose log ends at the given position. */
+  boolean requestVote(long lastTerm, long lastIndex) {
+    var request =
+        RequestVoteRequestProto.newBuilder()
+            .setServerRequest(header())
+            .setCandidateTerm(term)
+            .setCandidateLastEntry(TermIndex.valueOf(lastTerm, lastIndex).toProto());
+    return RaftServerProtocolServiceGrpc.newBlockingStub(channel)
+        .requestVote(request.build())
+        .getServerReply()
+        .getSuccess();
   }
 
   private RaftRpcRequestProto header() {

@@ -10,13 +10,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto.LogEntryBodyCase;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -46,6 +50,12 @@ import org.jspecify.annotations.Nullable;
 public final class LogConfiguration extends ConfigurationManager {
   /** The request that the current thread is passing to Ratis, until Ratis accepts it. */
   private static final ThreadLocal<@Nullable Append> OFFERED = new ThreadLocal<>();
+
+  /**
+   * The candidate whose vote request the current thread is passing to Ratis, if its log is newer
+   * than the member's.
+   */
+  private static final ScopedValue<RaftPeerId> NEWER_CANDIDATE = ScopedValue.newInstance();
 
   private final RaftServerImpl server;
   private final RaftLogBase log;
@@ -113,14 +123,37 @@ public final class LogConfiguration extends ConfigurationManager {
     }
   }
 
-  /** Supplies the entries of each request, of which Ratis reports only the first index. */
+  /** Supplies the parts of a request that Ratis does not pass on: its entries or its candidate. */
   public static final class Interceptor implements ServerInterceptor {
+    private final Supplier<RaftServer.@Nullable Division> division;
+
+    public Interceptor(Supplier<RaftServer.@Nullable Division> division) {
+      this.division = division;
+    }
+
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
       return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+        private @Nullable RequestVoteRequestProto vote;
+
+        // A vote request is a unary call, whose handler gRPC invokes from this callback.
+        @Override
+        public void onHalfClose() {
+          if (vote != null
+              && division.get() instanceof RaftServerImpl member
+              && isNewer(vote, member)) {
+            ScopedValue.where(
+                    NEWER_CANDIDATE, RaftPeerId.valueOf(vote.getServerRequest().getRequestorId()))
+                .run(super::onHalfClose);
+          } else {
+            super.onHalfClose();
+          }
+        }
+
         @Override
         public void onMessage(Q message) {
+          vote = message instanceof RequestVoteRequestProto request ? request : null;
           var append =
               new Append(
                   message instanceof AppendEntriesRequestProto request
@@ -136,6 +169,14 @@ public final class LogConfiguration extends ConfigurationManager {
         }
       };
     }
+  }
+
+  private static boolean isNewer(RequestVoteRequestProto candidate, RaftServerImpl member) {
+    return member.isRunning()
+        && ServerState.compareLog(
+                member.getState().getLastEntry(),
+                TermIndex.valueOf(candidate.getCandidateLastEntry()))
+            < 0;
   }
 
   private LogConfiguration(RaftServerImpl server, RaftLogBase log, Engine state, Epoch epoch) {
@@ -196,9 +237,24 @@ public final class LogConfiguration extends ConfigurationManager {
     return Set.copyOf(configuration.getAllPeers(RaftPeerRole.LISTENER));
   }
 
+  /**
+   * Returns the configuration. While Ratis decides on a vote, a candidate with a newer log counts
+   * as a voter, because this member may lack the entry that made it one (Raft dissertation, section
+   * 4.1).
+   */
   @Override
   synchronized RaftConfigurationImpl getCurrent() {
-    return current;
+    RaftConfigurationImpl own = current;
+    if (!NEWER_CANDIDATE.isBound()
+        || own.containsInConf(NEWER_CANDIDATE.get())
+        || server.getInfo().isLeader()
+        || server.getInfo().isListener()) {
+      return own;
+    }
+    RaftPeer candidate = RaftPeer.newBuilder().setId(NEWER_CANDIDATE.get()).build();
+    return RaftConfigurationImpl.newBuilder()
+        .setConf(Stream.concat(own.getCurrentPeers().stream(), Stream.of(candidate)).toList())
+        .build();
   }
 
   @Override
