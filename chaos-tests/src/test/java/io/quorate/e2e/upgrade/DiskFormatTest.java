@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests that data in an unknown format is refused, and left as it is. */
 @Timeout(120)
 class DiskFormatTest {
-  private static final Fixtures FIXTURES = new Fixtures("1.0.0-rc.1");
+  private static final Fixtures FIXTURES = Fixtures.all().getFirst();
   private static final byte NEWER = 99;
 
   @TempDir private Path temp;

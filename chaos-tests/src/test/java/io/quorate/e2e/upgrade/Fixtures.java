@@ -1,6 +1,7 @@
 package io.quorate.e2e.upgrade;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -8,18 +9,25 @@ import java.util.Objects;
 import java.util.Properties;
 import java.util.zip.ZipInputStream;
 
-/** The files that one released version wrote in each stored format; see {@link FixtureWriter}. */
+/** The files that one version wrote in each stored format; see {@link FixtureWriter}. */
 record Fixtures(String version) {
   private static final Path ROOT = Path.of("fixtures");
 
-  static List<Fixtures> all() throws IOException {
+  static List<Fixtures> all() {
     try (var entries = Files.list(ROOT)) {
       return entries
           .filter(Files::isDirectory)
           .sorted()
           .map(it -> new Fixtures(it.getFileName().toString()))
           .toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
+  }
+
+  /** Returns whether the version is not a release, so that its fixtures may be replaced. */
+  boolean isSnapshot() {
+    return version.endsWith("-SNAPSHOT");
   }
 
   Path directory() {

@@ -97,7 +97,7 @@ class FixturesTest {
     var current = new Fixtures(Version.TEXT.replaceFirst("\\+.*", ""));
     if (Boolean.getBoolean("quorate.writeFixtures")) FixtureWriter.write(current);
     assertTrue(
-        current.version().endsWith("-SNAPSHOT") || Files.exists(current.directory()),
+        current.isSnapshot() || Files.exists(current.directory()),
         "version " + current + " has no fixtures; run deploy/release/write-fixtures");
   }
 
