@@ -24,7 +24,9 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -38,6 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DiskFormatTest {
   private static final Fixtures FIXTURES = Fixtures.all().getFirst();
   private static final byte NEWER = 99;
+  private static final String EARLIER = "A prerelease build of Quorate wrote it";
 
   @TempDir private Path temp;
 
@@ -54,6 +57,51 @@ class DiskFormatTest {
     try (var files = Files.list(data)) {
       assertEquals(List.of(identity), files.toList());
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"member", "mirror", "promoted-mirror"})
+  void aDataDirectoryInAnEarlierFormatIsRefusedUntouched(String name) throws IOException {
+    var data = FIXTURES.unpack(name, temp);
+    Files.writeString(data.resolve("FORMAT"), "quorate-data-directory 1\n");
+    var before = hashes(data);
+    var node =
+        name.equals("member")
+            ? Quorate.embedded().name("n1").dataDir(data)
+            : FixturesTest.isolatedMirror(data);
+
+    assertRefused(EARLIER, () -> node.start().close());
+
+    assertEquals(before, hashes(data));
+  }
+
+  @Test
+  void aRepositoryInAnEarlierFormatIsRefusedUntouched() throws IOException {
+    var repository = FIXTURES.unpack("repository", temp);
+    Files.writeString(repository.resolve("FORMAT"), "quorate-backup-repository 1\n");
+    var before = hashes(repository);
+    var location = repository.toString();
+
+    try (var node = Quorate.embedded().start()) {
+      for (var result :
+          List.of(
+              InProcessCli.run("backup", "verify", location),
+              InProcessCli.run("backup", "create", location, "--endpoints", node.address()))) {
+        assertTrue(result.err().contains(EARLIER), result::toString);
+      }
+    }
+
+    assertEquals(before, hashes(repository));
+  }
+
+  private static Map<Path, String> hashes(Path directory) throws IOException {
+    var hashes = new TreeMap<Path, String>();
+    try (var paths = Files.walk(directory)) {
+      for (var path : paths.toList()) {
+        hashes.put(path, Files.isDirectory(path) ? "" : Repository.hash(Files.readAllBytes(path)));
+      }
+    }
+    return hashes;
   }
 
   @Test

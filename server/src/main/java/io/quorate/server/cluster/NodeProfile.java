@@ -35,7 +35,7 @@ public record NodeProfile(
     String version,
     boolean allowBootstrap) {
   /** The version of the node protocol. Nodes with different versions cannot form a cluster. */
-  public static final int PROTOCOL = 1;
+  public static final int PROTOCOL = 2;
 
   public NodeProfile {
     initialMembers = Collections.unmodifiableSortedMap(new TreeMap<>(initialMembers));

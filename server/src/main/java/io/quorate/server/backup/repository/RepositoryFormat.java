@@ -24,7 +24,7 @@ public final class RepositoryFormat {
   /**
    * Checks that the repository is new or has a supported format. Writes nothing.
    *
-   * @throws RequestException REFUSED if a development build or a newer version wrote it
+   * @throws RequestException REFUSED if it has another format
    */
   public static void check(Repository repository) throws IOException {
     Repository stored = repository.withoutKey();

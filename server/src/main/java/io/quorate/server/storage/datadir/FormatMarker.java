@@ -11,8 +11,8 @@ import java.util.regex.Pattern;
  * The format numbers in other files cannot show that, because development builds used them too.
  */
 public enum FormatMarker {
-  DATA_DIRECTORY("data directory", "quorate-data-directory", 1),
-  REPOSITORY("backup repository", "quorate-backup-repository", 1);
+  DATA_DIRECTORY("data directory", "quorate-data-directory", 2),
+  REPOSITORY("backup repository", "quorate-backup-repository", 2);
 
   public static final String NAME = "FORMAT";
 
@@ -48,7 +48,13 @@ public enum FormatMarker {
               .formatted(location, description, NAME, label));
     }
     int found = Integer.parseInt(line.group(1));
-    return found <= version
+    if (found < version) {
+      // Only prerelease builds wrote lower numbers. The number of a release must stay readable.
+      return Optional.of(
+          "%s %s has format %d, but this version supports only format %d. A prerelease build of Quorate wrote it, and it cannot be upgraded. Nothing was changed. Use an empty location; to keep the data, export it with that build and import it into a new cluster"
+              .formatted(description, location, found, version));
+    }
+    return found == version
         ? Optional.empty()
         : Optional.of(
             "%s %s has format %d, but this version supports only format %d. Nothing was changed. Use the newer version of Quorate that wrote it"

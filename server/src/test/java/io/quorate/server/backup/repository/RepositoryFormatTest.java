@@ -40,8 +40,8 @@ class RepositoryFormatTest {
 
   @Test
   void aNewerMarkerIsRefused() throws IOException {
-    Files.writeString(root.resolve("FORMAT"), "quorate-backup-repository 2\n");
-    assertRefused(null, "has format 2, but this version supports only format 1");
+    Files.writeString(root.resolve("FORMAT"), "quorate-backup-repository 3\n");
+    assertRefused(null, "has format 3, but this version supports only format 2");
   }
 
   @Test
@@ -58,7 +58,7 @@ class RepositoryFormatTest {
   void theMarkerOfAnEncryptedRepositoryCanBeReadWithoutTheKey() throws IOException {
     RepositoryFormat.mark(open(key()).repository());
     create(MANIFEST);
-    assertEquals("quorate-backup-repository 1\n", Files.readString(root.resolve("FORMAT")));
+    assertEquals("quorate-backup-repository 2\n", Files.readString(root.resolve("FORMAT")));
     var _ = open(null);
   }
 

@@ -197,7 +197,7 @@ class BootstrapDecisionTest {
   @Test
   void failsOnAMismatchedClusterProtocolOrName() {
     assertTrue(failure(Map.of("n2", reply("n2", i -> i.setCluster("d")))).contains("\"d\""));
-    assertTrue(failure(Map.of("n2", reply("n2", i -> i.setProtocol(2)))).contains("protocol 2"));
+    assertTrue(failure(Map.of("n2", reply("n2", i -> i.setProtocol(1)))).contains("protocol 1"));
     assertTrue(failure(Map.of("n2", reply("n2", i -> i.setName("n9")))).contains("named n9"));
   }
 

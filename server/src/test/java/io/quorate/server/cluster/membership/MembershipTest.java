@@ -348,6 +348,7 @@ class MembershipTest {
     network.startNode(D, "");
     assertTrue(rejectionMessage(join(D, d -> d.setCluster("other"))).contains("\"other\""));
     assertTrue(rejectionMessage(join(D, d -> d.setProtocol(9))).contains("9"));
+    assertTrue(rejectionMessage(join(D, d -> d.setProtocol(1))).contains("uses 1;"));
     assertTrue(
         rejectionMessage(join(D, d -> d.setNodeId("liar")))
             .contains("belongs to d (d), not to d (liar)"));
