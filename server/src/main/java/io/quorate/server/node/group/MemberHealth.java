@@ -9,6 +9,7 @@ import io.quorate.server.raft.Role;
 import io.quorate.server.raft.UnreachablePrimaryAdvice;
 import io.quorate.server.ratis.RaftMemberSupervisor;
 import io.quorate.server.ratis.RatisGroup;
+import io.quorate.server.replication.snapshot.SnapshotFetcher;
 import io.quorate.server.request.read.ReadService;
 import io.quorate.server.storage.state.LocalState;
 import java.time.Duration;
@@ -24,6 +25,7 @@ final class MemberHealth {
   private final RatisGroup replicator;
   private final LocalState state;
   private final RaftMemberSupervisor supervisor;
+  private final SnapshotFetcher fetcher;
   private final ReadService reader;
   private final ClusterApi cluster;
 
@@ -37,6 +39,7 @@ final class MemberHealth {
     this.replicator = core.replicator;
     this.state = core.state;
     this.supervisor = core.supervisor;
+    this.fetcher = core.fetcher;
     this.reader = reader;
     this.cluster = cluster;
   }
@@ -54,7 +57,7 @@ final class MemberHealth {
         : replicator
             .fenceReason()
             .map(reason -> "disk_stalled: " + reason)
-            .or(this::incompleteReason)
+            .or(() -> incompleteReason().map(fetcher::withLastError))
             .or(replicator::unconfirmedReason)
             .or(this::noContactReason);
   }

@@ -76,8 +76,13 @@ record NodeStatusPopulator(GroupCoreComponents core, ConsistencyChecker checker)
       status.setState(NodeState.STARTING.label());
     } else if (core.fetcher.isFetching()) {
       status.setState(NodeState.SYNCING.label());
+      if (core.fetcher.stats().lastError().isPresent()) {
+        status.setReason(core.fetcher.withLastError("retrying"));
+      }
     } else if (recovery.isPresent()) {
-      status.setState(NodeState.RECOVERING.label()).setReason(recovery.get());
+      status
+          .setState(NodeState.RECOVERING.label())
+          .setReason(core.fetcher.withLastError(recovery.get()));
     } else if (replicator.log().isReplaying() && NodeRole.of(status) != NodeRole.NONE) {
       status.setState(NodeState.REPLAYING.label()).setReason(replicator.log().toString());
     } else if (unconfirmed.isPresent()) {

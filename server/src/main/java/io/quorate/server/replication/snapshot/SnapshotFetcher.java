@@ -93,7 +93,7 @@ public final class SnapshotFetcher implements AutoCloseable {
    *     startup
    * @param fullSyncs the number of snapshots fully received since startup
    * @param retries the number of failed attempts since startup
-   * @param lastError the error of the most recent failed attempt
+   * @param lastError the error of the most recent failed attempt, or empty if a later one succeeded
    */
   public record TransferStats(
       long bytesReceived,
@@ -282,6 +282,7 @@ public final class SnapshotFetcher implements AutoCloseable {
       try {
         StagedSnapshot staged = fetchFrom(address, groupId, requirement);
         fullSyncs.incrementAndGet();
+        lastError = Optional.empty();
         return staged;
       } catch (NoSpaceException e) {
         lastError = Optional.of(message(e));
@@ -496,6 +497,12 @@ public final class SnapshotFetcher implements AutoCloseable {
    */
   public long downloadedBytes() {
     return downloadedBytes.sum();
+  }
+
+  /** Appends the last download error, if there is one, to the reason why this node is behind. */
+  public String withLastError(String reason) {
+    return reason
+        + lastError.map(error -> "; the last full sync attempt failed: " + error).orElse("");
   }
 
   public TransferStats stats() {

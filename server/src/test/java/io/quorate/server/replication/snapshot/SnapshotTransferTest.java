@@ -190,7 +190,8 @@ class SnapshotTransferTest {
     SnapshotFetcher fetcher = fetcher();
     StagedSnapshot staged = fetched(fetcher);
     assertComplete(staged);
-    assertTrue(fetcher.stats().lastError().orElseThrow().contains("CRC32C"));
+    assertEquals(1, fetcher.stats().retries());
+    assertTrue(fetcher.stats().lastError().isEmpty(), "a success clears the error");
     assertTrue(source.bytes() <= staged.manifest().totalBytes() + CHUNK_BYTES);
   }
 
