@@ -1,5 +1,7 @@
 package io.quorate.e2e;
 
+import io.quorate.client.ClusterStatus;
+import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
 import io.quorate.server.backup.BackupJob;
 import io.quorate.server.backup.BackupManifest;
@@ -18,7 +20,12 @@ public final class TestBackups {
   public static BackupManifest create(QuorateClient client, Path repository)
       throws IOException, InterruptedException {
     var status = client.admin().status();
-    var node = status.nodes().getLast();
+    return create(status, status.nodes().getLast(), repository);
+  }
+
+  /** Backs up the given member. */
+  public static BackupManifest create(ClusterStatus status, NodeStatus node, Path repository)
+      throws IOException, InterruptedException {
     try (var source = new BackupSnapshotDownloader(Dialer.plaintext())) {
       return new BackupJob(
               BackupStore.open(repository.toString(), null, ProgressListener.NONE), source)

@@ -24,9 +24,9 @@ public record Entry(
     boolean tentative,
     long revisionBase) {
   /**
-   * The latest entry version. Increment it whenever an older release would compute a different
-   * state from an entry. The semantics of existing versions must never change, because all nodes
-   * must agree on them.
+   * The latest entry version, which is also the newest state format. Increment it whenever an older
+   * release would compute a different state from an entry, or misread the records that it writes.
+   * The semantics of existing versions must never change, because all nodes must agree on them.
    */
   public static final int VERSION = latestVersion();
 

@@ -12,8 +12,9 @@
  *   <li><b>State.</b> Create the package {@code io.quorate.document}, which writes to a {@code
  *       Batch} and reads from a {@code StateReader}. It must not depend on other features. Effects
  *       on other features go through an interface that {@code CommandApplier} implements, such as
- *       {@code KvTable.Listener}. Add a constant to {@code ColumnFamily}, define its key layout in
- *       {@code Keyspace}, and increment {@code Keyspace.FORMAT}.
+ *       {@code KvTable.Listener}. Define its key layout in {@code Keyspace}, under an unused prefix
+ *       of an existing column family. Only entries of a new version may write these records; see
+ *       "Changing the state format" in ARCHITECTURE.md.
  *   <li><b>Reads.</b> Add a method to the engine's {@code StateView} for each query.
  * </ol>
  */

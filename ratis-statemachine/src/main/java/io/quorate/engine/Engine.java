@@ -34,7 +34,6 @@ import io.quorate.store.StateReplacedException;
 import io.quorate.store.StorageException;
 import io.quorate.store.StorageFullException;
 import io.quorate.store.StoreOptions;
-import io.quorate.store.UnknownFormatException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -134,12 +133,7 @@ public final class Engine implements AutoCloseable {
     this.store = store;
     this.cache = cache;
     this.headers = headers;
-    this.entryVersion = entryVersion(store);
-    if (entryVersion > Entry.VERSION) {
-      // Such entries may have left records that this release would misread.
-      throw new UnknownFormatException(
-          "the log that was applied to " + store.directory(), entryVersion, Entry.VERSION);
-    }
+    this.entryVersion = store.format();
     this.applier = new CommandApplier(store, headers);
     this.head = load(applier);
     this.stored = head;
@@ -170,12 +164,6 @@ public final class Engine implements AutoCloseable {
       store.close();
       throw e;
     }
-  }
-
-  /** Returns the highest applied entry version, which the store records only if it exceeds 1. */
-  static int entryVersion(RocksStore store) {
-    Bytes stored = store.get(ColumnFamily.META, Keyspace.ENTRY_VERSION_KEY);
-    return stored == null ? 1 : ByteBuffer.wrap(stored.array()).getInt();
   }
 
   private StateSummary load(CommandApplier loaded) {
@@ -418,7 +406,7 @@ public final class Engine implements AutoCloseable {
     if (entry.version() > entryVersion) {
       batch.put(
           ColumnFamily.META,
-          Keyspace.ENTRY_VERSION_KEY,
+          Keyspace.FORMAT_KEY,
           Bytes.wrap(ByteBuffer.allocate(4).putInt(entry.version()).array()));
     }
     var after =
@@ -735,7 +723,7 @@ public final class Engine implements AutoCloseable {
             batch.put(ColumnFamily.CLUSTER, key, value.bytes());
             return true;
           });
-      for (Bytes key : List.of(Keyspace.APPLIED_KEY, Keyspace.ENTRY_VERSION_KEY)) {
+      for (Bytes key : List.of(Keyspace.APPLIED_KEY, Keyspace.FORMAT_KEY)) {
         Bytes value = snapshot.get(ColumnFamily.META, key);
         if (value != null) {
           batch.put(ColumnFamily.META, key, value);

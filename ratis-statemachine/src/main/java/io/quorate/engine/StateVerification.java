@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  * The result of verifying a copy of the state by reading all of its records.
  *
  * @param timeMs the cluster time of the last applied entry
- * @param entryVersion the highest version among the applied log entries
  * @param digest the digest root that the nodes had at this position, in hexadecimal
  * @param accessControl whether the state has access control enabled
  * @param history the ranges of log entries that produced the state
@@ -33,7 +32,6 @@ import org.jspecify.annotations.Nullable;
 public record StateVerification(
     TermIndex applied,
     long timeMs,
-    int entryVersion,
     String digest,
     long keys,
     long documents,
@@ -67,7 +65,6 @@ public record StateVerification(
       return new StateVerification(
           position.applied(),
           position.timeMs(),
-          Engine.entryVersion(store),
           root.toString(),
           reader.keys,
           reader.documents,

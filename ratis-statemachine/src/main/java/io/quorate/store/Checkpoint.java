@@ -1,5 +1,6 @@
 package io.quorate.store;
 
+import io.quorate.command.Entry;
 import io.quorate.command.TermIndex;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,7 +16,7 @@ import java.util.zip.CRC32C;
  * manifest that lists their names, sizes and CRC32C checksums. The manifest is a text file:
  *
  * <pre>
- * quorate-snapshot 1
+ * quorate-snapshot 1                    format of the state and of this manifest
  * applied 3 812
  * file 000012.sst 48211 9f3c0a11
  * …
@@ -23,14 +24,14 @@ import java.util.zip.CRC32C;
  * </pre>
  *
  * @param directory the directory that contains the files
+ * @param format the {@linkplain RocksStore#format format} of the state
  * @param applied the log position of the state
  * @param files the files sorted by name, excluding the manifest
  */
-public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile> files) {
+public record Checkpoint(
+    Path directory, int format, TermIndex applied, List<CheckpointFile> files) {
   /** The file name of the manifest. */
   public static final String MANIFEST = "snapshot.manifest";
-
-  private static final int FORMAT = 1;
 
   /** The manifest entry for one file, which must be directly inside the checkpoint directory. */
   public record CheckpointFile(String name, long sizeBytes, int crc32c) {
@@ -65,14 +66,16 @@ public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile>
    */
   public static Checkpoint create(RocksStore store, Path directory) {
     store.linkFiles(directory);
-    // Read the applied log position from the new checkpoint, because the live store may have
+    // Read the format and the log position from the new checkpoint, because the live store may have
     // applied more entries in the meantime.
+    int format;
     TermIndex applied;
     try (RocksStore copy = RocksStore.openReadOnly(directory)) {
+      format = copy.format();
       applied = AppliedPosition.read(copy.get(ColumnFamily.META, Keyspace.APPLIED_KEY)).applied();
     }
     try {
-      var checkpoint = new Checkpoint(directory, applied, filesIn(directory));
+      var checkpoint = new Checkpoint(directory, format, applied, filesIn(directory));
       Files.writeString(directory.resolve(MANIFEST), checkpoint.manifest());
       DurableFiles.syncAll(directory);
       return checkpoint;
@@ -100,7 +103,7 @@ public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile>
   }
 
   private String manifest() {
-    var text = new StringBuilder("quorate-snapshot " + FORMAT + "\n");
+    var text = new StringBuilder("quorate-snapshot " + format + "\n");
     text.append("applied ").append(applied.term()).append(' ').append(applied.index()).append('\n');
     for (CheckpointFile file : files) {
       text.append("file ").append(file.name()).append(' ').append(file.sizeBytes()).append(' ');
@@ -128,11 +131,12 @@ public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile>
       throw StorageErrors.of("reading " + manifest, e);
     }
     String first = text.substring(0, Math.max(0, text.indexOf('\n')));
-    if (first.matches("quorate-snapshot \\d{1,9}")) {
-      int format = Integer.parseInt(first.substring("quorate-snapshot ".length()));
-      if (format > FORMAT) {
-        throw new UnknownFormatException(manifest.toString(), format, FORMAT);
-      }
+    if (!first.matches("quorate-snapshot \\d{1,9}")) {
+      throw new CorruptStateException(manifest + " does not start with a format version");
+    }
+    int format = Integer.parseInt(first.substring("quorate-snapshot ".length()));
+    if (format > Entry.VERSION) {
+      throw new UnknownFormatException(manifest.toString(), format, Entry.VERSION);
     }
     int end = text.lastIndexOf("crc32c ");
     if (end < 0
@@ -158,7 +162,7 @@ public record Checkpoint(Path directory, TermIndex applied, List<CheckpointFile>
                 manifest + " contains an unrecognized line: \"" + line + "\"");
       }
     }
-    return new Checkpoint(directory, applied, files);
+    return new Checkpoint(directory, format, applied, files);
   }
 
   /**

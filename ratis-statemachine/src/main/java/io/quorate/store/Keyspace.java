@@ -33,9 +33,8 @@ import java.nio.charset.StandardCharsets;
  *          's'                            → Configure (log.proto), with no zero fields
  *          'p'                            → SetReplicas (log.proto): the in-sync set
  *          'c'                            → term:8 index:8 members; see AppliedConfiguration
- * meta     'f'                            → disk format version:4
+ * meta     'f'                            → state format:4, which is the highest applied log entry version
  *          'a'                            → applied term:8 index:8 time:8
- *          'v'                            → highest applied log entry version:4; absent if it is 1
  *          'r'                            → last revision:8, epoch of the last revision jump:8, revision after that jump:8
  *          'j' revision:8                 → the revision:8 from which the counter jumped to this one
  *          't'                            → lower bound on the expiration times of keys:8, keys with a time to live:8
@@ -54,15 +53,8 @@ import java.nio.charset.StandardCharsets;
  * </pre>
  */
 public final class Keyspace {
-  /**
-   * The version of the state. A state in a newer format is refused. Increment it for every change
-   * that an older release cannot read.
-   */
-  public static final int FORMAT = 1;
-
   public static final Bytes FORMAT_KEY = Bytes.utf8("f");
   public static final Bytes APPLIED_KEY = Bytes.utf8("a");
-  public static final Bytes ENTRY_VERSION_KEY = Bytes.utf8("v");
   public static final Bytes REVISION_KEY = Bytes.utf8("r");
   public static final Bytes REVISION_JUMPS = Bytes.utf8("j");
   public static final Bytes NEXT_KEY_EXPIRY_KEY = Bytes.utf8("t");

@@ -1,6 +1,7 @@
 package io.quorate.store;
 
 import io.quorate.command.Bytes;
+import io.quorate.command.Entry;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.SegmentAllocator;
@@ -67,6 +68,9 @@ public final class RocksStore implements StateReader, AutoCloseable {
 
   /** About the most that one step of a compaction reads, given the sizes of files and levels. */
   private static final long COMPACTION_STEP_BYTES = 1L << 30;
+
+  /** The format of an empty state in every release. Only applying a log entry raises it. */
+  private static final int INITIAL_FORMAT = 1;
 
   /** A range of keys. An empty end means that there is no upper bound. */
   private record KeyRange(Bytes start, Bytes end) {}
@@ -159,7 +163,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
    * Opens an existing database.
    *
    * @throws CorruptStateException if files are missing or corrupt
-   * @throws UnknownFormatException if the database was written in another format
+   * @throws UnknownFormatException if the database was written in a newer format
    */
   public static RocksStore open(Path directory, StoreOptions options) {
     return checkFormat(open(directory, options, Mode.WRITE));
@@ -215,8 +219,8 @@ public final class RocksStore implements StateReader, AutoCloseable {
   private static RocksStore checkFormat(RocksStore store) {
     try {
       int found = store.format();
-      if (found != Keyspace.FORMAT) {
-        throw new UnknownFormatException(store.directory.toString(), found, Keyspace.FORMAT);
+      if (found > Entry.VERSION) {
+        throw new UnknownFormatException(store.directory.toString(), found, Entry.VERSION);
       }
       return store;
     } catch (RuntimeException e) {
@@ -225,7 +229,11 @@ public final class RocksStore implements StateReader, AutoCloseable {
     }
   }
 
-  private int format() {
+  /**
+   * Returns the format of the state, which is the highest version among the applied log entries. It
+   * does not depend on the release, so a node that can apply a log can also read its snapshots.
+   */
+  public int format() {
     Bytes stored = get(ColumnFamily.META, Keyspace.FORMAT_KEY);
     if (stored == null) {
       throw new CorruptStateException(directory + " has no format version");
@@ -237,7 +245,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
     use(
         "writing the format version to " + directory,
         database -> {
-          byte[] format = ByteBuffer.allocate(4).putInt(Keyspace.FORMAT).array();
+          byte[] format = ByteBuffer.allocate(4).putInt(INITIAL_FORMAT).array();
           database.put(family(ColumnFamily.META), withoutWal, Keyspace.FORMAT_KEY.array(), format);
           return null;
         });

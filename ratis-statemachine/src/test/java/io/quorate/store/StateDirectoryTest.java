@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.Bytes;
+import io.quorate.command.Entry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -94,7 +95,7 @@ class StateDirectoryTest {
 
   @Test
   void rejectsANewerFormatAndDoesNotRelabelIt() {
-    int format = Keyspace.FORMAT + 1;
+    int format = Entry.VERSION + 1;
     writeFormat(format);
     var error = assertThrows(UnknownFormatException.class, this::read);
     assertTrue(error.toString().contains("has format " + format), error.toString());

@@ -1,6 +1,8 @@
 package io.quorate.e2e.upgrade;
 
+import io.quorate.client.QuorateClient;
 import io.quorate.command.Entry;
+import io.quorate.e2e.TestBackups;
 import io.quorate.embedded.Quorate;
 import java.io.File;
 import java.io.IOException;
@@ -15,14 +17,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.function.BiFunction;
 
 /**
  * A release that exists only in tests: a second copy of this build's classes and libraries, in
- * which {@link Entry#VERSION} is one higher. Its nodes run in this JVM, next to those of this
- * build.
+ * which {@link Entry#VERSION}, and with it the newest state format, is one higher. Its nodes run in
+ * this JVM, next to those of this build.
  */
-final class NextRelease extends URLClassLoader {
+class NextRelease extends URLClassLoader {
   /** RocksDB's native library can be loaded only once, and all nodes write to the same log. */
   private static final List<String> SHARED = List.of("org.rocksdb.", "org.slf4j.", "ch.qos.");
 
@@ -34,6 +37,18 @@ final class NextRelease extends URLClassLoader {
       var node = Quorate.embedded().dataDir(dataDir);
       settings.forEach(node::set);
       return node.start();
+    }
+  }
+
+  /**
+   * Backs up a cluster with the release that loaded this class, and returns the backup's format.
+   */
+  public record Backup(String endpoint, Path repository) implements Callable<Integer> {
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+      try (var client = QuorateClient.builder().endpoints(endpoint).build()) {
+        return TestBackups.create(client, repository).stateFormat();
+      }
     }
   }
 
@@ -50,15 +65,25 @@ final class NextRelease extends URLClassLoader {
   }
 
   @SuppressWarnings("unchecked") // The other copy of Launcher implements the same interface.
-  AutoCloseable start(Path dataDir, Map<String, String> settings)
-      throws ReflectiveOperationException {
+  AutoCloseable start(Path dataDir, Map<String, String> settings) throws Exception {
     Object launcher = loadClass(Launcher.class.getName()).getConstructor().newInstance();
+    return call(
+        () ->
+            ((BiFunction<Path, Map<String, String>, AutoCloseable>) launcher)
+                .apply(dataDir, settings));
+  }
+
+  int backUp(String endpoint, Path repository) throws Exception {
+    var constructor = loadClass(Backup.class.getName()).getConstructor(String.class, Path.class);
+    return (Integer) call((Callable<?>) constructor.newInstance(endpoint, repository));
+  }
+
+  private <T> T call(Callable<T> task) throws Exception {
     // Libraries find their plugins through this loader, and the node's threads inherit it.
     ClassLoader original = Thread.currentThread().getContextClassLoader();
     Thread.currentThread().setContextClassLoader(this);
     try {
-      return ((BiFunction<Path, Map<String, String>, AutoCloseable>) launcher)
-          .apply(dataDir, settings);
+      return task.call();
     } finally {
       Thread.currentThread().setContextClassLoader(original);
     }

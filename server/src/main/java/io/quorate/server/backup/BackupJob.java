@@ -287,7 +287,6 @@ public final class BackupJob {
             verification.documents(),
             verification.accessControl(),
             manifest.format(),
-            verification.entryVersion(),
             files);
     byte[] json = backup.toJson();
     Path file = store.repository().scratch().resolve("manifest.json");

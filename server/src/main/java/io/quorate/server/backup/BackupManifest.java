@@ -12,7 +12,6 @@ import io.quorate.command.Entry;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.repository.Repository;
 import io.quorate.server.peer.ManifestFile;
-import io.quorate.store.Keyspace;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -34,8 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param digest the state digest at that index, which every node had there and which was recomputed
  *     from the backup's records
  * @param accessControl whether the cluster had access control enabled
- * @param stateFormat the on-disk format version of the files
- * @param entryVersion the highest format version among the log entries applied to the state
+ * @param stateFormat the format of the state, which is the highest version among its log entries
  */
 @JsonIgnoreProperties(ignoreUnknown = true)
 public record BackupManifest(
@@ -54,7 +52,6 @@ public record BackupManifest(
     long documents,
     boolean accessControl,
     int stateFormat,
-    int entryVersion,
     List<Content> files) {
   static final int FORMAT = 1;
 
@@ -110,7 +107,7 @@ public record BackupManifest(
 
   /** Refuses a backup whose data this version cannot read. */
   public void requireSupportedVersion() {
-    if (stateFormat > Keyspace.FORMAT || entryVersion > Entry.VERSION) {
+    if (stateFormat > Entry.VERSION) {
       throw RequestException.refused(
           "backup %s was created by a newer version of Quorate; use that version to restore it"
               .formatted(id));

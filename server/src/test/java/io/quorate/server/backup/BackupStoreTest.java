@@ -285,7 +285,7 @@ class BackupStoreTest {
     BackupManifest entries =
         BackupManifest.parse(
             new String(json, StandardCharsets.UTF_8)
-                .replaceFirst("\"entry_version\" : \\d+", "\"entry_version\" : 99")
+                .replaceFirst("\"state_format\" : \\d+", "\"state_format\" : 99")
                 .getBytes(StandardCharsets.UTF_8));
     failure = failure(() -> new RestoreJob(backups, entries).into(List.of(config("n1"))));
     assertEquals(ErrorCode.REFUSED, failure.error().getCode());

@@ -7,7 +7,6 @@ import io.quorate.server.peer.SnapshotRequester;
 import io.quorate.server.storage.index.SearchIndexes;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.Checkpoint;
-import io.quorate.store.Keyspace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,7 +77,7 @@ public final class EngineSnapshotFactory implements SnapshotFactory {
     for (Checkpoint.CheckpointFile file : checkpoint.files()) {
       files.add(new ManifestFile(file.name(), file.sizeBytes(), file.crc32c()));
     }
-    return new Contents(Keyspace.FORMAT, checkpoint.applied(), files);
+    return new Contents(checkpoint.format(), checkpoint.applied(), files);
   }
 
   @Override

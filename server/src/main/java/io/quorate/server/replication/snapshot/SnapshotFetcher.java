@@ -1,6 +1,7 @@
 package io.quorate.server.replication.snapshot;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.command.Entry;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
@@ -16,7 +17,6 @@ import io.quorate.server.replication.snapshot.FileDownload.CorruptFileException;
 import io.quorate.server.storage.disk.UsableSpace;
 import io.quorate.server.storage.index.SearchIndexes;
 import io.quorate.store.DurableFiles;
-import io.quorate.store.Keyspace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -304,7 +304,9 @@ public final class SnapshotFetcher implements AutoCloseable {
             ExceptionMessages.of(e));
         // A denial is retried once, in case the node had not applied a new grant or token yet.
         boolean denied = isDenial(e) && failures > 1 && nodes.apply(node + 1).equals(address);
-        if (denied || failures >= config.attempts()) {
+        // Retrying cannot help here, but the one backoff keeps callers from looping at full speed.
+        boolean unreadable = e instanceof NewerFormatException && failures > 1;
+        if (denied || unreadable || failures >= config.attempts()) {
           throw e;
         }
         node = progress ? node : node + 1;
@@ -360,11 +362,9 @@ public final class SnapshotFetcher implements AutoCloseable {
           "the sender offered a snapshot at %s, but %s or later is required"
               .formatted(manifest.position(), requirement.description()));
     }
-    if (manifest.format() != Keyspace.FORMAT) {
+    if (manifest.format() > Entry.VERSION) {
       source.close(address, manifest.id());
-      throw new IOException(
-          "the sender offered a snapshot in format %d, but this version supports only format %d"
-              .formatted(manifest.format(), Keyspace.FORMAT));
+      throw new NewerFormatException(manifest.format());
     }
   }
 
@@ -534,6 +534,16 @@ public final class SnapshotFetcher implements AutoCloseable {
 
   private static String message(Exception e) {
     return Objects.requireNonNullElse(e.getMessage(), e.toString());
+  }
+
+  private static final class NewerFormatException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    NewerFormatException(int format) {
+      super(
+          "the sender offered a snapshot in format %d, but this version supports formats only up to %d; use a version of Quorate that is as new as the sender"
+              .formatted(format, Entry.VERSION));
+    }
   }
 
   private static final class NoSpaceException extends IOException {

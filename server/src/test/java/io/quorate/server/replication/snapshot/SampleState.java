@@ -1,9 +1,9 @@
 package io.quorate.server.replication.snapshot;
 
+import io.quorate.command.Entry;
 import io.quorate.command.TermIndex;
 import io.quorate.server.peer.ManifestFile;
 import io.quorate.server.peer.SnapshotRequester;
-import io.quorate.store.Keyspace;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -54,7 +54,7 @@ final class SampleState implements SnapshotFactory {
     files.add(write(directory, "000002.sst", 100_000));
     files.add(write(directory, "empty", 0));
     created.incrementAndGet();
-    return new Contents(Keyspace.FORMAT, position, files);
+    return new Contents(Entry.VERSION, position, files);
   }
 
   @Override
