@@ -4,7 +4,8 @@ import java.nio.charset.StandardCharsets;
 
 /**
  * The RocksDB column families, one for each kind of record. {@link Keyspace} documents their
- * layouts. The constant names are sent between nodes during a scrub, and must not change.
+ * layouts. The constant names are sent between nodes during a scrub, and must not change. The set
+ * is fixed within a major version, because a release cannot open a state with other families.
  */
 public enum ColumnFamily {
   KV(1, "kv", true),

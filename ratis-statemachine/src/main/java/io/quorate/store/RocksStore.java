@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.SegmentAllocator;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -181,6 +182,9 @@ public final class RocksStore implements StateReader, AutoCloseable {
   }
 
   private static RocksStore open(Path directory, StoreOptions storeOptions, Mode mode) {
+    if (mode != Mode.CREATE) {
+      checkColumnFamilies(directory);
+    }
     var options = new RocksOptions(storeOptions);
     try {
       boolean create = mode == Mode.CREATE;
@@ -212,6 +216,27 @@ public final class RocksStore implements StateReader, AutoCloseable {
       return new RocksStore(directory, options, db, families);
     } catch (RocksDBException e) {
       options.close();
+      throw StorageErrors.of("opening " + directory, e);
+    }
+  }
+
+  /**
+   * Refuses a database with an unknown column family. RocksDB would ignore that family in read-only
+   * mode, and otherwise fail before the format can be read, which would be mistaken for damage.
+   */
+  private static void checkColumnFamilies(Path directory) {
+    RocksLibrary.load();
+    try (var options = new Options()) {
+      for (byte[] name : RocksDB.listColumnFamilies(options, directory.toString())) {
+        if (!Arrays.equals(name, RocksDB.DEFAULT_COLUMN_FAMILY)
+            && Arrays.stream(ColumnFamily.values())
+                .noneMatch(known -> Arrays.equals(name, known.familyName()))) {
+          throw new UnknownFormatException(
+              "%s has the unknown column family \"%s\""
+                  .formatted(directory, new String(name, StandardCharsets.UTF_8)));
+        }
+      }
+    } catch (RocksDBException e) {
       throw StorageErrors.of("opening " + directory, e);
     }
   }

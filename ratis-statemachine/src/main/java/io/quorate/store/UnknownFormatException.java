@@ -5,8 +5,12 @@ public final class UnknownFormatException extends StorageException {
   private static final long serialVersionUID = 1;
 
   public UnknownFormatException(String source, int found, int supported) {
-    super(
-        "%s has format %d, but this version supports only format %d; use the newer version of Quorate that wrote it"
+    this(
+        "%s has format %d, but this version supports only format %d"
             .formatted(source, found, supported));
+  }
+
+  UnknownFormatException(String problem) {
+    super(problem + "; use the newer version of Quorate that wrote it");
   }
 }

@@ -1,5 +1,6 @@
 package io.quorate.store;
 
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -15,6 +16,8 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.ColumnFamilyDescriptor;
+import org.rocksdb.ColumnFamilyOptions;
 
 class StateDirectoryTest {
   private static final Bytes KEY = Bytes.utf8("key");
@@ -102,6 +105,21 @@ class StateDirectoryTest {
     assertThrows(
         UnknownFormatException.class,
         () -> RocksStore.openReadOnly(stateDirectory.resolve("gen-1")));
+  }
+
+  @Test
+  void reportsAnAdditionalColumnFamilyAsANewerFormat() {
+    try (RocksStore store = new StateDirectory(stateDirectory).open(StoreOptions.SMALL);
+        var options = new ColumnFamilyOptions()) {
+      var family = new ColumnFamilyDescriptor(Bytes.utf8("queue").array(), options);
+      store.use("adding a column family", db -> db.createColumnFamily(family)).close();
+    }
+    assertAll(
+        () -> assertThrows(UnknownFormatException.class, this::read),
+        () ->
+            assertThrows(
+                UnknownFormatException.class,
+                () -> RocksStore.openReadOnly(stateDirectory.resolve("gen-1")).close()));
   }
 
   private void writeFormat(int version) {
