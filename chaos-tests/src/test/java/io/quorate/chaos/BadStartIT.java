@@ -9,8 +9,12 @@ import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.chaos.planted.Bug;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests that a node with an unrecoverable startup problem exits promptly with a clear error
@@ -37,6 +41,16 @@ class BadStartIT {
     assertEquals(1, node.awaitExit(EXIT_TIMEOUT), () -> node.log().tail(20));
     assertTrue(String.join("\n", node.log().lines()).contains("IllegalStateException: planted"));
     ClusterBuilder.discard(cluster);
+  }
+
+  @Test
+  void rejectsAnUntestedRatisVersion(@TempDir Path classes) throws Exception {
+    var module =
+        Files.createDirectories(classes.resolve("META-INF/maven/org.apache.ratis/ratis-grpc"));
+    Files.writeString(module.resolve("pom.properties"), "version=3.2.1");
+    // The runnable jar ignores -cp, so this is the only way to precede its libraries.
+    assertStartupFails(
+        singleNode().jvm(List.of("-Xbootclasspath/a:" + classes)), "ratis-grpc 3.2.1");
   }
 
   @Test

@@ -6,6 +6,7 @@ import io.quorate.server.mirror.PromotableNode;
 import io.quorate.server.node.DevelopmentDirectoryCheck;
 import io.quorate.server.node.Node;
 import io.quorate.server.node.ServerNode;
+import io.quorate.server.ratis.RatisVersion;
 import io.quorate.server.storage.datadir.MirrorPromotionFile;
 import java.io.IOException;
 import java.util.function.UnaryOperator;
@@ -18,11 +19,12 @@ public final class ServerNodes {
    * Locks the data directory and creates a member or a mirror, without opening any port.
    *
    * @param kvDecorator a decorator for the API that serves client reads and writes
-   * @throws io.quorate.server.api.StartupException if the node cannot start with this configuration
-   *     or data directory
+   * @throws io.quorate.server.api.StartupException if the node cannot start with this
+   *     configuration, data directory or version of Ratis
    */
   public static ServerNode create(NodeConfig config, UnaryOperator<KvApi> kvDecorator)
       throws IOException {
+    RatisVersion.check();
     if (config.isDevelopment()) {
       DevelopmentDirectoryCheck.check(config.dataDir(), config.cluster());
     }
