@@ -38,11 +38,7 @@ public final class EarlyAckPolicy {
    */
   private final List<InFlightEntry> inFlight = new ArrayList<>();
 
-  /**
-   * The highest timestamp of any log entry in the current Raft term. The last entry may have a
-   * lower timestamp, because a newly elected leader reuses an earlier timestamp until it is ready
-   * to serve.
-   */
+  /** The highest timestamp of any log entry in the current Raft term. */
   private long timeMs;
 
   /**

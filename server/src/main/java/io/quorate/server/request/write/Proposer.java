@@ -633,14 +633,31 @@ public final class Proposer implements AutoCloseable {
     }
     return new Entry(
         batch.version,
-        // A newly elected leader reuses the timestamp of the last applied entry until it is ready
-        // to serve. Its own clock was started in an earlier Raft term, and may be ahead of the
-        // timestamps that other leaders have logged since.
-        leadership.ready() ? clock.now() : source.appliedTimeMs(),
+        timestampMs(leadership),
         System.currentTimeMillis(),
         batch.items.stream().map(item -> item.proposed).toList(),
         acknowledgesEarly,
         source.revisionBase(leadership.term()));
+  }
+
+  /**
+   * Returns the timestamp for a new entry. It must be valid even if this node is not a ready
+   * leader, because the node may become one before the entry is submitted. A lease expires early if
+   * its entry is behind the cluster's clock, or if a later entry is ahead of it.
+   */
+  private long timestampMs(Leadership leadership) {
+    if (leadership.term() == clockTerm) {
+      return clock.now();
+    }
+    // The clock of an earlier term may be ahead of the times that other leaders have logged since.
+    // This term's clock will start from the applied time or, in a new cluster, from the wall clock.
+    long appliedMs = source.appliedTimeMs();
+    if (appliedMs == 0) {
+      throw leadership.isLeader()
+          ? RequestException.unavailable("the leader is not ready yet")
+          : RequestException.notLeader(consensus.leaderAddress(), "this node is not the leader");
+    }
+    return appliedMs;
   }
 
   private void failExpired() {

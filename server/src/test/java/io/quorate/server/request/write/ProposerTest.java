@@ -63,9 +63,10 @@ class ProposerTest {
   private static final AppliedCommand APPLIED = new AppliedCommand(Results.DONE, 1, false);
 
   private volatile int entryVersion = 1;
+  private volatile long appliedTimeMs;
   private final Ticker ticker = new Ticker();
   private final Proposer proposer =
-      TestProposers.start(group, ticker, () -> entryVersion, nanoTime::get);
+      TestProposers.start(group, ticker, () -> entryVersion, nanoTime::get, () -> appliedTimeMs);
 
   @BeforeEach
   void commitImmediately() {
@@ -301,10 +302,52 @@ class ProposerTest {
           early.add(entry);
           return CompletableFuture.failedFuture(RequestException.unavailable("not ready"));
         };
+    appliedTimeMs = 1000;
     group.become(new Leadership(Role.CANDIDATE, 2, "", false));
     var rejected = proposer.propose(PUT, Deadline.after(Duration.ofMinutes(1)));
     assertThrows(CompletionException.class, rejected::join);
-    assertEquals(0, early.getFirst().timeMs(), "the last logged time");
+    assertEquals(1000, early.getFirst().timeMs(), "the last logged time");
+  }
+
+  /**
+   * A lease that starts at an outdated time expires early, as soon as the next entry is applied.
+   */
+  @Test
+  void aLeaderThatRecoversWithinItsTermStampsTheCurrentTime() {
+    appliedTimeMs = 1000;
+    group.becomeLeader(1);
+    var _ = proposer.propose(PUT, Deadline.after(Duration.ofMinutes(1))).join();
+    Awaitility.await().until(() -> proposer.clusterTimeMs() > appliedTimeMs);
+    long requestedMs = proposer.clusterTimeMs();
+
+    var _ = proposeJustBeforeTheLeaderIsReady().join();
+    long stampedMs = entries.getLast().timeMs();
+    assertTrue(stampedMs >= requestedMs, stampedMs + " is before " + requestedMs);
+  }
+
+  @Test
+  void theFirstEntryOfAClusterIsNotStampedBeforeTheClockStarts() {
+    var write = proposeJustBeforeTheLeaderIsReady();
+    assertEquals(Outcome.NOT_APPLIED, rejection(write).error().getOutcome());
+  }
+
+  /** Proposes a put on a leader that becomes ready between stamping and submitting the entry. */
+  private CompletableFuture<ProposalResult> proposeJustBeforeTheLeaderIsReady() {
+    var commit = group.proposals;
+    group.proposals =
+        entry -> {
+          group.becomeLeader(1);
+          return commit.apply(entry);
+        };
+    group.become(new Leadership(Role.LEADER, 1, "a", false));
+    var write = proposer.propose(PUT, Deadline.after(Duration.ofMinutes(1)));
+    Awaitility.await()
+        .until(
+            () -> {
+              nanoTime.addAndGet(Proposer.LEADER_READY_TIMEOUT.toNanos());
+              return write.isDone();
+            });
+    return write;
   }
 
   @Test

@@ -11,17 +11,26 @@ final class TestProposers {
 
   static Proposer start(
       Consensus group, Ticker ticker, IntSupplier version, LongSupplier nanoTime) {
+    return start(group, ticker, version, nanoTime, () -> 0);
+  }
+
+  static Proposer start(
+      Consensus group,
+      Ticker ticker,
+      IntSupplier version,
+      LongSupplier nanoTime,
+      LongSupplier appliedTimeMs) {
     return new Proposer(
         group,
         new Proposer.Bounds(100, 1 << 20, 10, 1 << 16, 4),
-        new EmptyState(version),
+        new EmptyState(version, appliedTimeMs),
         nanoTime,
         (_, _) -> {},
         ticker,
         EarlyAckPolicy.none());
   }
 
-  private record EmptyState(IntSupplier version) implements Proposer.Source {
+  private record EmptyState(IntSupplier version, LongSupplier timeMs) implements Proposer.Source {
     @Override
     public int entryVersion() {
       return version.getAsInt();
@@ -29,7 +38,7 @@ final class TestProposers {
 
     @Override
     public long appliedTimeMs() {
-      return 0;
+      return timeMs.getAsLong();
     }
 
     @Override
