@@ -360,7 +360,13 @@ public final class BackupScheduler implements AutoCloseable {
   /** Returns whether the repository belongs to another cluster, and updates the status. */
   private boolean isRefused(BackupStore repository, BackupCatalog catalog, NodeState nodeState)
       throws IOException {
-    String reason = refusal(repository, catalog, nodeState).orElse("");
+    return isRefused(
+        RepositoryOwnership.refusal(
+            config, repository, catalog, nodeState.group().groupId(), nodeState.state()));
+  }
+
+  private boolean isRefused(Optional<String> found) {
+    String reason = found.orElse("");
     if (!reason.isEmpty() && !reason.equals(refusal)) {
       LOG.warn("{}", reason);
     }
@@ -368,9 +374,9 @@ public final class BackupScheduler implements AutoCloseable {
     return !reason.isEmpty();
   }
 
-  Optional<String> refusal(BackupStore repository, BackupCatalog catalog, NodeState nodeState)
+  Optional<String> claim(BackupStore repository, BackupCatalog catalog, NodeState nodeState)
       throws IOException {
-    return RepositoryOwnership.refusal(
+    return RepositoryOwnership.claim(
         config, repository, catalog, nodeState.group().groupId(), nodeState.state());
   }
 
@@ -383,6 +389,9 @@ public final class BackupScheduler implements AutoCloseable {
     }
     repository.requireKey(catalog);
     if (!isDue(repository, catalog, nodeState) && requested == null) {
+      return;
+    }
+    if (isRefused(claim(repository, catalog, nodeState))) {
       return;
     }
     BackupJob.Result created =

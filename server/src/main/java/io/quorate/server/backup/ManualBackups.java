@@ -143,7 +143,7 @@ public final class ManualBackups implements BackupApi {
         throw BackupScheduler.notInitialized(repository);
       }
       BackupScheduler.NodeState node = nodeState(started.node());
-      Optional<String> refusal = scheduler.refusal(store, store.catalog(), node);
+      Optional<String> refusal = scheduler.claim(store, store.catalog(), node);
       if (refusal.isPresent()) {
         throw RequestException.refused(refusal.get());
       }

@@ -205,8 +205,7 @@ public final class Archiver implements AutoCloseable {
     }
     requireMounted(store);
     Optional<String> refusal =
-        RepositoryOwnership.refusal(
-            config, store, store.catalog(), source.groupId(), source.state());
+        RepositoryOwnership.claim(config, store, store.catalog(), source.groupId(), source.state());
     refused = refusal.isPresent();
     if (refusal.isPresent()) {
       throw RequestException.refused(refusal.get());

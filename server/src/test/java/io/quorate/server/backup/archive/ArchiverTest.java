@@ -1,5 +1,6 @@
 package io.quorate.server.backup.archive;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -16,6 +17,7 @@ import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.ClusterOrigin;
 import io.quorate.server.backup.ProgressListener;
 import io.quorate.server.backup.SourceNode;
+import io.quorate.server.backup.repository.Repository;
 import io.quorate.server.backup.repository.SegmentInfo;
 import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.backup.restore.RestorePlan;
@@ -182,6 +184,44 @@ class ArchiverTest {
     String error = unrelated.archiver.status().getError();
     assertTrue(error.contains("backup.shared_repository"), error);
     assertEquals(List.of(node.groupId()), store().archive().groups());
+    assertCompleteAfterSettling(1, 0);
+  }
+
+  @Test
+  void aClusterOwnsAnEmptyRepositoryBeforeItsFirstSegment() throws Exception {
+    ArchivingNode unrelated = startUnrelated();
+    node.beforeWrite = () -> assertDoesNotThrow(unrelated::settle);
+    node.settle();
+    assertEquals(List.of(node.groupId()), store().archive().groups());
+    assertCompleteAfterSettling(1, 0);
+  }
+
+  @Test
+  void aClusterOwnsAnEmptyRepositoryDuringItsFirstBackup() throws Exception {
+    store().repository().lock(Repository.Operation.BACKUP).close();
+    ArchivingNode unrelated = startUnrelated();
+    unrelated.scheduler.request(() -> {});
+    node.scheduler.request(() -> {});
+    node.beforeWrite = () -> assertDoesNotThrow(unrelated.scheduler::poll);
+    assertTrue(node.scheduler.poll());
+    assertEquals(1, store().list().size());
+    String refusal = unrelated.scheduler.status().orElseThrow().getRefusal();
+    assertTrue(refusal.contains("belongs to another cluster"), refusal);
+  }
+
+  @Test
+  void simultaneousClaimsBlockBothClustersUntilOneIsDeleted() throws Exception {
+    ArchivingNode unrelated = startUnrelated();
+    for (ArchivingNode each : List.of(node, unrelated)) {
+      store().repository().write("claims/" + each.groupId(), new byte[1]);
+    }
+    assertFalse(node.archiver.archive(false));
+    assertFalse(unrelated.archiver.archive(false));
+    String claim = "claims/" + unrelated.groupId();
+    assertTrue(status().getError().contains("delete " + claim), status().getError());
+
+    store().repository().delete(claim);
+    assertFalse(unrelated.archiver.archive(false));
     assertCompleteAfterSettling(1, 0);
   }
 

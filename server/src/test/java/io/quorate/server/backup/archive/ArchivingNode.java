@@ -39,6 +39,9 @@ final class ArchivingNode implements ArchiveSource, AutoCloseable {
   boolean leader = true;
   boolean hasQuorum = true;
 
+  /** Runs after the repository's owner was checked, and before a segment or backup is written. */
+  Runnable beforeWrite = () -> {};
+
   private final Path directory;
   private final InstantSource clock;
   private final LocalState state;
@@ -73,6 +76,7 @@ final class ArchivingNode implements ArchiveSource, AutoCloseable {
               public BackupJob.Result run(
                   BackupStore store, BackupJob.Source source, BackupJob.Options options)
                   throws IOException, InterruptedException {
+                beforeWrite.run();
                 return new BackupJob(store, data, options).run(source);
               }
             },
@@ -133,6 +137,7 @@ final class ArchivingNode implements ArchiveSource, AutoCloseable {
 
   @Override
   public void awaitAcknowledged() throws IOException {
+    beforeWrite.run();
     if (!hasQuorum) {
       throw new IOException("no quorum");
     }
