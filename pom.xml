@@ -41,6 +41,8 @@
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-12-30T00:00:00Z</project.build.outputTimestamp>
+    <!-- The severity of Error Prone's DefaultLocale check, which the state machine turns on. -->
+    <default.locale.check>OFF</default.locale.check>
     <!-- The modules that support Java 17 override this. -->
     <maven.compiler.release>25</maven.compiler.release>
     <!-- JVM arguments for tests, in addition to the C1-only flag. The Java 17 modules clear this property, because JDK 17 does not
@@ -599,7 +601,7 @@
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-sources/.* -Xep:DefaultLocale:${default.locale.check} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
                 <!-- javac finishes before C2 pays off. Using only C1 saves a quarter of the compile time across all modules. -->
                 <arg>-J-XX:TieredStopAtLevel=1</arg>
                 <arg>-J-XX:+UseSerialGC</arg>

@@ -12,6 +12,12 @@
   <name>Quorate: ratis-statemachine</name>
   <description>The deterministic state machine and its adapter for Apache Ratis</description>
 
+  <properties>
+    <!-- Rejection messages are part of the replicated state, so they must not depend on a member's locale. Format numbers with %s
+         instead of %d, or pass Locale.ROOT. -->
+    <default.locale.check>ERROR</default.locale.check>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

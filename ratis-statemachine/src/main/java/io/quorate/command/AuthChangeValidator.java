@@ -51,7 +51,7 @@ final class AuthChangeValidator {
     AuthChange canonical = result.build();
     require(
         canonical.getSerializedSize() <= Limits.AUTH_CHANGE_BYTES,
-        "the policy change has %d bytes, but at most %d are allowed"
+        "the policy change has %s bytes, but at most %s are allowed"
             .formatted(canonical.getSerializedSize(), Limits.AUTH_CHANGE_BYTES));
     return canonical;
   }
@@ -59,7 +59,7 @@ final class AuthChangeValidator {
   private static String name(String kind, String name) {
     require(
         NAME.matcher(name).matches(),
-        "invalid %s name; use 1 to %d letters, digits, '.', '_', '-' or '@', other than \".\" and \"..\""
+        "invalid %s name; use 1 to %s letters, digits, '.', '_', '-' or '@', other than \".\" and \"..\""
             .formatted(kind, Limits.AUTH_NAME_CHARS));
     return name;
   }
@@ -67,7 +67,7 @@ final class AuthChangeValidator {
   private static AuthUser.Builder user(AuthUser user) {
     require(
         user.getRolesCount() <= Limits.USER_ROLES,
-        "%d roles were given, but a user may have at most %d"
+        "%s roles were given, but a user may have at most %s"
             .formatted(user.getRolesCount(), Limits.USER_ROLES));
     var result = AuthUser.newBuilder().setName(name("user", user.getName()));
     user.getRolesList().stream()
@@ -98,7 +98,7 @@ final class AuthChangeValidator {
   private static AuthRole.Builder role(AuthRole role) {
     require(
         role.getGrantsCount() <= Limits.ROLE_GRANTS,
-        "%d grants were given, but a role may have at most %d"
+        "%s grants were given, but a role may have at most %s"
             .formatted(role.getGrantsCount(), Limits.ROLE_GRANTS));
     return AuthRole.newBuilder()
         .setName(name("role", role.getName()))
@@ -148,7 +148,7 @@ final class AuthChangeValidator {
     require(
         description.length() <= DESCRIPTION_CHARS
             && description.chars().noneMatch(Character::isISOControl),
-        "a token's description may have at most %d characters, and no control characters"
+        "a token's description may have at most %s characters, and no control characters"
             .formatted(DESCRIPTION_CHARS));
     return AuthToken.newBuilder()
         .setId(tokenId(token.getId()))

@@ -61,7 +61,7 @@ public final class DocumentValidator {
     int bytes = utf8Bytes(description, text);
     if (bytes > max) {
       throw new TooLargeException(
-          "%s has %d bytes, but at most %d are allowed".formatted(description, bytes, max));
+          "%s has %s bytes, but at most %s are allowed".formatted(description, bytes, max));
     }
   }
 
@@ -93,7 +93,7 @@ public final class DocumentValidator {
     checkCollectionName(collection.getName());
     if (collection.getDimension() < 0 || collection.getDimension() > Limits.DIMENSION) {
       throw new InvalidCommandException(
-          "vector dimension must be 1 to %d, or 0 for a collection without vectors; found %s"
+          "vector dimension must be 1 to %s, or 0 for a collection without vectors; found %s"
               .formatted(Limits.DIMENSION, Integer.toUnsignedString(collection.getDimension())));
     }
     if (collection.getMetric() == DistanceMetric.UNRECOGNIZED) {
@@ -132,7 +132,7 @@ public final class DocumentValidator {
   public static void checkCandidates(int candidates) {
     if (candidates < 0 || candidates > Limits.CANDIDATES) {
       throw new InvalidCommandException(
-          "candidates must be 1 to %d, or 0 for the default; found %d"
+          "candidates must be 1 to %s, or 0 for the default; found %s"
               .formatted(Limits.CANDIDATES, candidates));
     }
   }
@@ -183,7 +183,7 @@ public final class DocumentValidator {
   static Fields normalizeUpdate(Fields set, List<String> unset) {
     if (set.getFieldsCount() + unset.size() > Limits.UPDATE_PATHS) {
       throw new TooLargeException(
-          "update has %d paths, but at most %d are allowed"
+          "update has %s paths, but at most %s are allowed"
               .formatted(set.getFieldsCount() + unset.size(), Limits.UPDATE_PATHS));
     }
     unset.forEach(DocumentValidator::checkFieldName);
@@ -228,7 +228,7 @@ public final class DocumentValidator {
   static void checkFieldNames(String description, List<String> names, int max) {
     if (new HashSet<>(names).size() < names.size() || names.size() > max) {
       throw new InvalidCommandException(
-          "a collection may have at most %d %s, and their names must be distinct; found %s"
+          "a collection may have at most %s %s, and their names must be distinct; found %s"
               .formatted(max, description, names));
     }
     names.forEach(DocumentValidator::checkFieldName);
@@ -243,13 +243,13 @@ public final class DocumentValidator {
     }
     if (document.getVectorCount() > Limits.DIMENSION) {
       throw new InvalidCommandException(
-          "the vector of document \"%s\" has %d dimensions, but at most %d are allowed"
+          "the vector of document \"%s\" has %s dimensions, but at most %s are allowed"
               .formatted(document.getId(), document.getVectorCount(), Limits.DIMENSION));
     }
     for (int i = 0; i < document.getVectorCount(); i++) {
       if (!Float.isFinite(document.getVector(i))) {
         throw new InvalidCommandException(
-            "the vector of document \"%s\" must contain only finite numbers; found %s at position %d"
+            "the vector of document \"%s\" must contain only finite numbers; found %s at position %s"
                 .formatted(document.getId(), document.getVector(i), i));
       }
     }
@@ -263,7 +263,7 @@ public final class DocumentValidator {
             .build();
     if (normalized.getSerializedSize() > Limits.VALUE_BYTES) {
       throw new TooLargeException(
-          "document \"%s\" has %d bytes, but at most %d are allowed"
+          "document \"%s\" has %s bytes, but at most %s are allowed"
               .formatted(document.getId(), normalized.getSerializedSize(), Limits.VALUE_BYTES));
     }
     return normalized;
@@ -301,7 +301,7 @@ public final class DocumentValidator {
       throw new InvalidCommandException(
           isFilter
               ? "a filter may be nested at most " + Filter.MAX_LEVELS + " levels deep"
-              : "field \"%s\" is nested more than %d levels deep"
+              : "field \"%s\" is nested more than %s levels deep"
                   .formatted(name, Limits.METADATA_DEPTH));
     }
     var normalized = Value.newBuilder();
@@ -323,7 +323,7 @@ public final class DocumentValidator {
       case LIST -> {
         if (!isFilter && value.getList().getValuesCount() > Limits.LIST_VALUES) {
           throw new TooLargeException(
-              "field \"%s\" has a list of %d values, but at most %d are allowed"
+              "field \"%s\" has a list of %s values, but at most %s are allowed"
                   .formatted(name, value.getList().getValuesCount(), Limits.LIST_VALUES));
         }
         var list = Values.newBuilder();

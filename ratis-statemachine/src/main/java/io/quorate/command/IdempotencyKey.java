@@ -22,7 +22,7 @@ public record IdempotencyKey(String key, Bytes requestHash) {
     }
     if (requestHash.size() > MAX_HASH_BYTES) {
       throw new InvalidCommandException(
-          "the request hash of an idempotency key has %d bytes, but at most %d are allowed"
+          "the request hash of an idempotency key has %s bytes, but at most %s are allowed"
               .formatted(requestHash.size(), MAX_HASH_BYTES));
     }
   }

@@ -133,7 +133,7 @@ final class OperationValidator {
   private void checkSize(String name, ByteString data, int max) {
     if (data.size() > max) {
       throw new TooLargeException(
-          "%s has %d bytes, but at most %d are allowed".formatted(name, data.size(), max));
+          "%s has %s bytes, but at most %s are allowed".formatted(name, data.size(), max));
     }
     bytes += data.size();
   }
@@ -207,7 +207,7 @@ final class OperationValidator {
     }
     if (operations > Limits.TRANSACTION_OPERATIONS) {
       throw new TooLargeException(
-          "transaction has %d compares and operations, but at most %d are allowed"
+          "transaction has %s compares and operations, but at most %s are allowed"
               .formatted(operations, Limits.TRANSACTION_OPERATIONS));
     }
     inTransaction = true;
@@ -219,7 +219,7 @@ final class OperationValidator {
     normalized.addAllOtherwise(normalizeBranch(transaction.getOtherwiseList()));
     if (bytes > Limits.TRANSACTION_BYTES) {
       throw new TooLargeException(
-          "transaction has %d bytes, but at most %d are allowed"
+          "transaction has %s bytes, but at most %s are allowed"
               .formatted(bytes, Limits.TRANSACTION_BYTES));
     }
     if (transaction.hasReplay()) {
@@ -244,7 +244,7 @@ final class OperationValidator {
     }
     if (documents > Limits.DOCUMENTS) {
       throw new TooLargeException(
-          "a transaction may write or delete at most %d documents; found %d"
+          "a transaction may write or delete at most %s documents; found %s"
               .formatted(Limits.DOCUMENTS, documents));
     }
     return normalized;
@@ -293,7 +293,7 @@ final class OperationValidator {
   private static void check(Replay replay) {
     if (replay.getRequestsCount() > Limits.REPLAYED_REQUESTS) {
       throw new TooLargeException(
-          "a transaction may replay at most %d requests; found %d"
+          "a transaction may replay at most %s requests; found %s"
               .formatted(Limits.REPLAYED_REQUESTS, replay.getRequestsCount()));
     }
     for (RecordedRequest request : replay.getRequestsList()) {
@@ -326,7 +326,7 @@ final class OperationValidator {
     checkId("lease", grant.getLeaseId());
     if (grant.getTtlMs() < Limits.LEASE_TTL_MIN_MS || grant.getTtlMs() > Limits.LEASE_TTL_MAX_MS) {
       throw new InvalidCommandException(
-          "lease TTL must be %d to %d ms; found %d"
+          "lease TTL must be %s to %s ms; found %s"
               .formatted(Limits.LEASE_TTL_MIN_MS, Limits.LEASE_TTL_MAX_MS, grant.getTtlMs()));
     }
   }
@@ -335,7 +335,7 @@ final class OperationValidator {
     checkId("session", open.getSessionId());
     if (open.getClient().length() > Limits.CLIENT_NAME_BYTES) {
       throw new TooLargeException(
-          "client name has %d characters, but the limit is %d"
+          "client name has %s characters, but the limit is %s"
               .formatted(open.getClient().length(), Limits.CLIENT_NAME_BYTES));
     }
   }
@@ -346,7 +346,7 @@ final class OperationValidator {
     long sequence = resolve.getSequence();
     if (sessionId < 0 || sequence < 0 || (sessionId == 0) != (sequence == 0)) {
       throw new InvalidCommandException(
-          "resolve requires a positive session ID and sequence; found %d/%d"
+          "resolve requires a positive session ID and sequence; found %s/%s"
               .formatted(sessionId, sequence));
     }
   }
@@ -435,12 +435,12 @@ final class OperationValidator {
   private void checkBatch(int count, int size) {
     if (count > Limits.DOCUMENTS) {
       throw new InvalidCommandException(
-          "operation has %d documents, but at most %d are allowed; split it into smaller batches"
+          "operation has %s documents, but at most %s are allowed; split it into smaller batches"
               .formatted(count, Limits.DOCUMENTS));
     }
     if (size > Limits.TRANSACTION_BYTES) {
       throw new TooLargeException(
-          "document operation has %d bytes, but at most %d are allowed; split it into smaller batches"
+          "document operation has %s bytes, but at most %s are allowed; split it into smaller batches"
               .formatted(size, Limits.TRANSACTION_BYTES));
     }
     documents += count;

@@ -14,7 +14,7 @@ public record Requester(String user, boolean restricted) {
   public Requester {
     if (user.length() > Limits.AUTH_NAME_CHARS) {
       throw new InvalidCommandException(
-          "user name has %d characters, but the limit is %d"
+          "user name has %s characters, but the limit is %s"
               .formatted(user.length(), Limits.AUTH_NAME_CHARS));
     }
   }

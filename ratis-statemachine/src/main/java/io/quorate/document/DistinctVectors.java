@@ -44,7 +44,7 @@ public record DistinctVectors(
 
   @Override
   public String label() {
-    return "%d-%s-%s-%d".formatted(collection, name, metric, dimension);
+    return "%s-%s-%s-%s".formatted(collection, name, metric, dimension);
   }
 
   /** Returns the hash of the normalized vector, or {@link Hash128#ZERO} if the vector is empty. */

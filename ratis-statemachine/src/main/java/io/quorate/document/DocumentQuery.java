@@ -141,7 +141,7 @@ public final class DocumentQuery {
   public static DocumentList get(StateReader state, GetDocuments request) {
     if (request.getIdsCount() > Limits.DOCUMENTS) {
       throw new InvalidCommandException(
-          "a read may request at most %d documents; found %d"
+          "a read may request at most %s documents; found %s"
               .formatted(Limits.DOCUMENTS, request.getIdsCount()));
     }
     StoredCollection collection = collection(state, request.getCollection());
@@ -261,7 +261,7 @@ public final class DocumentQuery {
   static int limit(int requested, int defaultLimit) {
     if (requested < 0 || requested > Limits.DOCUMENTS) {
       throw new InvalidCommandException(
-          "limit must be at most %d documents; found %s"
+          "limit must be at most %s documents; found %s"
               .formatted(Limits.DOCUMENTS, Integer.toUnsignedString(requested)));
     }
     return requested == 0 ? defaultLimit : requested;

@@ -43,7 +43,7 @@ public final class DocumentSearch {
   private DocumentSearch(StateReader state, SearchDocuments request) {
     if (request.getK() < 1 || request.getK() > Limits.DOCUMENTS) {
       throw new InvalidCommandException(
-          "k must be 1 to %d; found %s"
+          "k must be 1 to %s; found %s"
               .formatted(Limits.DOCUMENTS, Integer.toUnsignedString(request.getK())));
     }
     if (!(request.getTextWeight() >= 0 && request.getTextWeight() <= 1_000)) {
@@ -166,7 +166,7 @@ public final class DocumentSearch {
       size.add(hit, hit.getDocument());
       if (size.isTooLarge()) {
         throw new ResultTooLargeException(
-            "the %d best documents exceed %s; lower k, or request only IDs (SearchOptions.withIdsOnly(), --ids-only or \"ids_only\") and get the documents in batches"
+            "the %s best documents exceed %s; lower k, or request only IDs (SearchOptions.withIdsOnly(), --ids-only or \"ids_only\") and get the documents in batches"
                 .formatted(found.size(), ReplySizeLimit.LIMITS));
       }
       result.addHits(hit);

@@ -93,7 +93,7 @@ record StoredCollection(long number, Collection options) {
   }
 
   static String tooManyIndexedValues(String id, int indexed) {
-    return "document \"%s\" has %d values in fields with an index; at most %d are allowed"
+    return "document \"%s\" has %s values in fields with an index; at most %s are allowed"
         .formatted(id, indexed, Limits.INDEXED_VALUES);
   }
 
@@ -114,7 +114,7 @@ record StoredCollection(long number, Collection options) {
       return null;
     }
     if (dimensions != options.getDimension()) {
-      return "the vector of document \"%s\" has %d dimensions; collection %s has %s"
+      return "the vector of document \"%s\" has %s dimensions; collection %s has %s"
           .formatted(
               document.getId(),
               dimensions,

@@ -40,7 +40,7 @@ public record TextFields(long collection, String name, List<String> fields, long
   public String label() {
     Hash128 fieldsHash =
         RecordHasher.hash(String.join("\0", fields).getBytes(StandardCharsets.UTF_8));
-    return "%d-%s-words-%s".formatted(collection, name, fieldsHash);
+    return "%s-%s-words-%s".formatted(collection, name, fieldsHash);
   }
 
   /**

@@ -8,6 +8,7 @@ import io.quorate.proto.v1.Highlight;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.store.StateReader;
 import java.util.List;
+import java.util.Locale;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -90,8 +91,11 @@ final class TextSearch implements AutoCloseable {
     boolean hybrid = request.getVectorCount() > 0;
     if (request.getText().length() > Limits.QUERY_TEXT_CHARS && !hybrid) {
       throw new InvalidCommandException(
-          "search text has %,d characters; at most %,d are allowed"
-              .formatted(request.getText().length(), Limits.QUERY_TEXT_CHARS));
+          String.format(
+              Locale.ROOT,
+              "search text has %,d characters; at most %,d are allowed",
+              request.getText().length(),
+              Limits.QUERY_TEXT_CHARS));
     }
     return new TextQuery(
         request

@@ -119,7 +119,7 @@ final class VectorSearch {
     }
     if (vector.length != dimension) {
       throw new InvalidCommandException(
-          "the vector has %d dimensions; collection %s has %d"
+          "the vector has %s dimensions; collection %s has %s"
               .formatted(vector.length, collection.options().getName(), dimension));
     }
     if (!Similarity.isFinite(vector)) {

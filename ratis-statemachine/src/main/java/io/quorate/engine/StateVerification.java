@@ -56,7 +56,7 @@ public record StateVerification(
       DigestVerification scrub = DigestVerification.of(reader);
       if (!scrub.isClean()) {
         throw new CorruptStateException(
-            "the records in %s do not match the stored digest: %d buckets differ, %d records are damaged"
+            "the records in %s do not match the stored digest: %s buckets differ, %s records are damaged"
                 .formatted(directory, scrub.differingBuckets().size(), scrub.damagedKeys().size()));
       }
       Hash128 root = Digest.load(store).root();

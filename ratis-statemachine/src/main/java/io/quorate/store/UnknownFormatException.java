@@ -6,7 +6,7 @@ public final class UnknownFormatException extends StorageException {
 
   public UnknownFormatException(String source, int found, int supported) {
     this(
-        "%s has format %d, but this version supports only format %d"
+        "%s has format %s, but this version supports only format %s"
             .formatted(source, found, supported));
   }
 

@@ -18,6 +18,7 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Relation;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.Test;
 
 class KvTest extends EngineFixture {
@@ -60,7 +61,7 @@ class KvTest extends EngineFixture {
   @Test
   void rangeDeletesInATransactionShareOneChunkLimit() {
     for (int i = 0; i < 1010; i++) {
-      driver.put("k%04d".formatted(i), "v");
+      driver.put(String.format(Locale.ROOT, "k%04d", i), "v");
     }
     var all = TestOperations.deleteRange(Bytes.utf8("k"), Bytes.EMPTY, 1000);
     var few = TestOperations.deleteRange(Bytes.utf8("k"), Bytes.EMPTY, 4);

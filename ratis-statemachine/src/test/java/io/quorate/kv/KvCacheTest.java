@@ -11,6 +11,7 @@ import io.quorate.command.KeyValue;
 import io.quorate.store.RecordHasher;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -55,12 +56,13 @@ class KvCacheTest {
   void retainsNearlyAllRecordsThatFit() {
     var cache = new KvCache(40 << 20);
     for (int i = 0; i < 100_000; i++) {
-      Bytes key = Bytes.utf8("key/%010d".formatted(i));
+      Bytes key = Bytes.utf8(String.format(Locale.ROOT, "key/%010d", i));
       cache.admit(key, record(key, 256, 1), 1);
     }
     long cached =
         IntStream.range(0, 100_000)
-            .filter(i -> cache.find(Bytes.utf8("key/%010d".formatted(i)), 1) != null)
+            .filter(
+                i -> cache.find(Bytes.utf8(String.format(Locale.ROOT, "key/%010d", i)), 1) != null)
             .count();
     assertTrue(cached > 98_000, cached + " of 100000 keys are cached");
   }

@@ -8,6 +8,7 @@ import io.quorate.command.Bytes;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -95,6 +96,6 @@ class DeletedRangesTest {
   }
 
   private static Bytes key(int number) {
-    return Bytes.utf8("key%05d".formatted(number));
+    return Bytes.utf8(String.format(Locale.ROOT, "key%05d", number));
   }
 }

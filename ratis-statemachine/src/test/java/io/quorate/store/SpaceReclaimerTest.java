@@ -7,6 +7,7 @@ import io.quorate.command.Bytes;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Test;
@@ -29,7 +30,7 @@ class SpaceReclaimerTest {
   @TempDir Path directory;
 
   private static Bytes key(int number) {
-    return Bytes.utf8("key%05d".formatted(number));
+    return Bytes.utf8(String.format(Locale.ROOT, "key%05d", number));
   }
 
   @Test

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
@@ -127,7 +128,9 @@ class WriteBufferTest {
             ColumnFamily columnFamily =
                 random.nextBoolean() ? ColumnFamily.KV : ColumnFamily.SESSION;
             buffer.put(
-                columnFamily, Bytes.utf8("user:%08d".formatted(random.nextInt(100_000))), VALUE);
+                columnFamily,
+                Bytes.utf8(String.format(Locale.ROOT, "user:%08d", random.nextInt(100_000))),
+                VALUE);
           }
           List<Written> written = batch();
           for (int i = 1; i < written.size(); i++) {

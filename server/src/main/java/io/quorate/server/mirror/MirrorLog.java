@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -205,7 +206,8 @@ final class MirrorLog implements RetainedLog, AutoCloseable {
     Path file;
     if (channel == null || channel.position() >= Math.min(maxBytes / 8, MAX_SEGMENT_BYTES)) {
       close();
-      file = directory.resolve("%020d.log".formatted(batch.getPreviousIndex() + 1));
+      file =
+          directory.resolve(String.format(Locale.ROOT, "%020d.log", batch.getPreviousIndex() + 1));
       channel =
           FileChannel.open(
               file,

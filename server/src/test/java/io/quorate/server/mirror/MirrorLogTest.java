@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
@@ -65,6 +66,18 @@ class MirrorLogTest {
     try (var files = Files.list(directory)) {
       return files.sorted().toList();
     }
+  }
+
+  @Test
+  void segmentNamesDoNotDependOnTheLocale() throws Exception {
+    Locale original = Locale.getDefault(Locale.Category.FORMAT);
+    Locale.setDefault(Locale.Category.FORMAT, Locale.forLanguageTag("ar-EG"));
+    try (var log = open(0)) {
+      append(log, 1, 2, 10);
+    } finally {
+      Locale.setDefault(Locale.Category.FORMAT, original);
+    }
+    assertEquals(List.of(directory.resolve("00000000000000000001.log")), files());
   }
 
   @Test
