@@ -3,6 +3,7 @@ package io.quorate.e2e.replication;
 import static io.quorate.e2e.ReplicatedNodes.soon;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -177,6 +178,40 @@ class ReplicationModeTest {
 
   private static long voters(ClusterStatus status) {
     return status.nodes().stream().filter(node -> node.voter() && node.reachable()).count();
+  }
+
+  @Test
+  void aNewLeaderKeepsTheModeWithWhichTheClusterStarted() throws Exception {
+    cluster = new ReplicatedNodes(directory, "sync", 3);
+    nodes().set("replication.auto_failover", "true");
+    nodes().set("replication.sync_quorum", "2");
+    nodes().start("n1");
+    nodes().set("replication.mode", "async");
+    nodes().set("replication.sync_quorum", "1");
+    nodes().start("n2");
+    nodes().start("n3");
+    try (var client = nodes().client("n2").build()) {
+      soon().until(() -> voters(client.admin().status()) == 3);
+      client.kv().put("before", "1");
+      nodes().stop("n1");
+      soon().until(() -> !client.admin().status().leader().orElse("n1").equals("n1"));
+      var rejected = post("n2", "/kv/set", PUT);
+      assertNotEquals(200, rejected.statusCode(), rejected.body());
+
+      // After this restart, no node is configured with the cluster's mode.
+      nodes().start("n1");
+      assertEquals(3, client.kv().put("after", "1").write().acknowledgedBy().size());
+      soon()
+          .untilAsserted(
+              () ->
+                  assertContains(
+                      client.admin().status().health().warnings(),
+                      "n1, n2, n3: replication.mode is async in the configuration, but sync is in"
+                          + " effect"));
+
+      client.replication().setAutoFailover(false);
+      soon().until(() -> mode(client.admin().status()), "sync"::equals);
+    }
   }
 
   @Test

@@ -5,12 +5,15 @@ import io.quorate.proto.internal.v1.Identity;
 import io.quorate.server.config.IntendedRole;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.NodeSettings;
+import io.quorate.server.raft.EffectiveReplicationMode;
+import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The configured name, addresses and role of this node, and the initial members of its cluster.
@@ -23,6 +26,7 @@ import java.util.TreeMap;
  * @param intended the intended role: {@code voter}, {@code learner} or {@code witness}
  * @param version the software version
  * @param allowBootstrap whether this node may bootstrap a new cluster
+ * @param initialMode the {@link GroupSpec#initialMode} of a cluster that this node creates
  */
 public record NodeProfile(
     String cluster,
@@ -33,7 +37,8 @@ public record NodeProfile(
     SortedMap<String, String> initialMembers,
     String intended,
     String version,
-    boolean allowBootstrap) {
+    boolean allowBootstrap,
+    @Nullable EffectiveReplicationMode initialMode) {
   /** The version of the node protocol. Nodes with different versions cannot form a cluster. */
   public static final int PROTOCOL = 2;
 
@@ -58,7 +63,7 @@ public record NodeProfile(
       SortedMap<String, String> initialMembers,
       String intended,
       String version) {
-    this(cluster, name, grpc, raft, http, initialMembers, intended, version, true);
+    this(cluster, name, grpc, raft, http, initialMembers, intended, version, true, null);
   }
 
   public static NodeProfile of(NodeConfig config, IntendedRole intended, String version) {
@@ -74,7 +79,13 @@ public record NodeProfile(
         members,
         intended.configName(),
         version,
-        config.get(NodeSettings.ALLOW_BOOTSTRAP));
+        config.get(NodeSettings.ALLOW_BOOTSTRAP),
+        EffectiveReplicationMode.initial(config));
+  }
+
+  /** Returns the first epoch of a cluster that this node creates. */
+  public GroupSpec newGroup(String groupId, List<GroupSpec.Member> members) {
+    return new GroupSpec(groupId, 1, members, null, initialMode);
   }
 
   public boolean isInitialMember() {

@@ -71,8 +71,8 @@ public final class ReplicationSettings {
           new SettingDefault.Constant<>(ReplicationMode.SEMI_SYNC),
           "How writes are replicated. In consensus mode, a write needs a majority of the voters. In"
               + " the other modes, a primary waits for no replica (async), one replica (semi-sync)"
-              + " or replication.sync_quorum replicas (sync). After the first promotion, only"
-              + " `quorate replication mode` changes the mode.");
+              + " or replication.sync_quorum replicas (sync). With automatic failover, or after the"
+              + " first promotion, only `quorate replication mode` changes the mode.");
 
   public static final Setting<Integer> SYNC_QUORUM =
       GROUP.constant(

@@ -72,7 +72,7 @@ final class MirrorConversion {
         NodeProfile profile = NodeProfile.of(config, config.get(NodeSettings.ROLE), "");
         var self = GroupSpec.Member.of(profile.address(directory.nodeId()), true);
         directory.recordInitialMembers(List.of(profile.name()));
-        directory.enter(new GroupSpec(groupId, 1, List.of(self)));
+        directory.enter(profile.newGroup(groupId, List.of(self)));
       }
       GroupDirectory mirror = directory.mirrorDirectory();
       GroupDirectory staged = staged(mirror);

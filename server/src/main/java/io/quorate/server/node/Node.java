@@ -262,7 +262,7 @@ public final class Node extends AbstractNode {
         });
     EpochWatcher watcher =
         admin.enterLatestEpoch(
-            new GroupPromotionParticipant(config, directory, groups, lifecycle),
+            new GroupPromotionParticipant(directory, groups, lifecycle),
             new PromotionClient(channels),
             bootstrap,
             this::haltPersistently);

@@ -1,7 +1,6 @@
 package io.quorate.server.raft;
 
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.config.ReplicationSettings;
 
 /**
  * Selects the {@link CommitPolicy} for the replication mode that is in effect. The mode is taken
@@ -17,12 +16,10 @@ public final class CommitPolicySelector {
 
   public CommitPolicySelector(
       Replicator replicator, NodeConfig config, AutoFailoverCommitPolicy.Peers peers) {
-    GroupSpec epoch = replicator.origin();
-    EffectiveReplicationMode mode = EffectiveReplicationMode.elected(config, epoch);
+    EffectiveReplicationMode mode = EffectiveReplicationMode.elected(replicator.origin());
     this.primary = new PrimaryCommitPolicy(replicator, config);
     this.autoFailover = new AutoFailoverCommitPolicy(replicator, mode, peers);
-    this.hasAutoFailover =
-        (config.get(ReplicationSettings.AUTO_FAILOVER) || epoch.isElected()) && !mode.isConsensus();
+    this.hasAutoFailover = !mode.isConsensus();
     this.configuredWithPrimary = config.hasPrimary();
   }
 

@@ -21,17 +21,25 @@ import org.jspecify.annotations.Nullable;
  * @param groupId the cluster's id, a UUID string that stays the same across epochs
  * @param epoch the epoch number, starting at 1
  * @param history the history of the epoch, or null in the first epoch
+ * @param initialMode the replication mode in the first epoch of a cluster that was created with
+ *     automatic failover, and otherwise null
  */
 public record GroupSpec(
     String groupId,
     long epoch,
     List<Member> peers,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable EpochHistory history) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable EpochHistory history,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable EffectiveReplicationMode initialMode) {
   private static final long TERMS_PER_RANGE = TermFormat.PER_RANGE;
   private static final int RANGES_PER_EPOCH = (int) (TermHistory.TERMS_PER_EPOCH / TERMS_PER_RANGE);
 
   public GroupSpec {
     peers = List.copyOf(peers);
+  }
+
+  /** Creates a specification that has no {@link #initialMode}. */
+  public GroupSpec(String groupId, long epoch, List<Member> peers, @Nullable EpochHistory history) {
+    this(groupId, epoch, peers, history, null);
   }
 
   /**
@@ -120,10 +128,11 @@ public record GroupSpec(
 
   /**
    * Returns whether the replication mode is recorded in this epoch's metadata, in which case it
-   * overrides the mode in every node's configuration. That is so in every epoch but the first.
+   * overrides the mode in every node's configuration. That is so in every epoch but the first, and
+   * also in the first if the cluster was created with automatic failover.
    */
   public boolean recordsMode() {
-    return history != null;
+    return history != null || initialMode != null;
   }
 
   /**
@@ -156,7 +165,7 @@ public record GroupSpec(
   }
 
   public GroupSpec with(List<Member> members) {
-    return new GroupSpec(groupId, epoch, members, history);
+    return new GroupSpec(groupId, epoch, members, history, initialMode);
   }
 
   /** Returns the specification of the Raft group with which a new cluster starts. */
@@ -179,7 +188,11 @@ public record GroupSpec(
                         peer.getHttp(),
                         peer.getVoter()))
             .toList(),
-        description.hasHistory() ? EpochHistory.of(description.getHistory()) : null);
+        description.hasHistory() ? EpochHistory.of(description.getHistory()) : null,
+        description.getInitialMode().isEmpty()
+            ? null
+            : new EffectiveReplicationMode(
+                description.getInitialMode(), description.getInitialSyncQuorum()));
   }
 
   public GroupDescription toProto() {
@@ -197,6 +210,9 @@ public record GroupSpec(
     }
     if (history != null) {
       description.setHistory(history.toProto());
+    }
+    if (initialMode != null) {
+      description.setInitialMode(initialMode.name()).setInitialSyncQuorum(initialMode.syncQuorum());
     }
     return description.build();
   }
@@ -228,11 +244,7 @@ public record GroupSpec(
 
   /** Returns a copy of this group with the given peer added as a learner. */
   public GroupSpec withLearner(PeerAddress address) {
-    return new GroupSpec(
-        groupId,
-        epoch,
-        Stream.concat(peers.stream(), Stream.of(Member.of(address, false))).toList(),
-        history);
+    return with(Stream.concat(peers.stream(), Stream.of(Member.of(address, false))).toList());
   }
 
   /**
@@ -240,12 +252,9 @@ public record GroupSpec(
    * keeps its voting status. Nothing changes if there is no such member.
    */
   public GroupSpec withAddress(PeerAddress address) {
-    return new GroupSpec(
-        groupId,
-        epoch,
+    return with(
         peers.stream()
             .map(peer -> peer.id.equals(address.id()) ? Member.of(address, peer.voter) : peer)
-            .toList(),
-        history);
+            .toList());
   }
 }

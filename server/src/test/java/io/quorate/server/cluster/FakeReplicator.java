@@ -64,6 +64,7 @@ public final class FakeReplicator implements Replicator {
   /** The action that runs after each successful membership change. */
   public volatile Runnable afterChange = () -> {};
 
+  public volatile GroupSpec origin = new GroupSpec("group", 1, List.of());
   public volatile long commitIndex = 100;
   public volatile Duration minElectionTimeout = Duration.ofMillis(500);
   public volatile long configurationIndex = 50;
@@ -207,7 +208,7 @@ public final class FakeReplicator implements Replicator {
 
   @Override
   public GroupSpec origin() {
-    return new GroupSpec("group", 1, List.of());
+    return origin;
   }
 
   @Override

@@ -51,7 +51,19 @@ class CommitPolicyTest {
   }
 
   @Test
-  void aRecordedPrimaryOverridesConfiguredAutomaticFailover() {
+  void aConfiguredModeDoesNotWeakenAConsensusCluster() {
+    raft.members(List.of(peer("a"), peer("b"), peer("c")), List.of()).lead(1);
+    var settings = Map.of("replication.mode", "async", "replication.auto_failover", "true");
+    assertSame(MajorityCommitPolicy.INSTANCE, selector(settings).get());
+
+    var voters = ReplicaSet.ofVoters("a", Set.of("a", "b", "c"), false, 2);
+    var history = new EpochHistory("second", List.of(), voters, List.of(), false);
+    raft.origin = new GroupSpec("group", 2, List.of(), history);
+    assertSame(MajorityCommitPolicy.INSTANCE, selector(settings).get());
+  }
+
+  @Test
+  void aRecordedPrimaryOverridesAutomaticFailover() {
     CommitPolicySelector selector = autoFailover("async");
     assertTrue(selector.get().acknowledgesEarly());
 
@@ -96,14 +108,8 @@ class CommitPolicyTest {
 
   private CommitPolicySelector autoFailover(String mode) {
     raft.members(List.of(peer("a"), peer("b"), peer("c")), List.of()).lead(1);
-    return selector(
-        Map.of(
-            "replication.mode",
-            mode,
-            "replication.role",
-            "primary",
-            "replication.auto_failover",
-            "true"));
+    raft.origin = new GroupSpec("group", 1, List.of(), null, new EffectiveReplicationMode(mode, 1));
+    return selector(Map.of());
   }
 
   private CommitPolicySelector selector(Map<String, String> settings) {

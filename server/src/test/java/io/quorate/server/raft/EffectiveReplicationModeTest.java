@@ -7,6 +7,7 @@ import io.quorate.server.config.NodeConfig;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,7 +34,8 @@ class EffectiveReplicationModeTest {
     var initialSet = ReplicaSet.ofVoters("a", Set.of("a", "b", "c"), false, 2).withMode("async", 1);
     var history = new EpochHistory("second", List.of(), initialSet, List.of(), false);
     var epoch = GroupSpec.of(new GroupSpec("group", 2, List.of(), history).toProto());
-    return EffectiveReplicationMode.elected(NodeConfig.load(null, Map.of(), settings), epoch)
+    return EffectiveReplicationMode.of(
+            NodeConfig.load(null, Map.of(), settings), epoch, Optional.of(initialSet))
         .name();
   }
 }

@@ -290,7 +290,7 @@ public final class RestoreJob {
           .withoutKey()
           .write(USED_NAMES + name, groupId.getBytes(StandardCharsets.UTF_8));
     }
-    GroupSpec group = new GroupSpec(groupId, 1, members);
+    GroupSpec group = profiles.getFirst().newGroup(groupId, members);
     for (int i = 0; i < directories.size(); i++) {
       directories.get(i).enter(group, profiles.get(i).memberListWithoutOwnAddress());
     }

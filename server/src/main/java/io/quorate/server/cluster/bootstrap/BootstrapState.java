@@ -141,7 +141,7 @@ public final class BootstrapState {
           }
         });
     return switch (BootstrapDecision.decide(profile, identity, current)) {
-      case BootstrapDecision.Create(var voters) -> enter(new GroupSpec(groupIds.get(), 1, voters));
+      case BootstrapDecision.Create(var voters) -> enter(profile.newGroup(groupIds.get(), voters));
       case BootstrapDecision.Enter(var group) -> enter(group);
       case BootstrapDecision other -> other;
     };

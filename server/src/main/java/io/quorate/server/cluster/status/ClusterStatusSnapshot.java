@@ -1,6 +1,5 @@
 package io.quorate.server.cluster.status;
 
-import io.quorate.cluster.TermHistory;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberIssue;
 import io.quorate.proto.v1.MirrorStatus;
@@ -319,7 +318,6 @@ record ClusterStatusSnapshot(
         .addAllWarnings(asyncLossWarning().stream().toList())
         .addAllWarnings(settingWarnings())
         .addAllWarnings(AccessControlWarnings.warnings(statuses.values()))
-        .addAllWarnings(modeAfterFailover())
         .addAllWarnings(LatencyWarnings.warnings(statuses.values()))
         .addAllWarnings(mirrors.stream().flatMap(it -> MirrorReports.warning(it).stream()).toList())
         .addAllMirrors(mirrors)
@@ -341,37 +339,6 @@ record ClusterStatusSnapshot(
     return nodesByWarning.entrySet().stream()
         .map(entry -> String.join(", ", entry.getValue()) + ": " + entry.getKey())
         .toList();
-  }
-
-  /**
-   * Returns a warning for each voter whose configured replication mode differs from the leader's.
-   * Until the cluster has persisted a replication mode, each elected leader uses its own
-   * configuration, so a failover would change the mode.
-   */
-  private List<String> modeAfterFailover() {
-    Optional<NodeStatus> leader = leader().filter(it -> it.getReplication().getAutoFailover());
-    if (leader.isEmpty() || TermHistory.epochOf(leader.get().getTerm()) > 1) {
-      return List.of();
-    }
-    String currentMode = modeArguments(leader.get());
-    return statuses.values().stream()
-        .filter(node -> node.getVoter() && NodeRole.of(node) != NodeRole.WITNESS)
-        .filter(node -> !modeArguments(node).equals(currentMode))
-        .map(
-            node ->
-                "%s: its configuration would change replication.mode to %s after a failover; run `quorate replication mode %s` to keep the current mode"
-                    .formatted(node.getId(), modeArguments(node), currentMode))
-        .sorted()
-        .toList();
-  }
-
-  private static String modeArguments(NodeStatus node) {
-    ReplicationModeStatus settings = node.getReplication();
-    return switch (settings.getMode()) {
-      case "" -> "consensus";
-      case "sync" -> "sync --sync-quorum " + settings.getSyncQuorum();
-      default -> settings.getMode();
-    };
   }
 
   /**

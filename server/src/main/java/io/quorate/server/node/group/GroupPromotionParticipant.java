@@ -5,7 +5,6 @@ import io.quorate.command.Entry;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.server.api.Deadline;
-import io.quorate.server.config.NodeConfig;
 import io.quorate.server.raft.EffectiveReplicationMode;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.QuorumCalculator;
@@ -49,14 +48,12 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
     void leave();
   }
 
-  private final NodeConfig config;
   private final DataDirectory directory;
   private final GroupManager groups;
   private final Lifecycle lifecycle;
 
   public GroupPromotionParticipant(
-      NodeConfig config, DataDirectory directory, GroupManager groups, Lifecycle lifecycle) {
-    this.config = config;
+      DataDirectory directory, GroupManager groups, Lifecycle lifecycle) {
     this.directory = directory;
     this.groups = groups;
     this.lifecycle = lifecycle;
@@ -127,8 +124,8 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
    * coordinator. With automatic failover, the log does not record the replication mode, but the new
    * primary needs to know it.
    */
-  private ParticipantState withMode(ParticipantState local) {
-    EffectiveReplicationMode mode = EffectiveReplicationMode.elected(config, local.group());
+  private static ParticipantState withMode(ParticipantState local) {
+    EffectiveReplicationMode mode = EffectiveReplicationMode.elected(local.group());
     return new ParticipantState(
         local.group(),
         local.end(),

@@ -41,7 +41,7 @@ final class EpochPlanner {
    */
   static GroupSpec fromBackup(
       MemberStates states, Ballot ballot, String firstPrimary, TermIndex start) {
-    ReplicaSet known = states.latestInSyncSetInModeOf(firstPrimary);
+    ReplicaSet known = states.latestInSyncSet();
     ReplicaSet initialSet =
         new ReplicaSet(
             firstPrimary,
@@ -81,7 +81,7 @@ final class EpochPlanner {
       @Nullable ReplicationModeChange change) {
     GroupSpec best = GroupSpec.of(sealed.best().getGroup());
     boolean forced = !sealed.loss().isNone();
-    ReplicaSet known = sealed.latestInSyncSetInModeOf(firstPrimary);
+    ReplicaSet known = sealed.latestInSyncSet();
     if (change != null) {
       known = known.withMode(change.mode(), change.syncQuorum());
     }

@@ -148,22 +148,6 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
   }
 
   /**
-   * Returns the most recent in-sync set. If the cluster elects its leader, the set's replication
-   * mode is taken from the given member or, failing that, from another member with data.
-   */
-  ReplicaSet latestInSyncSetInModeOf(String id) {
-    ReplicaSet last = latestInSyncSet();
-    Set<String> witnesses = witnesses();
-    return byId.values().stream()
-        .filter(reply -> last.elected() && !witnesses.contains(reply.getNodeId()))
-        .filter(reply -> reply.getGroup().getEpoch() == last.epoch())
-        .max(Comparator.comparing(reply -> reply.getNodeId().equals(id)))
-        .map(reply -> decoded(reply).toList().getLast())
-        .map(own -> last.withMode(own.mode(), own.syncQuorum()))
-        .orElse(last);
-  }
-
-  /**
    * Returns the number of members that a write waits for. If leaders are elected, the replication
    * mode may require more than a majority.
    */
@@ -330,7 +314,7 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
         + (loss().isNone()
             ? ". No acknowledged writes will be lost" + tentativePutCaveat()
             : describeLoss())
-        + describeLoweredQuorum(target, elected);
+        + describeLoweredQuorum(elected);
   }
 
   private String tentativePutCaveat() {
@@ -409,8 +393,8 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
    * Returns a sentence to append to a message if the promotion lowers the write quorum, or an empty
    * string if it does not.
    */
-  String describeLoweredQuorum(String target, boolean elected) {
-    ReplicaSet known = latestInSyncSetInModeOf(target);
+  String describeLoweredQuorum(boolean elected) {
+    ReplicaSet known = latestInSyncSet();
     Set<String> unresponsive = unresponsive();
     int remaining = Math.max(1, known.members().size() - unresponsive.size());
     boolean isLowered = !elected || (!loss().isNone() && known.mode().equals("sync"));

@@ -250,7 +250,7 @@ final class PromotionExecutor {
     lossNote = lossNote.isEmpty() && !loss.isNone() ? before.describeLoss() : lossNote;
     loweredQuorumNote =
         loweredQuorumNote.isEmpty()
-            ? before.describeLoweredQuorum(firstPrimary, startsWithElection)
+            ? before.describeLoweredQuorum(startsWithElection)
             : loweredQuorumNote;
     unsealedTarget = sealed.byId().containsKey(target) ? "" : target;
     unsealedReason =

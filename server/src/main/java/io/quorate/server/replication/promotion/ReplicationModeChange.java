@@ -31,7 +31,7 @@ record ReplicationModeChange(String mode, int syncQuorum) {
       MemberStates states,
       BiFunction<PromotionRequest, ReplicationModeChange, PromotionReply> promotion) {
     String leader = states.leader();
-    ReplicaSet before = states.latestInSyncSetInModeOf(leader);
+    ReplicaSet before = states.latestInSyncSet();
     ReplicationModeChange change = parse(request, before);
     checkLeader(states, before);
     if (change.isRecordedIn(states) && !states.isAnySealed()) {
@@ -135,7 +135,7 @@ record ReplicationModeChange(String mode, int syncQuorum) {
 
   /** Returns whether this replication mode is already persisted as the cluster's current mode. */
   boolean isRecordedIn(MemberStates states) {
-    ReplicaSet current = states.latestInSyncSetInModeOf(states.leader());
+    ReplicaSet current = states.latestInSyncSet();
     return states.group().recordsMode()
         && current.mode().equals(mode)
         && (!mode.equals("sync") || current.syncQuorum() == syncQuorum);
