@@ -201,6 +201,12 @@ final class StateMachineCallbacks implements StateMachineHost {
   public void leaderChanged(String leader) {
     group.local.state().suspendApplyPauses();
     if (leader.equals(group.self())) {
+      // The fault tests parse this message. It precedes every request of the new leader.
+      LOG.info(
+          "member {} is the leader of Raft term {} in cluster {}",
+          leader,
+          group.currentTerm(),
+          group.origin().groupId());
       group.pending.resetUnknownCount();
       group.appendMonitor.reset(true);
     }

@@ -65,6 +65,7 @@ public final class LocalNodeStatusSupplier implements Supplier<NodeStatus> {
             .setLeader(leadership.leader().isEmpty() ? "" : membership.nameOf(leadership.leader()))
             .setLeaderReady(leadership.ready())
             .setAppliedIndex(Math.max(0, applied.index()))
+            .setAppliedTerm(Math.max(0, applied.term()))
             .setDurableIndex(Math.max(0, replica.durable().index()))
             .setCommitIndex(Math.max(0, replicator.commitIndex()))
             .setLagMs(leadership.isLeader() ? 0 : -1)
@@ -82,8 +83,23 @@ public final class LocalNodeStatusSupplier implements Supplier<NodeStatus> {
     pendingReasons
         .get()
         .forEach((id, reason) -> status.addMemberIssuesBuilder().setPeerId(id).setReason(reason));
+    addConfiguration(status);
     details.accept(status);
     return status.build();
+  }
+
+  /** Must follow the read of the commit index, so that the configuration is at least as recent. */
+  private void addConfiguration(NodeStatus.Builder status) {
+    long index = replicator.configurationIndex();
+    Membership membership = replicator.membership();
+    if (index == replicator.configurationIndex()) {
+      status
+          .getRaftConfigurationBuilder()
+          .setIndex(index)
+          .addAllVoterIds(membership.voters())
+          .addAllPreviousVoterIds(membership.previousVoters())
+          .addAllLearnerIds(membership.learners());
+    }
   }
 
   private NodeState state(Leadership leadership) {
