@@ -14,6 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Tests the {@code quorate drill} scenario that stalls a disk. The drill needs a separate file
@@ -29,6 +30,9 @@ class DiskStallDrillIT {
   private Path directory;
   private Path data;
   private CliRunner quorate;
+
+  @RegisterExtension
+  final LocalClusterInvariants invariants = new LocalClusterInvariants(() -> data);
 
   @BeforeEach
   void prepare() throws Exception {

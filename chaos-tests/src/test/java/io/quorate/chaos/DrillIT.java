@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Tests {@code quorate drill}, the command that rehearses failures, against a local cluster of real
@@ -75,6 +76,10 @@ class DrillIT {
   private static CliRunner quorate;
   private static QuorateClient client;
   private static int runs;
+
+  @RegisterExtension
+  static final LocalClusterInvariants INVARIANTS =
+      new LocalClusterInvariants(() -> directory.resolve(".quorate"));
 
   @BeforeAll
   static void up() throws Exception {

@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Tests the primary-replica failure scenarios of {@code quorate drill} against a local cluster of
@@ -38,6 +39,10 @@ class PrimaryDrillIT {
       QuorateClient.builder()
           .endpoints("127.0.0.1:" + BASE_PORT, "127.0.0.1:" + (BASE_PORT + 10))
           .build();
+
+  @RegisterExtension
+  final LocalClusterInvariants invariants =
+      new LocalClusterInvariants(() -> directory.resolve(".quorate"));
 
   private void up(String mode, String... options) throws IOException {
     Files.createDirectories(directory);

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -29,6 +30,10 @@ import org.junit.jupiter.api.io.TempDir;
 class WipedPrimaryIT {
   @TempDir private Path root;
   private final int port = PortAllocator.blocks(2);
+
+  @RegisterExtension
+  final LocalClusterInvariants invariants =
+      new LocalClusterInvariants(() -> root.resolve("cluster"));
 
   @BeforeEach
   void wipeThePrimary() {

@@ -26,7 +26,8 @@ import org.awaitility.core.ConditionFactory;
 
 /**
  * Runs a primary, n1, and its replicas in this JVM, or a cluster of {@link #voters}. Each node
- * keeps its data directory and address across restarts.
+ * keeps its data directory and address across restarts. Raft's invariants are checked before any
+ * node stops.
  */
 public final class ReplicatedNodes implements AutoCloseable {
   private final Path directory;
@@ -34,6 +35,7 @@ public final class ReplicatedNodes implements AutoCloseable {
   private final Map<String, EmbeddedNode> running = new ConcurrentHashMap<>();
 
   private final Map<String, String> settings = new TreeMap<>();
+  private final InProcessInvariants invariants = new InProcessInvariants();
   private final Map<String, Map<String, String>> nodeSettings = new TreeMap<>();
 
   /** Assigns ports to {@code count} nodes without starting them. */
@@ -134,6 +136,7 @@ public final class ReplicatedNodes implements AutoCloseable {
     if (!settings.containsKey("members")) {
       node = name.equals("n1") ? node.primary() : node.replicaOf(address("n1"));
     }
+    invariants.add(name, directory.resolve(name), address(name));
     running.put(name, node.dataDir(directory.resolve(name)).start());
   }
 
@@ -167,11 +170,16 @@ public final class ReplicatedNodes implements AutoCloseable {
   }
 
   public void stop(String name) {
+    invariants.check();
     Objects.requireNonNull(running.remove(name)).close();
   }
 
   @Override
   public void close() {
-    running.values().parallelStream().forEach(EmbeddedNode::close);
+    try {
+      invariants.finish();
+    } finally {
+      running.values().parallelStream().forEach(EmbeddedNode::close);
+    }
   }
 }

@@ -1,6 +1,7 @@
 package io.quorate.chaos.cluster;
 
 import io.quorate.chaos.Await;
+import io.quorate.chaos.invariant.RaftInvariants;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateClientBuilder;
@@ -35,6 +36,8 @@ public final class Cluster implements AutoCloseable {
   private volatile QuorateClient client;
   private final StatusPoller poller;
   private final List<Runnable> cleanups = new ArrayList<>();
+  private final RaftInvariants invariants = new RaftInvariants();
+  private volatile boolean stopped;
 
   /**
    * Creates a cluster without starting its nodes.
@@ -304,14 +307,24 @@ public final class Cluster implements AutoCloseable {
         this::describe);
   }
 
+  /** Checks {@link RaftInvariants}. The nodes may be in any state, and under load. */
+  public void checkRaftInvariants() {
+    var all = nodesAndMirrors();
+    invariants.check(
+        all.stream().map(ClusterNode::probe).toList(),
+        all.stream().flatMap(node -> node.log().lines().stream()).toList());
+  }
+
   /**
-   * Checks the invariants that must hold after every test: all nodes have identical data (compared
-   * by hash), no node logged an unexpected error, and no node leaked threads or read snapshots.
+   * Checks the conditions that must hold after every test: Raft's invariants hold, all nodes have
+   * identical data (compared by hash), no node logged an unexpected error, and no node leaked
+   * threads or read snapshots.
    */
   public void check() {
     awaitAllServing();
     awaitMirrorsServing();
     awaitEqualDigests();
+    checkRaftInvariants();
     ResourceLeakCheck.awaitNone(
         security, nodesAndMirrors().stream().filter(ClusterNode::isUp).toList());
     for (var node : nodesAndMirrors()) {
@@ -327,9 +340,22 @@ public final class Cluster implements AutoCloseable {
     cleanups.add(cleanup);
   }
 
-  /** Kills all server processes, whatever their state. */
+  /**
+   * Checks Raft's invariants, so that they also cover tests that omit {@link #check}, and then
+   * kills all server processes.
+   */
   @Override
   public void close() {
+    try {
+      if (!stopped) checkRaftInvariants();
+    } finally {
+      stop();
+    }
+  }
+
+  /** Kills all server processes, whatever their state. */
+  void stop() {
+    stopped = true;
     client.close();
     nodesAndMirrors().forEach(ClusterNode::shutDown);
     cleanups.forEach(Runnable::run);

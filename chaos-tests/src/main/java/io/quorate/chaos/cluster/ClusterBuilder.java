@@ -355,11 +355,12 @@ public final class ClusterBuilder {
       fail(cluster, e);
       throw e;
     }
+    cluster.stop();
     discard(cluster);
     TestLog.line("%s: done after %d s", name, (System.nanoTime() - begin) / 1_000_000_000);
   }
 
-  /** Stops the cluster and deletes its directory. */
+  /** Closes the cluster and, unless that finds a violation, deletes its directory. */
   public static void discard(Cluster cluster) {
     cluster.close();
     try {
@@ -380,6 +381,11 @@ public final class ClusterBuilder {
     // Request thread dumps, which show where a hung node is blocked. Each dump goes to the node's
     // log file, which is kept after a failure.
     cluster.nodesAndMirrors().stream().filter(ClusterNode::isUp).forEach(ClusterNode::dumpThreads);
-    cluster.close();
+    try {
+      cluster.close();
+    } catch (AssertionError | RuntimeException e) {
+      TestLog.line("%s", e);
+      failure.addSuppressed(e);
+    }
   }
 }

@@ -2,6 +2,7 @@ package io.quorate.chaos.cluster;
 
 import io.quorate.chaos.Await;
 import io.quorate.chaos.TestLog;
+import io.quorate.chaos.invariant.NodeProbe;
 import io.quorate.harness.local.NodeDirectory;
 import io.quorate.harness.local.NodeProcess;
 import io.quorate.harness.os.Directories;
@@ -15,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -264,6 +266,12 @@ public final class ClusterNode {
     } catch (AssertionError e) {
       TestLog.line("%s did not dump its threads", name);
     }
+  }
+
+  NodeProbe probe() {
+    return isUp()
+        ? NodeProbe.of(name, data(), address(), security.channelCredentials())
+        : new NodeProbe(name, data(), Optional::empty);
   }
 
   String processState() {

@@ -219,6 +219,7 @@ final class OperatorEnvironment {
     deployments.forEach(OperatedCluster::awaitHealthy);
     awaitProgress();
     for (var deployment : deployments) {
+      deployment.cluster().checkRaftInvariants();
       for (var node : deployment.cluster().nodes().stream().filter(ClusterNode::isUp).toList()) {
         groupOf(node)
             .filter(group -> !group.equals(deployment.group()))

@@ -220,6 +220,7 @@ public record Scenario(
     cluster.awaitAllServing(RECOVERY_TIMEOUT);
     var window = new WorkloadProgressCheck(workerGroups, cluster, minOperations);
     journal.line("progress after healing %s: %s", phase, window.await(Duration.ZERO));
+    cluster.checkRaftInvariants();
   }
 
   private static void requireAllExited(List<Long> pids) {

@@ -8,6 +8,7 @@ import io.quorate.client.ArchiveStatus;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.RestorePoint;
+import io.quorate.e2e.InProcessInvariants;
 import io.quorate.embedded.EmbeddedNode;
 import io.quorate.embedded.EmbeddedNodeBuilder;
 import io.quorate.embedded.Quorate;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the continuous archive on real nodes. */
@@ -37,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("integration")
 class ArchiveTest {
   private final List<EmbeddedNode> nodes = new ArrayList<>();
+  @RegisterExtension final InProcessInvariants invariants = new InProcessInvariants();
   @TempDir private Path temp;
 
   @AfterEach
@@ -131,13 +134,13 @@ class ArchiveTest {
 
   private EmbeddedNode start(String name, EmbeddedNodeBuilder builder) {
     nodes.add(
-        builder
-            .name(name)
-            .dataDir(temp.resolve(name))
-            .set("backup.repository", repository().toString())
-            .set("backup.archive", "true")
-            .set("backup.archive_interval", "100ms")
-            .start());
+        invariants.start(
+            builder
+                .name(name)
+                .set("backup.repository", repository().toString())
+                .set("backup.archive", "true")
+                .set("backup.archive_interval", "100ms"),
+            temp.resolve(name)));
     return nodes.getLast();
   }
 

@@ -18,6 +18,7 @@ import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WriteLostException;
 import io.quorate.command.TermIndex;
+import io.quorate.e2e.InProcessInvariants;
 import io.quorate.e2e.TestBackups;
 import io.quorate.embedded.EmbeddedNode;
 import io.quorate.embedded.EmbeddedNodeBuilder;
@@ -53,6 +54,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests restoring a running cluster in place from one of its backups. */
@@ -62,10 +64,11 @@ class InPlaceRestoreTest {
   private static final WriteConcern ALL = WriteConcern.parse("all:applied");
 
   private final List<EmbeddedNode> nodes = new ArrayList<>();
+  @RegisterExtension final InProcessInvariants invariants = new InProcessInvariants();
   @TempDir private Path tempDir;
 
   private EmbeddedNode start(String name, EmbeddedNodeBuilder builder) {
-    var node = builder.name(name).dataDir(tempDir.resolve(name)).start();
+    var node = invariants.start(builder.name(name), tempDir.resolve(name));
     nodes.add(node);
     return node;
   }

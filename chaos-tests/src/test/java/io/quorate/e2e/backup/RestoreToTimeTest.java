@@ -9,6 +9,7 @@ import io.quorate.client.DistanceMetric;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.command.Bytes;
+import io.quorate.e2e.InProcessInvariants;
 import io.quorate.embedded.EmbeddedNode;
 import io.quorate.embedded.EmbeddedNodeBuilder;
 import io.quorate.embedded.Quorate;
@@ -43,6 +44,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compares restores to random times with the recorded history of a cluster that archives. */
@@ -61,6 +63,7 @@ class RestoreToTimeTest {
   private final List<EmbeddedNode> nodes = new ArrayList<>();
   private final Queue<Write> history = new ConcurrentLinkedQueue<>();
   private final AtomicInteger ids = new AtomicInteger();
+  @RegisterExtension final InProcessInvariants invariants = new InProcessInvariants();
   @TempDir private Path temp;
 
   /** A put of a key if the ID is even, and otherwise of a document whose vector is the ID. */
@@ -102,13 +105,13 @@ class RestoreToTimeTest {
 
   private EmbeddedNode start(String name, EmbeddedNodeBuilder builder) {
     var node =
-        builder
-            .name(name)
-            .dataDir(temp.resolve(name))
-            .set("backup.repository", repository())
-            .set("backup.archive", "true")
-            .set("backup.archive_interval", "200ms")
-            .start();
+        invariants.start(
+            builder
+                .name(name)
+                .set("backup.repository", repository())
+                .set("backup.archive", "true")
+                .set("backup.archive_interval", "200ms"),
+            temp.resolve(name));
     nodes.add(node);
     return node;
   }

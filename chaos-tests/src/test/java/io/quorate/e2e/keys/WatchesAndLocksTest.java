@@ -21,6 +21,7 @@ import io.quorate.client.Watch;
 import io.quorate.client.WatchEvent;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WrongClusterException;
+import io.quorate.e2e.InProcessInvariants;
 import io.quorate.e2e.TestPorts;
 import io.quorate.embedded.EmbeddedNode;
 import io.quorate.embedded.EmbeddedNodeBuilder;
@@ -47,6 +48,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests watches and locks across restores, replays, full syncs, witnesses and recoveries. */
@@ -59,6 +61,7 @@ class WatchesAndLocksTest {
   private static final Duration LONG = Duration.ofMinutes(10);
 
   private final CloseableStack resources = new CloseableStack();
+  @RegisterExtension final InProcessInvariants invariants = new InProcessInvariants();
   @TempDir private Path directory;
 
   @AfterEach
@@ -248,7 +251,7 @@ class WatchesAndLocksTest {
   }
 
   private EmbeddedNode start(String name, EmbeddedNodeBuilder builder) {
-    return resources.add(builder.name(name).dataDir(directory.resolve(name)).start());
+    return resources.add(invariants.start(builder.name(name), directory.resolve(name)));
   }
 
   private QuorateClient connect(EmbeddedNode node) {

@@ -12,6 +12,7 @@ import io.quorate.client.DataLoss;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WrongClusterException;
+import io.quorate.e2e.InProcessInvariants;
 import io.quorate.e2e.TestBackups;
 import io.quorate.e2e.TestPorts;
 import io.quorate.embedded.EmbeddedNode;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,6 +41,7 @@ class MirrorPromotionTest {
   private final CloseableStack resources = new CloseableStack();
   private final int mirrorPort = TestPorts.allocate();
   private final String address = "127.0.0.1:" + mirrorPort;
+  @RegisterExtension final InProcessInvariants invariants = new InProcessInvariants();
   @TempDir private Path directory;
 
   @AfterEach
@@ -47,7 +50,7 @@ class MirrorPromotionTest {
   }
 
   private EmbeddedNode start(String name, EmbeddedNodeBuilder builder) {
-    return resources.add(builder.name(name).dataDir(directory.resolve(name)).start());
+    return resources.add(invariants.start(builder.name(name), directory.resolve(name)));
   }
 
   private EmbeddedNode startMirror(EmbeddedNode upstream) {

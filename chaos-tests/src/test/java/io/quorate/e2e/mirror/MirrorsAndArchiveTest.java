@@ -21,6 +21,7 @@ import io.quorate.client.ScanOptions;
 import io.quorate.client.Watch;
 import io.quorate.client.WatchEvent;
 import io.quorate.client.WriteConcern;
+import io.quorate.e2e.InProcessInvariants;
 import io.quorate.e2e.TestPorts;
 import io.quorate.embedded.EmbeddedNode;
 import io.quorate.embedded.EmbeddedNodeBuilder;
@@ -49,6 +50,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -64,6 +66,7 @@ class MirrorsAndArchiveTest {
   private final Map<String, Integer> ports = new ConcurrentHashMap<>();
   private final Map<String, EmbeddedNode> running = new ConcurrentHashMap<>();
 
+  @RegisterExtension final InProcessInvariants invariants = new InProcessInvariants();
   @TempDir private Path temp;
 
   @AfterEach
@@ -326,13 +329,13 @@ class MirrorsAndArchiveTest {
   private void start(String name, EmbeddedNodeBuilder builder) {
     running.put(
         name,
-        builder
-            .name(name)
-            .dataDir(temp.resolve(name))
-            .listen("127.0.0.1", port(name))
-            .set("preset", "lan")
-            .set("replication.reconnect_delay", "50ms")
-            .start());
+        invariants.start(
+            builder
+                .name(name)
+                .listen("127.0.0.1", port(name))
+                .set("preset", "lan")
+                .set("replication.reconnect_delay", "50ms"),
+            temp.resolve(name)));
   }
 
   private void stop(String name) {

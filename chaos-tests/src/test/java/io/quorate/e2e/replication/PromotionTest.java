@@ -21,6 +21,7 @@ import io.quorate.client.RolledBackKey;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WriteLostException;
+import io.quorate.e2e.InProcessInvariants;
 import io.quorate.e2e.TestPorts;
 import io.quorate.embedded.EmbeddedNode;
 import io.quorate.embedded.EmbeddedNodeBuilder;
@@ -43,6 +44,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests promoting a replica to primary, both as a planned switchover and after a failure. */
@@ -50,10 +52,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("integration")
 class PromotionTest {
   private final List<EmbeddedNode> nodes = new ArrayList<>();
+  @RegisterExtension final InProcessInvariants invariants = new InProcessInvariants();
   @TempDir private Path tempDir;
 
   private EmbeddedNode start(String name, EmbeddedNodeBuilder builder) {
-    var node = builder.name(name).dataDir(tempDir.resolve(name)).set("preset", "lan").start();
+    var node = invariants.start(builder.name(name).set("preset", "lan"), tempDir.resolve(name));
     nodes.add(node);
     return node;
   }

@@ -12,6 +12,7 @@ import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
+import io.quorate.e2e.InProcessInvariants;
 import io.quorate.e2e.KeyedPuts;
 import io.quorate.e2e.TestPorts;
 import io.quorate.embedded.EmbeddedNode;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a cluster of two data nodes and a witness. */
@@ -36,16 +38,14 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("integration")
 class WitnessTest {
   private final List<EmbeddedNode> nodes = new ArrayList<>();
+  @RegisterExtension final InProcessInvariants invariants = new InProcessInvariants();
   @TempDir private Path tempDir;
 
   private EmbeddedNode start(String name, EmbeddedNodeBuilder builder) {
     var node =
-        builder
-            .name(name)
-            .dataDir(tempDir.resolve(name))
-            .set("preset", "lan")
-            .set("replication.auto_failover", "true")
-            .start();
+        invariants.start(
+            builder.name(name).set("preset", "lan").set("replication.auto_failover", "true"),
+            tempDir.resolve(name));
     nodes.add(node);
     return node;
   }
