@@ -16,6 +16,7 @@ import io.quorate.server.storage.state.SnapshotTransfer;
 import io.quorate.server.storage.state.StateMachineResources;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -137,6 +138,24 @@ class PendingSnapshotTest implements SnapshotTransfer {
     awaitInstalled(FETCHED);
     second.append(0, 3);
     assertEquals(FETCHED.index() + 1, second.reply().getNextIndex());
+  }
+
+  @Test
+  void doesNotStartUntilItCanDiscardAConflictingLog() throws Exception {
+    assertEquals(AppendResult.SUCCESS, append(first, 130));
+    Path obstacle =
+        Files.createDirectories(
+            member.division.directory().installedSnapshot().resolve("obstacle"));
+    var snapshot = new TermIndex(2, FETCHED.index());
+    beginFetch().complete(snapshot);
+    Awaitility.await()
+        .until(() -> supervisor.stopReason().orElse("").contains("cannot be started"));
+
+    Files.delete(obstacle);
+    Files.delete(member.division.directory().installedSnapshot());
+
+    awaitInstalled(snapshot);
+    assertEquals(snapshot, member.log().end());
   }
 
   @Test
