@@ -5,22 +5,35 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.chaos.invariant.RaftInvariants;
 import io.quorate.client.QuorateClient;
+import io.quorate.harness.local.LocalCluster;
 import io.quorate.testkit.ClusterControl;
 import io.quorate.testkit.QuorateCluster;
 import java.util.List;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Exercises the test kit the way a user's test would. */
 @QuorateCluster(nodes = 3, settings = "preset=ci")
 class ClusterControlIT {
+  private static final RaftInvariants INVARIANTS = new RaftInvariants();
+
   private final QuorateClient client;
   private final ClusterControl cluster;
 
   ClusterControlIT(QuorateClient client, ClusterControl cluster) {
     this.client = client;
     this.cluster = cluster;
+  }
+
+  @AfterEach
+  void checkRaftInvariants() throws ReflectiveOperationException {
+    // The test kit does not expose the nodes' files.
+    var processes = ClusterControl.class.getDeclaredField("processes");
+    processes.setAccessible(true);
+    LocalClusterInvariants.check(INVARIANTS, (LocalCluster) processes.get(cluster));
   }
 
   private void put(String key, String value) {

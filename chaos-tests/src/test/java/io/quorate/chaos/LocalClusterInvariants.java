@@ -13,8 +13,8 @@ import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * A JUnit extension that checks {@link RaftInvariants} after each test, on a plaintext cluster that
- * {@code quorate up} has started.
+ * A JUnit extension that checks {@link RaftInvariants} after each test, on a cluster that {@code
+ * quorate up} has started. With TLS, it checks only the nodes' files.
  */
 final class LocalClusterInvariants implements AfterTestExecutionCallback {
   private final RaftInvariants invariants = new RaftInvariants();
@@ -26,7 +26,11 @@ final class LocalClusterInvariants implements AfterTestExecutionCallback {
 
   @Override
   public void afterTestExecution(ExtensionContext context) throws IOException {
-    var nodes = LocalCluster.open(directory.get(), Map.of()).nodes();
+    check(invariants, LocalCluster.open(directory.get(), Map.of()));
+  }
+
+  static void check(RaftInvariants invariants, LocalCluster cluster) {
+    var nodes = cluster.nodes();
     var plaintext = InsecureChannelCredentials.create();
     invariants.check(
         nodes.stream().map(it -> NodeProbe.of(it.name(), it.data(), it.grpc(), plaintext)).toList(),

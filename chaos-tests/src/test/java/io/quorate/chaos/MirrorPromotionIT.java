@@ -17,6 +17,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Follows the disaster recovery guide on a local cluster with TLS, and kills the mirror twice. */
@@ -28,6 +29,10 @@ class MirrorPromotionIT {
           + " --tls-key .quorate/tls/m1-key.pem";
 
   @TempDir private Path directory;
+
+  @RegisterExtension
+  final LocalClusterInvariants invariants =
+      new LocalClusterInvariants(() -> directory.resolve(".quorate"));
 
   private CliRunner.Result quorate(String line) {
     return new CliRunner(directory).run(line.split(" ", -1));

@@ -26,8 +26,7 @@ public final class InProcessInvariants implements AfterTestExecutionCallback {
   private final RaftInvariants invariants = new RaftInvariants();
   private final Map<Path, NodeProbe> nodes = new ConcurrentSkipListMap<>();
   private final Queue<String> messages = new ConcurrentLinkedQueue<>();
-  private final Logger logger =
-      (Logger) LoggerFactory.getLogger("io.quorate.server.ratis.StateMachineCallbacks");
+  private final Logger logger = (Logger) LoggerFactory.getLogger("io.quorate.server.ratis");
   private final AppenderBase<ILoggingEvent> appender =
       new AppenderBase<>() {
         @Override
@@ -36,7 +35,7 @@ public final class InProcessInvariants implements AfterTestExecutionCallback {
         }
       };
 
-  /** Starts recording elections. */
+  /** Starts recording elections and failed self-checks. */
   public InProcessInvariants() {
     appender.start();
     logger.addAppender(appender);
@@ -61,7 +60,7 @@ public final class InProcessInvariants implements AfterTestExecutionCallback {
     invariants.check(nodes.values(), messages);
   }
 
-  /** Stops recording elections, and runs the last check. */
+  /** Stops recording, and runs the last check. */
   public void finish() {
     logger.detachAppender(appender);
     check();

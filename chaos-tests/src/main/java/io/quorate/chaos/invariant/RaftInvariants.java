@@ -38,6 +38,8 @@ public final class RaftInvariants {
    */
   public synchronized void check(Collection<NodeProbe> nodes, Collection<String> messages) {
     for (var message : messages) {
+      // The self-check repairs a wrong configuration, so that it could not be observed here.
+      if (message.contains("Raft self-check failed")) throw new AssertionError(message);
       var election = ELECTION.matcher(message);
       if (election.find()) {
         history.addLeader(election.group(3), Long.parseLong(election.group(2)), election.group(1));

@@ -6,9 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.quorate.client.Kv;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
@@ -47,13 +44,10 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 
 /**
  * Tests that all nodes have the same voters and entries after a voter, n1, returns to a cluster
@@ -72,27 +66,7 @@ class ReturningVoterTest {
   /** The timeout of requests that cannot be committed. */
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
 
-  private final Logger rootLogger = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
-  private final ListAppender<ILoggingEvent> log = new ListAppender<>();
   @TempDir private Path tempDir;
-
-  @BeforeEach
-  void captureLog() {
-    log.start();
-    rootLogger.addAppender(log);
-  }
-
-  /** The self-check repairs a wrong configuration, which would hide the bug that caused it. */
-  @AfterEach
-  void assertNoSelfCheckFailed() {
-    rootLogger.detachAppender(log);
-    assertEquals(
-        List.of(),
-        log.list.stream()
-            .map(ILoggingEvent::getFormattedMessage)
-            .filter(message -> message.contains("Raft self-check failed"))
-            .toList());
-  }
 
   @Test
   void aFormerLeaderWithAnUncommittedWriteCountsAddedVoters() {

@@ -13,6 +13,7 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.WriteConcern;
 import io.quorate.command.Entry;
+import io.quorate.e2e.InProcessInvariants;
 import io.quorate.e2e.TestBackups;
 import io.quorate.e2e.TestPorts;
 import io.quorate.server.api.RequestException;
@@ -46,6 +47,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -66,6 +68,7 @@ class RollingUpgradeTest {
   private volatile boolean writing = true;
 
   @TempDir private Path root;
+  @RegisterExtension final InProcessInvariants invariants = new InProcessInvariants();
 
   @AfterEach
   void stopAll() throws Exception {
@@ -220,6 +223,7 @@ class RollingUpgradeTest {
 
   private void startCluster(NextRelease next) throws Exception {
     MEMBERS.forEach(name -> ports.put(name, TestPorts.allocate()));
+    MEMBERS.forEach(name -> invariants.add(name, root.resolve(name), address(name)));
     try (var threads = Executors.newCachedThreadPool()) {
       var starts = new ArrayList<Future<?>>();
       List.of("n2", "n3").forEach(name -> starts.add(threads.submit(() -> start(name))));
