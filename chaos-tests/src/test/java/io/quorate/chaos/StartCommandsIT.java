@@ -85,6 +85,29 @@ class StartCommandsIT {
     assertEquals("127.0.0.1-" + replicaPort, read.path("header").path("node").asText());
   }
 
+  /** Each host is a loopback address with its own working directory. */
+  @Test
+  void synapsManualFailoverKeepsTheData() throws IOException {
+    var master = startSynapNode(2, 2);
+    var replicas = List.of(startSynapNode(3, 2), startSynapNode(4, 2));
+    awaitResponse(2, "/replication/status", "\"connected_replicas\":2");
+    awaitResponse(2, "/kv/set", "success", "-d", "{\"key\":\"k\",\"value\":\"John Doe\"}");
+
+    master.close();
+    awaitResponse(3, "/replication/promote", "\"done\":true", "-d", "{}");
+    replicas.forEach(NodeProcess::close);
+    var hosts = List.of(3, 4, 2);
+    for (int host : hosts) {
+      startSynapNode(host, 3);
+    }
+
+    for (int host : hosts) {
+      awaitResponse(host, "/kv/get/k", "John Doe");
+    }
+    awaitResponse(3, "/kv/set", "success", "-d", "{\"key\":\"k\",\"value\":\"Jane Doe\"}");
+    assertEquals(3, log().lines().filter(line -> line.contains("New identity")).count(), this::log);
+  }
+
   @Test
   void settingsSentByHttpAreKeptForTheNextStart() throws IOException {
     startServer(
@@ -130,6 +153,22 @@ class StartCommandsIT {
   }
 
   @Test
+  void aPrimaryWithNewPortsDoesNotBootstrapNextToItsData() {
+    var line = "REPLICATION_ROLE=master REPLICATION_BIND_ADDRESS=127.0.0.1:%d ./quorate-server";
+    try (var _ = startServer(line.formatted(primaryPort))) {
+      quorate("kv", "put", "k", "v", "--timeout", "60s").expect(0);
+    }
+    var data = tempDir.resolve("quorate-" + primaryPort);
+    assertEquals(2, startServer(line.formatted(replicaPort)).awaitExit(TIMEOUT), this::log);
+    assertTrue(log().contains("set node.data_dir to " + data), this::log);
+    assertTrue(Files.notExists(tempDir.resolve("quorate-" + replicaPort)));
+
+    startServer("QUORATE_NODE_DATA_DIR=" + data + " " + line.formatted(replicaPort));
+    assertEquals(
+        "v", quorate(replicaPort, "kv", "get", "k", "--timeout", "60s").expect(0).out().strip());
+  }
+
+  @Test
   void reportsAllInvalidSettingsTogether() {
     var wrong =
         startServer(
@@ -150,6 +189,43 @@ class StartCommandsIT {
     var server = new CliRunner(tempDir).runInShell(line, tempDir.resolve("log"));
     servers.add(server);
     return server;
+  }
+
+  /** Starts a node on 127.0.0.HOST with Synap's file for a master or a replica. */
+  private NodeProcess startSynapNode(int host, int master) throws IOException {
+    var directory = Files.createDirectories(tempDir.resolve("host" + host));
+    Files.writeString(
+        directory.resolve("synap.yaml"),
+        """
+        server: {host: 127.0.0.%d, port: %d}
+        replication: {enabled: true, role: %s, %s: "127.0.0.%d:%d"}
+        """
+            .formatted(
+                host,
+                primaryPort,
+                host == master ? "master" : "replica",
+                host == master ? "replica_listen_address" : "master_address",
+                master,
+                primaryPort + 1));
+    var server =
+        new CliRunner(directory)
+            .runInShell("./quorate-server --config synap.yaml", tempDir.resolve("log"));
+    servers.add(server);
+    return server;
+  }
+
+  /** Repeats an HTTP request to 127.0.0.HOST until it succeeds with the expected text. */
+  private void awaitResponse(int host, String path, String expected, String... curlOptions) {
+    var curl =
+        "curl -sf -H 'Content-Type: application/json' \"$@\" http://127.0.0.%d:%d%s || true"
+            .formatted(host, primaryPort, path);
+    var command = new ArrayList<>(List.of("bash", "-c", curl, "bash"));
+    command.addAll(List.of(curlOptions));
+    Await.until(
+        "%s from %s on host %d".formatted(expected, path, host),
+        TIMEOUT,
+        () -> Shell.run(command.toArray(String[]::new)).contains(expected),
+        this::log);
   }
 
   /** Waits for the node's own log, so that the test never writes to another server on its port. */

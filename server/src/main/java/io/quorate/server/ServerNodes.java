@@ -3,6 +3,7 @@ package io.quorate.server;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.mirror.PromotableNode;
+import io.quorate.server.node.DefaultDirectoryCheck;
 import io.quorate.server.node.DevelopmentDirectoryCheck;
 import io.quorate.server.node.Node;
 import io.quorate.server.node.ServerNode;
@@ -27,6 +28,9 @@ public final class ServerNodes {
     RatisVersion.check();
     if (config.isDevelopment()) {
       DevelopmentDirectoryCheck.check(config.dataDir(), config.cluster());
+    }
+    if (config.hasDefaultDataDir()) {
+      DefaultDirectoryCheck.check(config);
     }
     return config.isMirror() || MirrorPromotionFile.existsIn(config.dataDir())
         ? PromotableNode.create(config, kvDecorator)

@@ -146,6 +146,12 @@ public final class NodeConfig {
     return get(NodeSettings.DATA_DIR);
   }
 
+  /** Returns whether the operator has left the choice of the data directory to the node. */
+  public boolean hasDefaultDataDir() {
+    return isDevelopment()
+        || settings.source(NodeSettings.DATA_DIR).equals(DefaultDataDirectory.SOURCE);
+  }
+
   /** Returns the initial voters. If there are none, the node waits to be added to a cluster. */
   public List<InitialMember> members() {
     return get(NodeSettings.MEMBERS);

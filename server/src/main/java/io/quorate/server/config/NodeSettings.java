@@ -32,10 +32,13 @@ public final class NodeSettings {
           SettingTypes.PATH,
           new SettingDefault.Required<>(),
           new SettingDefault.Derived<>(
-              List.of(NetworkSettings.BASE_PORT),
-              NetworkSettings.BASE_PORT.name(),
-              settings ->
-                  Path.of("quorate-" + settings.get(NetworkSettings.BASE_PORT)).toAbsolutePath()),
+              List.of(
+                  NetworkSettings.BASE_PORT,
+                  NetworkSettings.LISTEN_HOST,
+                  NetworkSettings.GRPC_PORT,
+                  NetworkSettings.HTTP_PORT),
+              DefaultDataDirectory.SOURCE.text(),
+              settings -> DefaultDataDirectory.find(Path.of("").toAbsolutePath(), settings)),
           "The directory for the node's identity, log and data. A node that starts with an empty"
               + " directory is a new peer.");
 

@@ -1,5 +1,6 @@
 package io.quorate.server.config;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
@@ -21,17 +22,38 @@ record StoredNodeConfig(Path path) {
    * unreadable.
    */
   Optional<String> nodeName() {
-    Path file = path.resolve("node.json");
-    if (!Files.exists(file)) {
-      return Optional.empty();
+    return Optional.of(identity().path("name").asText()).filter(name -> !name.isEmpty());
+  }
+
+  boolean hasIdentity() {
+    return Files.exists(identityFile());
+  }
+
+  /**
+   * Returns the node's recorded {@code grpc} or {@code http} address, or an empty string if the
+   * node has not joined a cluster.
+   */
+  String address(String protocol) {
+    JsonNode identity = identity();
+    for (JsonNode peer : identity.path("group").path("peers")) {
+      if (peer.path("id").equals(identity.path("node_id"))) {
+        return peer.path(protocol).asText();
+      }
     }
+    return "";
+  }
+
+  private JsonNode identity() {
     try {
-      return Optional.of(JSON.readTree(file.toFile()).path("name").asText())
-          .filter(name -> !name.isEmpty());
+      return JSON.readTree(identityFile().toFile());
     } catch (IOException e) {
-      // Ignore the unreadable node.json here, because a later startup step reports the error.
-      return Optional.empty();
+      // If node.json exists but is unreadable, a later startup step reports the error.
+      return JSON.missingNode();
     }
+  }
+
+  private Path identityFile() {
+    return path.resolve("node.json");
   }
 
   /**

@@ -278,6 +278,11 @@ public final class DataDirectory implements NodeIdentity, AutoCloseable {
     return readRecord(root).map(NodeIdentityRecord::group);
   }
 
+  /** Returns whether a directory, which may not exist, has the data of a member or a mirror. */
+  public static boolean hasClusterData(Path root) throws IOException {
+    return !isEmpty(root.resolve("groups")) || !isEmpty(mirrorDirectory(root).root());
+  }
+
   /** Returns the cluster name in a data directory that is not open and may not exist. */
   public static Optional<String> readClusterName(Path root) throws IOException {
     return readRecord(root).map(NodeIdentityRecord::cluster);
