@@ -370,7 +370,7 @@ class LargestRequestsIT {
           revoke.getLeaseRevokeBuilder().setLeaseId(7);
           assertEquals(OK, unary(0, write(revoke)));
           var range = Operation.newBuilder();
-          range.getDeleteRangeBuilder().setStart(longKey(75));
+          range.getDeleteRangeBuilder().setStart(longKey(75)).setUnbounded(true);
           grpc("range delete", OK, write(range));
           cluster.client().kv().deletePrefix("k");
           assertTrue(cluster.client().kv().get(Bytes.of(longKey(74).toByteArray())).kv().isEmpty());

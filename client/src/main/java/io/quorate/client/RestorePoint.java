@@ -13,4 +13,16 @@ package io.quorate.client;
  * @param term the term of the last log entry to restore
  * @param index the index of the last log entry to restore
  */
-public record RestorePoint(String repository, String id, long term, long index) {}
+public record RestorePoint(String repository, String id, long term, long index) {
+  /**
+   * Validates the restore point.
+   *
+   * @throws IllegalArgumentException if the term is less than 1
+   */
+  public RestorePoint {
+    // A request without a term and an index is a valid promotion, so the server cannot reject it.
+    if (term < 1) {
+      throw new IllegalArgumentException("term must be at least 1; found " + term);
+    }
+  }
+}

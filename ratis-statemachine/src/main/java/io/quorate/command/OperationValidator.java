@@ -35,6 +35,9 @@ import java.util.List;
  * decodes the log entry. The outcome must therefore depend only on the operation, and a normalized
  * operation must pass unchanged. Protobuf's unsigned numbers are negative in Java if they are too
  * large, so the checks include a lower bound.
+ *
+ * <p>A stricter check here would reject entries that are already logged. Add it to the server's
+ * {@code WriteValidator} instead.
  */
 final class OperationValidator {
   private boolean inTransaction;

@@ -12,7 +12,7 @@ import io.quorate.proto.v1.Rejected;
 public record PreconditionCheck(long version, long createRevision, long revision) {
   public static final PreconditionCheck ABSENT = new PreconditionCheck(0, 0, 0);
 
-  /** Returns whether a precondition requires nothing. Clients send such an empty message. */
+  /** Returns whether a precondition requires nothing. */
   public static boolean isNone(Precondition precondition) {
     return !precondition.getAbsent()
         && precondition.getVersion() == 0

@@ -104,6 +104,7 @@ class InPlaceRestoreTest {
     var admin = start("n1", Quorate.embedded()).client().admin();
 
     assertEquals(0, admin.planRestore(new RestorePoint(repository().toString(), "first", 1, 0)));
+    assertThrows(IllegalArgumentException.class, () -> new RestorePoint("backups", "first", 0, 0));
   }
 
   @Test

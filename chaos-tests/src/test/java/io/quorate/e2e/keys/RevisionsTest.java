@@ -98,6 +98,9 @@ class RevisionsTest {
     assertThrows(
         PreconditionFailedException.class,
         () -> documents.replaceIfRevision(Document.of("d"), both.revision()));
+
+    assertEquals(50, kv.deleteAll().deleted());
+    assertEquals(both.revision() + 2, kv.get("k0").header().revision());
   }
 
   @Test

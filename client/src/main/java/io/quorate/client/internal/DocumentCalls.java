@@ -189,10 +189,8 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
 
   CompletableFuture<WriteDocumentsResult> put(
       CallOptions callOptions, PutDocuments documents, Precondition precondition, CallScope scope) {
-    var put =
-        documents.toBuilder()
-            .setEmbed(embed)
-            .setPrecondition(ProtoEncoder.precondition(precondition));
+    var put = documents.toBuilder().setEmbed(embed);
+    ProtoEncoder.precondition(precondition).ifPresent(put::setPrecondition);
     return kv.write(callOptions, Operation.newBuilder().setPutDocuments(put).build(), scope)
         .thenApply(
             written ->
@@ -203,7 +201,7 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
 
   /** Returns the precondition for replacing a document: it must still have the given version. */
   static Precondition hasVersion(long version) {
-    // Reject version 0, because the protocol would treat the write as unconditional.
+    // Reject version 0, because the write would be sent without a precondition.
     if (version < 1) {
       throw new IllegalArgumentException(
           "version must be at least 1; found %d. Pass the version of the document that was read, not of a modified copy"

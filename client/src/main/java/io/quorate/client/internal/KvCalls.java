@@ -59,9 +59,9 @@ class KvCalls {
       CallOptions callOptions, Bytes key, Bytes value, PutOptions options, CallScope scope) {
     var put =
         ProtoEncoder.put(key, value, options.ttl())
-            .setPrecondition(ProtoEncoder.precondition(options.precondition()))
             .setLeaseId(options.leaseId())
             .setReturnPrevious(options.returnPrevious());
+    ProtoEncoder.precondition(options.precondition()).ifPresent(put::setPrecondition);
     return write(callOptions, Operation.newBuilder().setPut(put).build(), scope)
         .thenApply(
             written -> {
@@ -82,8 +82,8 @@ class KvCalls {
     var delete =
         Delete.newBuilder()
             .setKey(ProtoEncoder.bytes(key))
-            .setPrecondition(ProtoEncoder.precondition(options.precondition()))
             .setReturnPrevious(options.returnPrevious());
+    ProtoEncoder.precondition(options.precondition()).ifPresent(delete::setPrecondition);
     return write(callOptions, Operation.newBuilder().setDelete(delete).build(), scope)
         .thenApply(
             written -> {

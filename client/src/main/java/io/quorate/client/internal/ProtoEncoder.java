@@ -73,13 +73,18 @@ final class ProtoEncoder {
         .build();
   }
 
-  static io.quorate.proto.v1.Precondition precondition(Precondition precondition) {
-    return io.quorate.proto.v1.Precondition.newBuilder()
-        .setAbsent(precondition.absent())
-        .setVersion(precondition.version())
-        .setCreateRevision(precondition.createRevision())
-        .setRevision(precondition.revision())
-        .build();
+  /** Returns empty for an unconditional write, because the server rejects an empty message. */
+  static Optional<io.quorate.proto.v1.Precondition> precondition(Precondition precondition) {
+    if (precondition.equals(Precondition.NONE)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        io.quorate.proto.v1.Precondition.newBuilder()
+            .setAbsent(precondition.absent())
+            .setVersion(precondition.version())
+            .setCreateRevision(precondition.createRevision())
+            .setRevision(precondition.revision())
+            .build());
   }
 
   /** Starts a put. The time to live is rounded up, so that the key never expires early. */
@@ -92,6 +97,7 @@ final class ProtoEncoder {
     return DeleteRange.newBuilder()
         .setStart(bytes(start))
         .setEnd(bytes(end))
+        .setUnbounded(start.isEmpty() || end.isEmpty())
         .setLimit(limit)
         .build();
   }

@@ -153,6 +153,12 @@ final class NodeAdmin implements NodeHandlers {
     if (request.getDryRun() && !request.getMode().isEmpty()) {
       throw RequestException.invalid("a mode change does not support a dry run");
     }
+    // Without a term, the request would promote a replica instead of restoring the backup.
+    if (request.getBackupTerm() < 0
+        || (request.getBackupTerm() == 0 && request.getBackupIndex() != 0)) {
+      throw RequestException.invalid(
+          "a restore requires a positive backup_term; found " + request.getBackupTerm());
+    }
     PromotionCoordinator promotions = promotionCoordinator;
     String cause = serving.retiredReason().orElse(null);
     // This node is still starting or has stopped serving. Report it as unavailable, so that the
@@ -237,6 +243,13 @@ final class NodeAdmin implements NodeHandlers {
 
   @Override
   public ResyncReply resync(ResyncRequest request, Caller caller) {
+    // Without a repository, the request would replace this node's data with the leader's.
+    if (request.getRepository().isEmpty()
+        && (!request.getBackup().isEmpty()
+            || request.getTargetTerm() != 0
+            || request.getTargetIndex() != 0)) {
+      throw RequestException.invalid("copying a backup requires a repository");
+    }
     PromotionAcceptor acceptor = promotionAcceptor;
     if (acceptor == null || serving.retiredReason().isPresent()) {
       throw RequestException.unavailable(serving.waitingFor());

@@ -164,6 +164,13 @@ class KeyApiTest {
   }
 
   @Test
+  void aRangeDeleteWithoutAnEndHasNoUpperBound() throws Exception {
+    primary.call("putKeyByQuery", "{'key_base64':'////','value':'v'}");
+    assertFields(
+        "{'deleted':1}", json(send(primaryUrl, "DELETE /v1/keys?start_base64=////").body()));
+  }
+
+  @Test
   void rangesAreListedAndDeletedInPages() throws Exception {
     for (String key : List.of("r/1", "r/2", "r/3", "r0")) {
       primary.call("putKey", "{'key':'" + key + "','value':'v'}");

@@ -84,7 +84,7 @@ final class AccessCases {
   }
 
   private void keys() {
-    step("put { key: 'a/k' value: 'v' precondition {} }", WRITE_KEYS);
+    step("put { key: 'a/k' value: 'v' }", WRITE_KEYS);
     step("put { key: 'a/k' return_previous: true }", WRITE_KEYS, READ_KEYS);
     step("delete { key: 'a/k' }", WRITE_KEYS);
     step("delete { key: 'a/k' return_previous: true }", WRITE_KEYS, READ_KEYS);

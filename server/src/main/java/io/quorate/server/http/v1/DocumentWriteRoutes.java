@@ -31,7 +31,6 @@ import io.quorate.server.http.route.Route;
 import io.quorate.server.http.route.Route.InQuery;
 import io.quorate.server.rpc.AsyncCalls;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -153,20 +152,15 @@ public final class DocumentWriteRoutes {
             .write(
                 PutMany.class,
                 DocumentsWritten.class,
-                (request, call) -> put(request, precondition(null, null, request.ifAbsent), call)),
+                (request, call) ->
+                    put(request, KeyRoutes.condition(null, null, request.ifAbsent), call)),
         Route.v1("POST", COLLECTION + "/update", "updateDocuments", "updates documents atomically")
             .write(
                 UpdateMany.class,
                 DocumentsWritten.class,
-                (request, call) -> update(request, Precondition.getDefaultInstance(), call)),
+                (request, call) -> update(request, null, call)),
         Route.v1("POST", COLLECTION + "/delete", "deleteDocuments", "deletes by IDs or by filter")
             .write(DeleteMany.class, DocumentsDeleted.class, DocumentWriteRoutes::deleteMany));
-  }
-
-  private static Precondition precondition(
-      @Nullable String revision, @Nullable Long version, @Nullable Boolean absent) {
-    return Objects.requireNonNullElse(
-        KeyRoutes.condition(revision, version, absent), Precondition.getDefaultInstance());
   }
 
   private static CompletableFuture<DocumentWritten> putOne(PutOne request, ApiCall call) {
@@ -175,19 +169,21 @@ public final class DocumentWriteRoutes {
             request.id, request.metadata, request.vector, request.vectorBase64, request.text);
     return put(
             new PutMany(request.collection, List.of(document), request.embed, null),
-            precondition(request.ifRevision, request.ifVersion, request.ifAbsent),
+            KeyRoutes.condition(request.ifRevision, request.ifVersion, request.ifAbsent),
             call)
         .thenApply(written -> written.only(request.id));
   }
 
   private static CompletableFuture<DocumentsWritten> put(
-      PutMany request, Precondition precondition, ApiCall call) {
+      PutMany request, @Nullable Precondition precondition, ApiCall call) {
     boolean hasText = request.documents.stream().anyMatch(document -> document.text != null);
     var put =
         PutDocuments.newBuilder()
             .setCollection(request.collection)
-            .setPrecondition(precondition)
             .setEmbed(hasText || isTrue(request.embed));
+    if (precondition != null) {
+      put.setPrecondition(precondition);
+    }
     return (hasText ? textField(request.collection, call) : CompletableFuture.completedFuture(""))
         .thenCompose(
             textField -> {
@@ -242,30 +238,32 @@ public final class DocumentWriteRoutes {
   private static CompletableFuture<DocumentWritten> updateOne(UpdateOne request, ApiCall call) {
     return update(
             new UpdateMany(request.collection, List.of(request.id), request.set, request.unset),
-            precondition(request.ifRevision, request.ifVersion, null),
+            KeyRoutes.condition(request.ifRevision, request.ifVersion, null),
             call)
         .thenApply(written -> written.only(request.id));
   }
 
   private static CompletableFuture<DocumentsWritten> update(
-      UpdateMany request, Precondition precondition, ApiCall call) {
+      UpdateMany request, @Nullable Precondition precondition, ApiCall call) {
     var update =
         UpdateDocuments.newBuilder()
             .setCollection(request.collection)
             .addAllIds(request.ids)
             .setSet(fields(request.set))
-            .addAllUnset(orEmpty(request.unset))
-            .setPrecondition(precondition);
+            .addAllUnset(orEmpty(request.unset));
+    if (precondition != null) {
+      update.setPrecondition(precondition);
+    }
     return call.write(Operation.newBuilder().setUpdateDocuments(update))
         .thenApply(DocumentsWritten::of);
   }
 
   private static CompletableFuture<DocumentDeleted> deleteOne(DeleteOne request, ApiCall call) {
-    var delete =
-        DeleteDocuments.newBuilder()
-            .setCollection(request.collection)
-            .addIds(request.id)
-            .setPrecondition(precondition(request.ifRevision, request.ifVersion, null));
+    var delete = DeleteDocuments.newBuilder().setCollection(request.collection).addIds(request.id);
+    Precondition precondition = KeyRoutes.condition(request.ifRevision, request.ifVersion, null);
+    if (precondition != null) {
+      delete.setPrecondition(precondition);
+    }
     return call.write(Operation.newBuilder().setDeleteDocuments(delete))
         .thenApply(
             reply ->

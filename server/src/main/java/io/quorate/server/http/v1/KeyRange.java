@@ -59,6 +59,7 @@ interface KeyRange {
     return DeleteRange.newBuilder()
         .setStart(bounds.start)
         .setEnd(bounds.end)
+        .setUnbounded(bounds.end.isEmpty())
         .setLimit(
             limit == null ? 0 : (int) JsonFields.inRange("limit", limit, 1, Integer.MAX_VALUE));
   }

@@ -207,7 +207,7 @@ public final class KeyRoutes {
 
   /**
    * Returns the condition of a write, or null if it has none. An absent key has revision and
-   * version 0, whereas the protocol would treat 0 as no condition at all.
+   * version 0, whereas the protocol cannot distinguish 0 from an unset field.
    */
   static @Nullable Precondition condition(
       @Nullable String revision, @Nullable Long version, @Nullable Boolean absent) {

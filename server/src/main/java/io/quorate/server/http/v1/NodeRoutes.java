@@ -176,10 +176,6 @@ public record NodeRoutes(AdminCalls admin) {
   }
 
   private CompletableFuture<ResyncReply> stageBackup(StageBackup request, ApiCall call) {
-    // Without a repository, the request would replace the node's data with the leader's.
-    if (request.repository.isEmpty()) {
-      throw HttpException.invalid("\"repository\" must not be empty");
-    }
     var copy =
         ResyncRequest.newBuilder()
             .setStart(true)

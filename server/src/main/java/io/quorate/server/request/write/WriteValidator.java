@@ -4,17 +4,22 @@ import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.IdempotencyKey;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.Limits;
+import io.quorate.command.PreconditionCheck;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.TooLargeException;
 import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.Concern;
+import io.quorate.proto.v1.DeleteRange;
 import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.Precondition;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WriteApi;
 
 /**
- * Decodes write requests and rejects those that are invalid or too large.
+ * Decodes write requests and rejects those that are invalid or too large. Every interface submits
+ * its writes through this class. Log entries do not pass through it, so a check that is added here
+ * cannot reject an entry that is already logged.
  *
  * @param valueBytes the maximum size of a value that this node accepts, in bytes; it must not
  *     exceed the largest value that a log entry can hold
@@ -40,6 +45,7 @@ public record WriteValidator(int valueBytes) {
     checkConcern(request.getConcern());
     try {
       var command = ClientOperation.fromRequest(operation);
+      OperationInfo.steps(command.operation()).forEach(WriteValidator::checkUnsetFields);
       DeleteFilterValidator.check(command.operation());
       var proposed =
           new ProposedCommand(
@@ -64,6 +70,34 @@ public record WriteValidator(int valueBytes) {
       throw RequestException.tooLarge(
           "%s of %d bytes; this node accepts at most %d (limits.value_bytes)"
               .formatted(label, size, valueBytes));
+    }
+  }
+
+  /** Rejects an operation that would delete or overwrite more data because a field is unset. */
+  private static void checkUnsetFields(Operation step) {
+    DeleteRange range = step.getDeleteRange();
+    if (step.hasDeleteRange()
+        && !range.getUnbounded()
+        && (range.getStart().isEmpty() || range.getEnd().isEmpty())) {
+      throw RequestException.invalid(
+          "a range delete requires a start and an end; to delete without a lower or upper bound,"
+              + " set unbounded to true");
+    }
+    checkPrecondition(step.getPut().hasPrecondition(), step.getPut().getPrecondition());
+    checkPrecondition(step.getDelete().hasPrecondition(), step.getDelete().getPrecondition());
+    var put = step.getPutDocuments();
+    checkPrecondition(put.hasPrecondition(), put.getPrecondition());
+    var update = step.getUpdateDocuments();
+    checkPrecondition(update.hasPrecondition(), update.getPrecondition());
+    var delete = step.getDeleteDocuments();
+    checkPrecondition(delete.hasPrecondition(), delete.getPrecondition());
+  }
+
+  private static void checkPrecondition(boolean present, Precondition precondition) {
+    if (present && PreconditionCheck.isNone(precondition)) {
+      throw RequestException.invalid(
+          "the precondition is empty; specify either absent, or a positive revision, version or"
+              + " create revision, or omit the precondition to write unconditionally");
     }
   }
 
