@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.zip.CRC32C;
 
 /**
@@ -47,7 +48,7 @@ public record Checkpoint(
     void checkCrc32c(Path path, int foundCrc32c) {
       if (foundCrc32c != crc32c) {
         throw new CorruptStateException(
-            "%s has CRC32C %x; expected %x".formatted(path, foundCrc32c, crc32c));
+            String.format(Locale.ROOT, "%s has CRC32C %x; expected %x", path, foundCrc32c, crc32c));
       }
     }
   }

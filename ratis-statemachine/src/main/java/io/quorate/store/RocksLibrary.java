@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.jar.JarEntry;
 import java.util.zip.CRC32;
@@ -113,7 +114,7 @@ public final class RocksLibrary {
     }
 
     String version() {
-      return "%08x".formatted(entry.getCrc());
+      return String.format(Locale.ROOT, "%08x", entry.getCrc());
     }
 
     Path directoryNextToJar() {
