@@ -167,7 +167,8 @@ class KeyApiTest {
   void aRangeDeleteWithoutAnEndHasNoUpperBound() throws Exception {
     primary.call("putKeyByQuery", "{'key_base64':'////','value':'v'}");
     assertFields(
-        "{'deleted':1}", json(send(primaryUrl, "DELETE /v1/keys?start_base64=////").body()));
+        "{'deleted':1}",
+        json(send(primaryUrl, "DELETE /v1/keys?start_base64=////&unbounded=true").body()));
   }
 
   @Test
@@ -433,6 +434,7 @@ class KeyApiTest {
         "DELETE /v1/keys/                                     | requires a",
         "DELETE /v1/keys?prefix=                              | unbounded",
         "DELETE /v1/keys?start=a&end=                         | unbounded",
+        "DELETE /v1/keys?start=a                              | unbounded",
         "GET /v1/key                                          | key\\\" is missing",
         "GET /v1/key?key=%FF                                  | must be valid UTF-8",
         "GET /v1/keys/x?key_base64=AA                         | unknown query parameter",

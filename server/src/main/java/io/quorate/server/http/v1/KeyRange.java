@@ -46,20 +46,22 @@ interface KeyRange {
   }
 
   /**
-   * Returns the operation that deletes the range. Empty fields are rejected, because an unset
-   * variable in a script would otherwise delete all keys.
+   * Returns the operation that deletes the range. Empty and missing bounds are rejected, because an
+   * unset variable in a script would otherwise delete all keys.
    */
-  default DeleteRange.Builder toDelete(@Nullable Long limit) {
+  default DeleteRange.Builder toDelete(@Nullable Long limit, @Nullable Boolean unbounded) {
     Bounds bounds = bounds();
     if (bounds.start.isEmpty() || "".equals(end()) || "".equals(endBase64())) {
       throw HttpException.invalid(
           "deleting a range requires a \"prefix\" or a \"start\"; these and \"end\" must not be"
               + " empty, because the range would be unbounded");
     }
+    // A prefix that consists of 0xff bytes has no upper bound either.
+    boolean isPrefix = prefix() != null || prefixBase64() != null;
     return DeleteRange.newBuilder()
         .setStart(bounds.start)
         .setEnd(bounds.end)
-        .setUnbounded(bounds.end.isEmpty())
+        .setUnbounded(bounds.end.isEmpty() && (isPrefix || Boolean.TRUE.equals(unbounded)))
         .setLimit(
             limit == null ? 0 : (int) JsonFields.inRange("limit", limit, 1, Integer.MAX_VALUE));
   }

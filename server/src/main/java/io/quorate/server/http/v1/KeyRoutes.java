@@ -113,8 +113,10 @@ public final class KeyRoutes {
       @Nullable String prefixBase64,
       @JsonPropertyDescription(START) @Nullable String start,
       @Nullable String startBase64,
-      @JsonPropertyDescription(END) @Nullable String end,
+      @JsonPropertyDescription("the end of the range, which is excluded") @Nullable String end,
       @Nullable String endBase64,
+      @JsonPropertyDescription("must be true to delete from a start without an end")
+          @Nullable Boolean unbounded,
       @JsonPropertyDescription("the maximum number of keys to delete; default and maximum: 1000")
           @Nullable Long limit)
       implements KeyRange {}
@@ -273,7 +275,9 @@ public final class KeyRoutes {
 
   private static CompletableFuture<DeleteKeysResponse> deleteRange(
       DeleteKeys request, ApiCall call) {
-    return call.write(Operation.newBuilder().setDeleteRange(request.toDelete(request.limit)))
+    return call.write(
+            Operation.newBuilder()
+                .setDeleteRange(request.toDelete(request.limit, request.unbounded)))
         .thenApply(
             reply ->
                 new DeleteKeysResponse(

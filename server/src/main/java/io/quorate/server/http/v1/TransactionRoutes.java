@@ -285,7 +285,7 @@ public final class TransactionRoutes {
               .setReturnPrevious(Boolean.TRUE.equals(delete.previous)));
     } else if (step.deleteRange != null) {
       KeyRoutes.DeleteKeys range = step.deleteRange;
-      operation.setDeleteRange(range.toDelete(range.limit()));
+      operation.setDeleteRange(range.toDelete(range.limit(), range.unbounded()));
     } else if (step.get != null) {
       KeyRoutes.GetKey get = step.get;
       operation.setGet(
