@@ -29,9 +29,7 @@ public final class ServerNodes {
     if (config.isDevelopment()) {
       DevelopmentDirectoryCheck.check(config.dataDir(), config.cluster());
     }
-    if (config.hasDefaultDataDir()) {
-      DefaultDirectoryCheck.check(config);
-    }
+    DefaultDirectoryCheck.check(config);
     return config.isMirror() || MirrorPromotionFile.existsIn(config.dataDir())
         ? PromotableNode.create(config, kvDecorator)
         : new Node(config, kvDecorator);

@@ -2,6 +2,7 @@ package io.quorate.server.config;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -35,28 +36,40 @@ public final class DefaultDataDirectory {
 
   /** Returns the other default data directories next to the given one, sorted by name. */
   public static List<Path> siblings(Path directory) {
+    return siblings(directory, NAME.asMatchPredicate());
+  }
+
+  private static List<Path> siblings(Path directory, Predicate<String> named) {
     // The result is null if this user may not list the working directory.
     String[] names = directory.resolveSibling(".").toFile().list();
     return names == null
         ? List.of()
         : Stream.of(names)
-            .filter(NAME.asMatchPredicate())
+            .filter(named)
             .sorted()
             .map(directory::resolveSibling)
             .filter(other -> !other.equals(directory))
             .toList();
   }
 
-  private static boolean sharesAddress(Path directory, ResolvedSettings settings) {
-    var stored = new StoredNodeConfig(directory);
-    String host = settings.get(NetworkSettings.LISTEN_HOST);
-    return listensOn(stored.address("grpc"), host, settings.get(NetworkSettings.GRPC_PORT))
-        || listensOn(stored.address("http"), host, settings.get(NetworkSettings.HTTP_PORT));
+  /**
+   * Returns the directories of any name, next to the node's own, that record one of its addresses.
+   */
+  static List<Path> withSameAddress(Path directory, ResolvedSettings settings) {
+    return siblings(directory, _ -> true).stream()
+        .filter(other -> sharesAddress(other, settings))
+        .toList();
   }
 
-  private static boolean listensOn(String address, String host, int port) {
-    return HostNames.isWildcard(host)
+  private static boolean sharesAddress(Path directory, ResolvedSettings settings) {
+    var stored = new StoredNodeConfig(directory);
+    return listensOn(stored.address("grpc"), settings, settings.get(NetworkSettings.GRPC_PORT))
+        || listensOn(stored.address("http"), settings, settings.get(NetworkSettings.HTTP_PORT));
+  }
+
+  private static boolean listensOn(String address, ResolvedSettings settings, int port) {
+    return HostNames.isWildcard(settings.get(NetworkSettings.LISTEN_HOST))
         ? address.endsWith(":" + port)
-        : address.equals(HostNames.address(host, port));
+        : address.equals(HostNames.address(settings.get(NetworkSettings.ADVERTISE_HOST), port));
   }
 }

@@ -146,6 +146,14 @@ public final class NodeConfig {
     return get(NodeSettings.DATA_DIR);
   }
 
+  /**
+   * Returns the data directories next to this node's that belong to a member with the same gRPC or
+   * HTTP address.
+   */
+  public List<Path> otherDataDirsOfThisAddress() {
+    return DefaultDataDirectory.withSameAddress(dataDir(), settings);
+  }
+
   /** Returns whether the operator has left the choice of the data directory to the node. */
   public boolean hasDefaultDataDir() {
     return isDevelopment()

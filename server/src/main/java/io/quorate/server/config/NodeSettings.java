@@ -34,6 +34,7 @@ public final class NodeSettings {
           new SettingDefault.Derived<>(
               List.of(
                   NetworkSettings.BASE_PORT,
+                  NetworkSettings.ADVERTISE_HOST,
                   NetworkSettings.LISTEN_HOST,
                   NetworkSettings.GRPC_PORT,
                   NetworkSettings.HTTP_PORT),

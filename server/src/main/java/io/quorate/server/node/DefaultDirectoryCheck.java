@@ -1,5 +1,7 @@
 package io.quorate.server.node;
 
+import com.google.common.base.Joiner;
+import com.google.common.collect.Sets;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.config.DefaultDataDirectory;
 import io.quorate.server.config.NodeConfig;
@@ -8,8 +10,8 @@ import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.datadir.DirectoryLock;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,9 +26,9 @@ public final class DefaultDirectoryCheck {
   private DefaultDirectoryCheck() {}
 
   /**
-   * Throws {@link StartupException} if the node could bootstrap an empty cluster next to the data
-   * of a stopped node. Logs a warning if only one of these two conditions holds. Writes nothing,
-   * and must not be called by a process that runs other nodes (see {@link DirectoryLock#holder}).
+   * Throws {@link StartupException} if a member without data may be a stopped node whose default
+   * directory is next to its own. Logs a warning if that is less likely, or if the operator has
+   * chosen the directory. Writes nothing.
    */
   public static void check(NodeConfig config) throws IOException {
     Path own = config.dataDir();
@@ -36,28 +38,35 @@ public final class DefaultDirectoryCheck {
     boolean mayBootstrap =
         config.get(NodeSettings.ALLOW_BOOTSTRAP)
             && config.members().stream().anyMatch(it -> it.name().equals(config.nodeName()));
-    List<String> running = new ArrayList<>();
-    List<String> stopped = new ArrayList<>();
-    for (Path other : DefaultDataDirectory.siblings(own)) {
-      if (DataDirectory.hasClusterData(other)) {
-        (DirectoryLock.holder(other).isPresent() ? running : stopped).add(other.toString());
+    Set<Path> running = new TreeSet<>();
+    Set<Path> stopped = new TreeSet<>();
+    // Testing a lock is unsafe in a process with other nodes, but those always set their directory.
+    if (config.hasDefaultDataDir()) {
+      for (Path other : DefaultDataDirectory.siblings(own)) {
+        if (DataDirectory.hasClusterData(other)) {
+          (DirectoryLock.holder(other).isPresent() ? running : stopped).add(other);
+        }
       }
     }
-    if (mayBootstrap && !stopped.isEmpty()) {
+    if (!stopped.isEmpty() && (mayBootstrap || (running.isEmpty() && !config.isMirror()))) {
       throw StartupException.misconfigured(
-          "this node would bootstrap an empty cluster in %s, next to the data of a stopped node. To keep using that data, %sset node.data_dir to %s. To start without it, use another working directory, or set node.data_dir to a new directory"
+          "this node would %s in %s, next to the data of a stopped node. To keep using that data, %sset node.data_dir to %s. To start without it, use another working directory, or set node.data_dir to a new directory"
               .formatted(
+                  mayBootstrap ? "bootstrap an empty cluster" : "start as a new member",
                   own,
                   config.isDevelopment() ? "restore that node's configuration and " : "",
-                  String.join(" or ", stopped)));
+                  Joiner.on(" or ").join(stopped)));
     }
-    List<String> candidates = mayBootstrap ? running : stopped;
+    Set<Path> candidates =
+        mayBootstrap
+            ? Sets.union(running, new TreeSet<>(config.otherDataDirsOfThisAddress()))
+            : stopped;
     if (!candidates.isEmpty()) {
       LOG.warn(
-          "this node starts without data in {}, next to the data of another node. If you only"
-              + " meant to change that node's ports, stop this node and set node.data_dir to {}",
+          "this node starts without data in {}, next to the data of another node. If you only meant"
+              + " to change that node's configuration, stop this node and set node.data_dir to {}",
           own,
-          String.join(" or ", candidates));
+          Joiner.on(" or ").join(candidates));
     }
   }
 }

@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -38,6 +40,23 @@ class DefaultDataDirectoryTest {
             "listen.http_port", httpPort);
     var settings = SettingResolver.resolve(new ConfigSources(null, Map.of(), flags));
     assertEquals(parent.resolve(expected), DefaultDataDirectory.find(parent, settings), label);
+  }
+
+  @Test
+  void findsADirectoryOfAnyNameByTheAdvertisedAddress() throws IOException {
+    writeIdentity("replica-data", 7400, 8000);
+    var flags =
+        Map.of(
+            "replication.role",
+            "primary",
+            "listen.host",
+            "127.0.0.2",
+            "advertise_host",
+            "127.0.0.1");
+    var settings = SettingResolver.resolve(new ConfigSources(null, Map.of(), flags));
+    assertEquals(
+        List.of(parent.resolve("replica-data")),
+        DefaultDataDirectory.withSameAddress(parent.resolve("primary-data"), settings));
   }
 
   private void writeIdentity(String directory, int grpcPort, int httpPort) throws IOException {
