@@ -104,8 +104,21 @@ public final class OverriddenSettingWarnings {
               ReplicationSettings.MODE,
               config.get(ReplicationSettings.MODE).configName(),
               "consensus",
-              "quorate replication auto-failover off"));
+              "quorate replication auto-failover off && quorate "
+                  + modeCommand()
+                  + (config.get(ReplicationSettings.AUTO_FAILOVER)
+                      ? " && quorate replication auto-failover on"
+                      : "")));
     }
+  }
+
+  private String modeCommand() {
+    ReplicationMode mode = config.get(ReplicationSettings.MODE);
+    return "replication mode "
+        + mode.configName()
+        + (mode == ReplicationMode.SYNC
+            ? " --sync-quorum " + config.get(ReplicationSettings.SYNC_QUORUM)
+            : "");
   }
 
   private void checkReplication(ReplicationModeStatus effective, List<String> warnings) {
@@ -118,16 +131,12 @@ public final class OverriddenSettingWarnings {
         check(ReplicationSettings.MODE, "consensus", effective.getMode(), command, warnings);
       }
     } else {
-      boolean sync = config.get(ReplicationSettings.MODE) == ReplicationMode.SYNC;
-      String command =
-          "replication mode "
-              + config.get(ReplicationSettings.MODE).configName()
-              + (sync ? " --sync-quorum " + config.get(ReplicationSettings.SYNC_QUORUM) : "");
+
       check(
           ReplicationSettings.MODE,
           config.get(ReplicationSettings.MODE).configName(),
           effective.getMode(),
-          command,
+          modeCommand(),
           warnings);
     }
     if (effective.getMode().equals("sync")) {
