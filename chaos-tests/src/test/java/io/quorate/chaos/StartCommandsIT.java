@@ -162,9 +162,9 @@ class StartCommandsIT {
     assertEquals(2, startServer(line.formatted(replicaPort)).awaitExit(TIMEOUT), this::log);
     assertTrue(log().contains("set node.data_dir to " + data), this::log);
     var replica =
-        "REPLICATION_ROLE=replica QUORATE_REPLICATION_MASTER_ADDR=127.0.0.1:1"
-            + " QUORATE_LISTEN_BASE_PORT=%d ./quorate-server";
-    assertEquals(2, startServer(replica.formatted(replicaPort)).awaitExit(TIMEOUT), this::log);
+        "REPLICATION_ROLE=replica QUORATE_REPLICATION_MASTER_ADDR=127.0.0.1:1 QUORATE_LISTEN_BASE_PORT=%d ./quorate-server"
+            .formatted(replicaPort);
+    assertEquals(2, startServer(replica).awaitExit(TIMEOUT), this::log);
     assertTrue(log().contains("would start as a new member"), this::log);
     assertTrue(Files.notExists(tempDir.resolve("quorate-" + replicaPort)));
 

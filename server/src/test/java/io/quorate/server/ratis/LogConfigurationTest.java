@@ -95,7 +95,7 @@ class LogConfigurationTest {
   @Test
   void returnsToTheConfigurationOfItsStateWhenTheLogHasNoOther() throws Exception {
     commit(configuration(1, 1, "abcd"));
-    state.query(Engine::flush).orElseThrow();
+    assertEquals(1, state.query(Engine::flush).orElseThrow().index());
     member.division.stop();
     OfflineLogEditor.discard(member.division.directory().log());
     member.division.start();
