@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.ProposedCommand;
+import io.quorate.command.TermIndex;
 import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
@@ -73,6 +74,9 @@ class ThreadHandoffsTest {
     follower = start(b, List.of(a, b));
     RaftServerConfigKeys.Rpc.setRequestTimeout(
         leader.getProperties(), TimeDuration.valueOf(200, TimeUnit.MILLISECONDS));
+    leader.startLeaderElection(
+        RatisElectionControl.request(
+            RaftGroupId.valueOf(TestGroup.ID), "a", "a", 0, TermIndex.NONE));
     await(() -> division(leader).getInfo().isLeaderReady());
     LocalRaftMember.join(
         leader.setConfigurationAsync(
