@@ -121,6 +121,10 @@ public final class OfflineLogEditor {
 
   private static void read(LogSegmentFile segment, Consumer<LogEntryProto> consumer)
       throws IOException {
+    // A failed write can leave an empty file, which Ratis would delete instead of reading.
+    if (segment.sizeBytes() == 0) {
+      return;
+    }
     LogSegment.readSegmentFile(
         segment.file().toFile(),
         LogSegmentPath.matchLogSegment(segment.file()).getStartEnd(),

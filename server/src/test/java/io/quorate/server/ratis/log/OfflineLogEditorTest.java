@@ -88,6 +88,13 @@ class OfflineLogEditorTest {
   }
 
   @Test
+  void readsAnEmptySegmentWithoutDeletingIt() throws IOException {
+    Path empty = Files.createFile(log.resolve("log_inprogress_" + (last.index() + 1)));
+    assertEquals(Optional.empty(), OfflineLogEditor.lastConfigurationAfter(log, last.index()));
+    assertTrue(Files.exists(empty));
+  }
+
+  @Test
   void removesEntriesOfALaterTerm() throws IOException {
     OfflineLogEditor.truncateAfter(log, new TermIndex(last.term() - 1, last.index()));
     assertTrue(OfflineLogEditor.end(log).term() < last.term());
