@@ -76,7 +76,7 @@ class ThreadHandoffsTest {
         leader.getProperties(), TimeDuration.valueOf(200, TimeUnit.MILLISECONDS));
     leader.startLeaderElection(
         RatisElectionControl.request(
-            RaftGroupId.valueOf(TestGroup.ID), "a", "a", 0, TermIndex.NONE));
+            RaftGroupId.valueOf(TestGroup.ID), "a", "a", 0, new TermIndex(0, 0)));
     await(() -> division(leader).getInfo().isLeaderReady());
     LocalRaftMember.join(
         leader.setConfigurationAsync(
