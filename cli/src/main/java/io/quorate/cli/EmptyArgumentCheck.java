@@ -37,7 +37,7 @@ public final class EmptyArgumentCheck implements IExecutionStrategy {
       if (arg.originalStringValues().contains("") && !isAllowed(arg)) {
         throw new ParameterException(
             parsed.commandSpec().commandLine(),
-            name(arg) + " is empty; check for an unset shell variable",
+            name(arg) + " must not be empty; check for an unset shell variable",
             arg,
             "");
       }

@@ -237,7 +237,7 @@ final class SimulatedOperatorActions {
     node.wipe();
   }
 
-  /** Runs a command with an empty argument, as a script with an unset variable would. */
+  /** Runs commands with an empty argument, as a script with an unset variable would. */
   private static void emptyArguments(OperatorEnvironment installation, SplittableRandom random) {
     var deployment = installation.randomDeployment(random);
     var endpoints = String.join(",", deployment.endpoints());
@@ -248,7 +248,7 @@ final class SimulatedOperatorActions {
             new String[] {"kv", "put", "", "value", "--endpoints", endpoints},
             new String[] {"node", "remove", "", "--endpoints", endpoints},
             new String[] {"kv", "put", "key", "value", "--endpoints", ""});
-    installation.runInvalidCommand(commands.get(random.nextInt(commands.size())));
+    commands.forEach(installation::runInvalidCommand);
   }
 
   private static void mistypedHost(OperatorEnvironment installation) {

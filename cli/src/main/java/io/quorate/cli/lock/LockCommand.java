@@ -62,7 +62,7 @@ public final class LockCommand extends LockHoldingCommand {
   @Override
   protected int run(QuorateClient client) throws IOException, ExecutionException {
     if (!command.isEmpty() && command.getFirst().isEmpty()) {
-      throw usage("COMMAND is empty; check for an unset shell variable");
+      throw usage("COMMAND must not be empty; check for an unset shell variable");
     }
     requireEncodableArguments();
     return hold(
