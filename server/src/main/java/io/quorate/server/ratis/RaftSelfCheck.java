@@ -100,7 +100,7 @@ public final class RaftSelfCheck {
         .flatMap(index -> index)
         .map(
             index ->
-                "the log of this node does not match its state at index %d; replace the node by moving its node.data_dir aside, and please report this bug"
+                "the log of this node does not match its state at index %d; please report this bug. If the other members are running and have a leader, replace this node by moving its node.data_dir aside"
                     .formatted(index));
   }
 

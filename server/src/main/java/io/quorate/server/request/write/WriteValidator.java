@@ -80,8 +80,8 @@ public record WriteValidator(int valueBytes) {
         && !range.getUnbounded()
         && (range.getStart().isEmpty() || range.getEnd().isEmpty())) {
       throw RequestException.invalid(
-          "a range delete requires a start and an end; to delete without a lower or upper bound,"
-              + " set unbounded to true");
+          "a range delete requires a start and an end; to delete without %s, set unbounded to true"
+              .formatted(range.getStart().isEmpty() ? "a start" : "an end"));
     }
     checkPrecondition(step.getPut().hasPrecondition(), step.getPut().getPrecondition());
     checkPrecondition(step.getDelete().hasPrecondition(), step.getDelete().getPrecondition());
