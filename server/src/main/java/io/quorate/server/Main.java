@@ -1,7 +1,6 @@
 package io.quorate.server;
 
 import io.quorate.server.api.ExceptionMessages;
-import io.quorate.server.api.KvApi;
 import io.quorate.server.api.MemoryMonitor;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.config.ConfigException;
@@ -18,9 +17,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,15 +49,15 @@ public final class Main {
    * are {@code [--config FILE] [--set key=value]…}.
    */
   public static void main(String[] arguments) {
-    System.exit(run(arguments, UnaryOperator.identity()));
+    System.exit(run(arguments, List.of()));
   }
 
   /**
    * Runs a node like {@link #main}, but returns the exit status instead of exiting.
    *
-   * @param kvDecorator a decorator for the API that serves client reads and writes
+   * @param interceptors see {@link NodeConfig#withInterceptors}
    */
-  public static int run(String[] arguments, UnaryOperator<KvApi> kvDecorator) {
+  public static int run(String[] arguments, List<?> interceptors) {
     Path file = null;
     Map<String, String> overrides = new HashMap<>();
     for (int i = 0; i < arguments.length; i += 2) {
@@ -74,7 +73,7 @@ public final class Main {
         return 2;
       }
     }
-    return run(file, overrides, kvDecorator);
+    return run(file, overrides, interceptors);
   }
 
   /**
@@ -82,11 +81,10 @@ public final class Main {
    * take precedence over environment variables, which take precedence over the configuration file.
    */
   public static int run(@Nullable Path file, Map<String, String> overrides) {
-    return run(file, overrides, UnaryOperator.identity());
+    return run(file, overrides, List.of());
   }
 
-  private static int run(
-      @Nullable Path file, Map<String, String> overrides, UnaryOperator<KvApi> kvDecorator) {
+  private static int run(@Nullable Path file, Map<String, String> overrides, List<?> interceptors) {
     NodeConfig config;
     try {
       config = NodeConfig.load(file, System.getenv(), overrides, ProcessMemory.ofThisProcess());
@@ -121,7 +119,7 @@ public final class Main {
     CountDownLatch stopped = new CountDownLatch(1);
     ServerNode node;
     try {
-      node = ServerNodes.create(config, kvDecorator);
+      node = ServerNodes.create(config.withInterceptors(interceptors));
     } catch (StartupException | IOException e) {
       return reportStartupFailure(e);
     } catch (RuntimeException e) {

@@ -1,6 +1,5 @@
 package io.quorate.server;
 
-import io.quorate.server.api.KvApi;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.mirror.PromotableNode;
 import io.quorate.server.node.DefaultDirectoryCheck;
@@ -10,7 +9,6 @@ import io.quorate.server.node.ServerNode;
 import io.quorate.server.ratis.RatisVersion;
 import io.quorate.server.storage.datadir.MirrorPromotionFile;
 import java.io.IOException;
-import java.util.function.UnaryOperator;
 
 /** Creates the kind of node that a configuration describes. */
 public final class ServerNodes {
@@ -19,19 +17,17 @@ public final class ServerNodes {
   /**
    * Locks the data directory and creates a member or a mirror, without opening any port.
    *
-   * @param kvDecorator a decorator for the API that serves client reads and writes
    * @throws io.quorate.server.api.StartupException if the node cannot start with this
    *     configuration, data directory or version of Ratis
    */
-  public static ServerNode create(NodeConfig config, UnaryOperator<KvApi> kvDecorator)
-      throws IOException {
+  public static ServerNode create(NodeConfig config) throws IOException {
     RatisVersion.check();
     if (config.isDevelopment()) {
       DevelopmentDirectoryCheck.check(config.dataDir(), config.cluster());
     }
     DefaultDirectoryCheck.check(config);
     return config.isMirror() || MirrorPromotionFile.existsIn(config.dataDir())
-        ? PromotableNode.create(config, kvDecorator)
-        : new Node(config, kvDecorator);
+        ? PromotableNode.create(config)
+        : new Node(config);
   }
 }

@@ -28,7 +28,6 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
-import java.util.function.UnaryOperator;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
@@ -43,7 +42,7 @@ class FatalErrorTest {
     var fail = new AtomicBoolean();
     var config = NodeConfig.load(null, Map.of(), settings("a"));
     var otherConfig = NodeConfig.load(null, Map.of(), settings("b"));
-    try (var node = new Node(config, failingTask(fail::get));
+    try (var node = new Node(config.withInterceptors(List.of(failingTask(fail::get))));
         var other = new Node(otherConfig)) {
       node.start();
       other.start();
@@ -87,16 +86,15 @@ class FatalErrorTest {
     private FailingServer() {}
 
     public static void main(String[] arguments) {
-      System.exit(
-          Main.run(
-              arguments,
-              api -> {
-                Thread.startVirtualThread(
-                    () -> {
-                      throw new AssertionError("injected");
-                    });
-                return api;
-              }));
+      KvApi.Interceptor failing =
+          api -> {
+            Thread.startVirtualThread(
+                () -> {
+                  throw new AssertionError("injected");
+                });
+            return api;
+          };
+      System.exit(Main.run(arguments, List.of(failing)));
     }
   }
 
@@ -104,7 +102,7 @@ class FatalErrorTest {
    * Starts a periodic task that can be made to fail. The task starts while the node opens its Raft
    * group, just as the node's own periodic tasks do.
    */
-  private static UnaryOperator<KvApi> failingTask(BooleanSupplier fail) {
+  private static KvApi.Interceptor failingTask(BooleanSupplier fail) {
     return api -> {
       var _ =
           new BackgroundTask(

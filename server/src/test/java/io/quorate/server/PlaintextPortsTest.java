@@ -38,7 +38,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -135,7 +134,7 @@ class PlaintextPortsTest {
   private static void start(List<NodeConfig> configs, CloseableStack resources) throws Exception {
     List<Callable<ServerNode>> starts = new ArrayList<>();
     for (NodeConfig config : configs) {
-      ServerNode node = resources.add(ServerNodes.create(config, UnaryOperator.identity()));
+      ServerNode node = resources.add(ServerNodes.create(config));
       starts.add(
           () -> {
             node.start();

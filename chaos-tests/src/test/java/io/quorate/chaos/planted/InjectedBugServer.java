@@ -1,7 +1,9 @@
 package io.quorate.chaos.planted;
 
 import io.quorate.server.Main;
+import io.quorate.server.api.KvApi;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * Runs a server with an injected {@link Bug}. The first argument names the bug, and the remaining
@@ -12,7 +14,7 @@ public final class InjectedBugServer {
   private InjectedBugServer() {}
 
   public static void main(String[] arguments) {
-    var bug = Bug.valueOf(arguments[0]);
-    System.exit(Main.run(Arrays.copyOfRange(arguments, 1, arguments.length), bug::inject));
+    KvApi.Interceptor bug = Bug.valueOf(arguments[0])::inject;
+    System.exit(Main.run(Arrays.copyOfRange(arguments, 1, arguments.length), List.of(bug)));
   }
 }

@@ -32,7 +32,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -129,7 +128,7 @@ class ReturningVoterTest {
   private static void assertResyncBringsFiveVoters(ReplicatedNodes nodes) throws Exception {
     // Unlike a server, an embedded node refuses to start while it is halted.
     var config = NodeConfig.load(null, Map.of(), nodes.settings("n1"));
-    try (var halted = ServerNodes.create(config, UnaryOperator.identity());
+    try (var halted = ServerNodes.create(config);
         var client = nodes.client("n2").build()) {
       halted.listen();
       halted.serve();

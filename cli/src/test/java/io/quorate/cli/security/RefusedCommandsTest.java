@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
-import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -73,7 +72,7 @@ class RefusedCommandsTest {
     for (var local : cluster.file().allNodes()) {
       var required = Map.of("auth.required", String.valueOf(cluster.nodes().contains(local)));
       var config = NodeConfig.load(local.config(), Map.of(), required);
-      var node = resources.add(ServerNodes.create(config, UnaryOperator.identity()));
+      var node = resources.add(ServerNodes.create(config));
       nodes.add(node);
       starts.add(
           () -> {

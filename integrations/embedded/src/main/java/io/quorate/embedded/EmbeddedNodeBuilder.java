@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -219,7 +218,7 @@ public final class EmbeddedNodeBuilder {
 
   private EmbeddedNode start(CloseableStack resources) throws IOException, InterruptedException {
     NodeConfig config = config(dataDir == null ? createTemporaryDirectory(resources) : dataDir);
-    ServerNode node = resources.add(ServerNodes.create(config, UnaryOperator.identity()));
+    ServerNode node = resources.add(ServerNodes.create(config));
     String name = config.nodeName();
     QuorateClient client =
         resources.add(

@@ -19,8 +19,14 @@ public final class NodeConfig {
   private final ResolvedSettings settings;
   private final ConfigSources sources;
   private final Optional<MemoryBudget> memory;
+  private final List<?> interceptors;
 
   NodeConfig(ResolvedSettings settings, ConfigSources sources) {
+    this(settings, sources, List.of());
+  }
+
+  private NodeConfig(ResolvedSettings settings, ConfigSources sources, List<?> interceptors) {
+    this.interceptors = List.copyOf(interceptors);
     this.settings = settings;
     this.sources = sources;
     this.memory = MemoryBudget.of(settings, sources.process());
@@ -79,6 +85,20 @@ public final class NodeConfig {
     }
   }
 
+  /**
+   * Returns a copy with interceptors, through which a test injects faults into an otherwise
+   * unchanged node. No setting can add one. The node recognizes {@code KvApi.Interceptor}, gRPC's
+   * client and server interceptors, and the server interceptors of Ratis' copy of gRPC.
+   */
+  public NodeConfig withInterceptors(List<?> added) {
+    return new NodeConfig(settings, sources, added);
+  }
+
+  /** Returns the {@linkplain #withInterceptors interceptors} of one type. */
+  public <T> List<T> interceptors(Class<T> type) {
+    return interceptors.stream().filter(type::isInstance).map(type::cast).toList();
+  }
+
   /** Returns the value of a setting. This is an array access, so hot paths may call it. */
   public <T> T get(Setting<T> key) {
     return settings.get(key);
@@ -131,7 +151,7 @@ public final class NodeConfig {
     ConfigSources promoted = sources.with(member);
     ResolvedSettings settings = SettingResolver.resolve(promoted);
     settings.warnings().add(advice);
-    return new NodeConfig(settings, promoted);
+    return new NodeConfig(settings, promoted, interceptors);
   }
 
   public String cluster() {

@@ -5,6 +5,7 @@ import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
+import io.grpc.ServerInterceptor;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
@@ -13,6 +14,9 @@ import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.ClientLimits;
+import io.quorate.server.config.NetworkSettings;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.config.RequestSettings;
 import io.quorate.server.rpc.CallerInterceptor;
 import io.quorate.server.rpc.GroupIdentityInterceptor;
 import io.quorate.server.rpc.GrpcErrorMapper;
@@ -24,6 +28,7 @@ import io.quorate.server.storage.disk.FileDescriptorBudget;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -80,12 +85,53 @@ public final class GrpcServer {
       Supplier<String> unavailableReason,
       TransportSecurity security,
       Authorizer authorizer) {
+    this(
+        host,
+        port,
+        messageBytes,
+        connections,
+        errors,
+        unavailableReason,
+        security,
+        authorizer,
+        List.of());
+  }
+
+  /** Creates the server of a node, whose {@link NodeConfig#interceptors} see each call first. */
+  public GrpcServer(
+      NodeConfig config,
+      GrpcErrorMapper errors,
+      Supplier<String> unavailableReason,
+      TransportSecurity security,
+      Authorizer authorizer) {
+    this(
+        config.get(NetworkSettings.LISTEN_HOST),
+        config.get(NetworkSettings.GRPC_PORT),
+        config.get(RequestSettings.MESSAGE_BYTES),
+        config.connectionLimits(),
+        errors,
+        unavailableReason,
+        security,
+        authorizer,
+        config.interceptors(ServerInterceptor.class));
+  }
+
+  private GrpcServer(
+      String host,
+      int port,
+      int messageBytes,
+      ClientLimits connections,
+      GrpcErrorMapper errors,
+      Supplier<String> unavailableReason,
+      TransportSecurity security,
+      Authorizer authorizer,
+      List<ServerInterceptor> interceptors) {
     this.host = host;
     this.port = port;
     this.errors = errors;
     this.registry = new ServiceRegistry(errors, unavailableReason);
     this.groupHeader = new GroupIdentityInterceptor(errors);
-    this.server =
+    NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
             .protocolNegotiator(
                 new ConnectionLimiter(FileDescriptorBudget.ofThisProcess(), security))
@@ -107,8 +153,9 @@ public final class GrpcServer {
             .permitKeepAliveTime(1, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
             .keepAliveTime(10, TimeUnit.SECONDS)
-            .keepAliveTimeout(5, TimeUnit.SECONDS)
-            .build();
+            .keepAliveTimeout(5, TimeUnit.SECONDS);
+    interceptors.forEach(builder::intercept);
+    this.server = builder.build();
     health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.NOT_SERVING);
   }
 

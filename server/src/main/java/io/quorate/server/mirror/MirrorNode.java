@@ -44,7 +44,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,7 +56,6 @@ public final class MirrorNode extends AbstractNode {
   private static final Logger LOG = LoggerFactory.getLogger(MirrorNode.class);
   private static final Duration REFRESH_INTERVAL = Duration.ofMillis(100);
 
-  private final UnaryOperator<KvApi> kvDecorator;
   private final DiskSpaceMonitor disk;
   private final MirrorState state;
   private final Authorizer authorizer;
@@ -77,13 +75,11 @@ public final class MirrorNode extends AbstractNode {
   /**
    * Locks the data directory and creates the mirror's components without opening any port.
    *
-   * @param kvDecorator a decorator for the API that serves client reads and writes
    * @throws StartupException if the mirror cannot start with this configuration or data directory
    */
-  public MirrorNode(NodeConfig config, UnaryOperator<KvApi> kvDecorator) throws IOException {
+  public MirrorNode(NodeConfig config) throws IOException {
     super(config);
     try (var _ = fatalErrors.enter()) {
-      this.kvDecorator = kvDecorator;
       String name = config.nodeName();
       Path dataDir = config.dataDir();
       directory.requireNoMemberData();
@@ -97,7 +93,7 @@ public final class MirrorNode extends AbstractNode {
           () -> policies.current().filter(AuthPolicy::getEnabled).isPresent());
       this.reporter =
           new MirrorStatusReporter(config, directory.nodeId(), state, descendants, this);
-      var channels = resources.add(new NodeChannels(Dialer.of(security)));
+      var channels = resources.add(new NodeChannels(Dialer.of(security, config)));
       var rollbacks = new RollbackStore(dataDir.resolve("rollback"), name);
       var context =
           new MirrorContext(
@@ -250,7 +246,7 @@ public final class MirrorNode extends AbstractNode {
             Collections.nCopies(
                 writes.size(), CompletableFuture.<WriteReply>failedFuture(source.readOnlyError()));
     var embedding = new EmbeddingReads(reads, resources.add(new Embedders(config)));
-    KvApi api = metrics.metered(kvDecorator.apply(new KvApi(rejectWrites, embedding, this::watch)));
+    KvApi api = metrics.metered(new KvApi(rejectWrites, embedding, this::watch));
     if (!source.confirmsReads()) {
       api = new KvApi(api.writes(), new MirrorReads.EventualByDefault(api.reads()), api.watches());
     }

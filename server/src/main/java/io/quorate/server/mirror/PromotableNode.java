@@ -2,7 +2,6 @@ package io.quorate.server.mirror;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.proto.v1.NodeStatus;
-import io.quorate.server.api.KvApi;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.Node;
@@ -11,7 +10,6 @@ import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.datadir.MirrorPromotionFile;
 import java.io.IOException;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,7 +22,6 @@ public final class PromotableNode implements ServerNode {
   private static final Logger LOG = LoggerFactory.getLogger(PromotableNode.class);
 
   private final NodeConfig config;
-  private final UnaryOperator<KvApi> kvDecorator;
   private volatile ServerNode current;
   private volatile @Nullable String failure;
   private volatile boolean closed;
@@ -32,30 +29,27 @@ public final class PromotableNode implements ServerNode {
   @GuardedBy("this")
   private @Nullable Runnable onFatalError;
 
-  private PromotableNode(NodeConfig config, UnaryOperator<KvApi> kvDecorator, MirrorNode mirror) {
+  private PromotableNode(NodeConfig config, MirrorNode mirror) {
     this.config = config;
-    this.kvDecorator = kvDecorator;
     this.current = mirror;
   }
 
   /** Creates a mirror, or a member if the data directory shows that the mirror was promoted. */
-  public static ServerNode create(NodeConfig config, UnaryOperator<KvApi> kvDecorator)
-      throws IOException {
+  public static ServerNode create(NodeConfig config) throws IOException {
     if (MirrorPromotionFile.existsIn(config.dataDir())) {
-      return member(config, kvDecorator);
+      return member(config);
     }
-    var mirror = new MirrorNode(config, kvDecorator);
-    var node = new PromotableNode(config, kvDecorator, mirror);
+    var mirror = new MirrorNode(config);
+    var node = new PromotableNode(config, mirror);
     mirror.onPromoted(
         () -> NodeThreads.platform().name("quorate-mirror-promotion").start(node::becomeMember));
     return node;
   }
 
-  private static Node member(NodeConfig config, UnaryOperator<KvApi> kvDecorator)
-      throws IOException {
+  private static Node member(NodeConfig config) throws IOException {
     NodeConfig promoted = config.isMirror() ? config.asPromotedMirror() : config;
     MirrorConversion.finish(promoted);
-    return new Node(promoted, kvDecorator);
+    return new Node(promoted);
   }
 
   private void becomeMember() {
@@ -66,7 +60,7 @@ public final class PromotableNode implements ServerNode {
           return;
         }
         current.close();
-        member = member(config, kvDecorator);
+        member = member(config);
         current = member;
         if (onFatalError != null) {
           member.ownProcess(onFatalError);

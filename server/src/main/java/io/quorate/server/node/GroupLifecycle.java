@@ -10,7 +10,6 @@ import io.quorate.server.node.group.NodeContext;
 import io.quorate.server.raft.GroupSpec;
 import java.io.IOException;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,26 +22,15 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
   private final GroupManager groups;
   private final NodeServers servers;
   private final NodeService nodes;
-  private final UnaryOperator<KvApi> kvDecorator;
   private final FatalErrorHandler fatalErrors = FatalErrorHandler.current();
   private volatile @Nullable Group current;
 
-  /**
-   * Creates the lifecycle manager of this node's Raft group, without opening the group.
-   *
-   * @param kvDecorator a decorator for the API that serves client reads and writes
-   */
-  GroupLifecycle(
-      NodeContext context,
-      GroupManager groups,
-      NodeServers servers,
-      NodeService nodes,
-      UnaryOperator<KvApi> kvDecorator) {
+  /** Creates the lifecycle manager of this node's Raft group, without opening the group. */
+  GroupLifecycle(NodeContext context, GroupManager groups, NodeServers servers, NodeService nodes) {
     this.context = context;
     this.groups = groups;
     this.servers = servers;
     this.nodes = nodes;
-    this.kvDecorator = kvDecorator;
   }
 
   @Override
@@ -80,7 +68,7 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
     }
     Group group = groups.open(context, spec);
     nodes.enableJoins(group.joinService());
-    KvApi api = group.metered(kvDecorator.apply(group.kv()));
+    KvApi api = group.metered(group.kv());
     servers.serveClients(
         api, group.clusterApi(), group.authApi(), group.topology(), group::epochOfRevision);
     servers.grpc.resume();

@@ -4,7 +4,6 @@ import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.server.api.AuthApi;
 import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.GroupIdentities;
-import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.backup.BackupScheduler;
@@ -55,7 +54,6 @@ import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,7 +69,6 @@ public final class Node extends AbstractNode {
   private static final Duration READINESS_INTERVAL = Duration.ofMillis(200);
   private static final Duration DIRECTORY_CHECK_INTERVAL = Duration.ofSeconds(2);
 
-  private final UnaryOperator<KvApi> kvDecorator;
   private final Authorizer authorizer;
   private final NodeProfile profile;
   private final AuthPolicyStore policies;
@@ -97,23 +94,14 @@ public final class Node extends AbstractNode {
    * @throws StartupException if the node cannot start with this configuration or data directory
    */
   public Node(NodeConfig config) throws IOException {
-    this(config, UnaryOperator.identity());
-  }
-
-  /**
-   * Creates a node like {@link #Node(NodeConfig)}, with a decorator around the API that serves
-   * client reads and writes.
-   */
-  public Node(NodeConfig config, UnaryOperator<KvApi> kvDecorator) throws IOException {
     super(config);
     try (var _ = fatalErrors.enter()) {
-      this.kvDecorator = kvDecorator;
       directory.requireNoMirrorData();
       this.policies = new AuthPolicyStore(directory::authPolicyFile, security.mode().acceptsTls());
       this.profile = NodeProfile.of(config, intendedRole(config, directory), Version.TEXT);
       BootstrapState bootstrapState = new BootstrapState(profile, directory);
       this.hello = new DiscoveryService(profile, directory, bootstrapState);
-      this.channels = resources.add(new NodeChannels(Dialer.of(security)));
+      this.channels = resources.add(new NodeChannels(Dialer.of(security, config)));
       this.helloClient = new GrpcHelloClient(channels::to);
       this.bootstrap = new Bootstrap(profile, directory, bootstrapState, helloClient);
       this.authorizer = startAuthorizer(policies);
@@ -193,7 +181,10 @@ public final class Node extends AbstractNode {
     RaftServerHost ratis =
         resources.add(
             new RaftServerHost(
-                directory.nodeId(), RaftSettingsFactory.config(config, directory.groups()), peers));
+                directory.nodeId(),
+                RaftSettingsFactory.config(config, directory.groups()),
+                peers,
+                config));
     // Delete the temporary files that remain if the process was killed during a JIT warm-up.
     DurableFiles.deleteTree(directory.warmUpDirectory());
     StateMachineRecovery.recoverLog(directory, bootstrap.run());
@@ -249,7 +240,7 @@ public final class Node extends AbstractNode {
             archiver,
             new LongAdder(),
             this::retire);
-    GroupLifecycle lifecycle = new GroupLifecycle(context, groups, servers, nodes, kvDecorator);
+    GroupLifecycle lifecycle = new GroupLifecycle(context, groups, servers, nodes);
     // Close the watcher that follows promotions only after the Raft groups are closed, because its
     // thread may be blocked waiting for a group to open.
     CloseableStack watcherResources = resources.add(new CloseableStack());

@@ -6,9 +6,7 @@ import io.quorate.server.api.GroupIdentities;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.TopologySource;
 import io.quorate.server.concurrent.BackgroundTask;
-import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.config.NodeConfig;
-import io.quorate.server.config.RequestSettings;
 import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.grpc.AuthService;
 import io.quorate.server.grpc.ClusterService;
@@ -62,15 +60,7 @@ public final class NodeServers {
     this.handlers = handlers;
     this.errors = new GrpcErrorMapper(config.nodeName());
     this.grpc =
-        new GrpcServer(
-            config.get(NetworkSettings.LISTEN_HOST),
-            config.get(NetworkSettings.GRPC_PORT),
-            config.get(RequestSettings.MESSAGE_BYTES),
-            config.connectionLimits(),
-            errors,
-            health::notServingMessage,
-            node.security,
-            authorizer);
+        new GrpcServer(config, errors, health::notServingMessage, node.security, authorizer);
     this.http =
         new HttpServer(HttpConfig.of(config, node.security, authorizer), errors, health, handlers);
   }
@@ -126,7 +116,11 @@ public final class NodeServers {
       AuthApi auth,
       TopologySource topology,
       LongUnaryOperator epochOfRevision) {
-    KvApi api = node.tracing.decorate(kv);
+    KvApi intercepted = kv;
+    for (var interceptor : config.interceptors(KvApi.Interceptor.class)) {
+      intercepted = interceptor.intercept(intercepted);
+    }
+    KvApi api = node.tracing.decorate(intercepted);
     var overGrpc = new AuthorizedKv(authorizer, api, true);
     var overHttp = new AuthorizedKv(authorizer, api, false);
     var httpApi = new KvApi(overHttp, overHttp, overHttp);

@@ -5,6 +5,7 @@ import io.quorate.ratis.QuorateStateMachine;
 import io.quorate.ratis.StateMachineHost;
 import io.quorate.server.concurrent.FatalErrorHandler;
 import io.quorate.server.concurrent.NodeThreads;
+import io.quorate.server.config.NodeConfig;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.ratis.workaround.FastEventLoopShutdown;
@@ -96,6 +97,18 @@ public final class RaftServerHost implements AutoCloseable {
    * @param peers the verifier of incoming calls, whose TLS state also applies to outgoing calls
    */
   public RaftServerHost(String self, RaftSettings settings, PeerVerifier peers) throws IOException {
+    this(self, settings, peers, List.of());
+  }
+
+  /** Creates a server whose calls first pass the node's {@link NodeConfig#interceptors}. */
+  public RaftServerHost(String self, RaftSettings settings, PeerVerifier peers, NodeConfig config)
+      throws IOException {
+    this(self, settings, peers, config.interceptors(ServerInterceptor.class));
+  }
+
+  private RaftServerHost(
+      String self, RaftSettings settings, PeerVerifier peers, List<ServerInterceptor> added)
+      throws IOException {
     AppendReplyExecutor.install();
     TcpUserTimeout.install(settings.requestTimeout());
     Parameters parameters = new Parameters();
@@ -103,17 +116,18 @@ public final class RaftServerHost implements AutoCloseable {
     RaftRecipientInterceptor incoming = new RaftRecipientInterceptor(self, this::interceptors);
     GrpcConfigKeys.Server.setServicesCustomizer(
         parameters,
-        (builder, types) ->
-            builder
-                .intercept(incoming)
-                .intercept(new RaftAuthInterceptor(peers))
-                .protocolNegotiator(
-                    new RatisConnectionLimiter(
-                        FileDescriptorBudget.ofThisProcess(), peers.security()))
-                // Use keepalives to close connections from peers that have disappeared and from
-                // unrelated clients.
-                .keepAliveTime(1, TimeUnit.MINUTES)
-                .callExecutor(appends));
+        (builder, types) -> {
+          builder.intercept(incoming).intercept(new RaftAuthInterceptor(peers));
+          added.forEach(builder::intercept);
+          return builder
+              .protocolNegotiator(
+                  new RatisConnectionLimiter(
+                      FileDescriptorBudget.ofThisProcess(), peers.security()))
+              // Use keepalives to close connections from peers that have disappeared and from
+              // unrelated clients.
+              .keepAliveTime(1, TimeUnit.MINUTES)
+              .callExecutor(appends);
+        });
     this.server =
         RaftServer.newBuilder()
             .setServerId(RaftPeerId.valueOf(self))

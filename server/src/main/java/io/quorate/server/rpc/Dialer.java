@@ -1,11 +1,14 @@
 package io.quorate.server.rpc;
 
+import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollChannelOption;
+import io.quorate.server.config.NodeConfig;
 import io.quorate.server.security.TransportSecurity;
+import java.util.List;
 
 /**
  * Creates a gRPC channel to an address ({@code host:port}). The channel connects on its first call.
@@ -30,8 +33,17 @@ public interface Dialer {
 
   /** Returns a dialer whose channels use a node's TLS mode and its current peer certificate. */
   static Dialer of(TransportSecurity security) {
+    return of(security, List.of());
+  }
+
+  /** Returns a dialer that also uses the {@linkplain NodeConfig#interceptors interceptors}. */
+  static Dialer of(TransportSecurity security, NodeConfig config) {
+    return of(security, config.interceptors(ClientInterceptor.class));
+  }
+
+  private static Dialer of(TransportSecurity security, List<ClientInterceptor> interceptors) {
     var tls = new GrpcTls(security);
-    return address -> configure(tls.channelTo(address)).build();
+    return address -> configure(tls.channelTo(address)).intercept(interceptors).build();
   }
 
   /**

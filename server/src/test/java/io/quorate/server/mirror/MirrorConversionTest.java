@@ -31,7 +31,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,7 +60,7 @@ class MirrorConversionTest {
   void aCrashLeavesEitherTheMirrorOrTheNewCluster(Step last) throws Exception {
     NodeConfig config = config();
     crashAfter(last, config);
-    try (ServerNode node = ServerNodes.create(config, UnaryOperator.identity())) {
+    try (ServerNode node = ServerNodes.create(config)) {
       node.start();
       if (last == Step.PREPARED) {
         assertEquals(INDEX, node.status().getMirror().getAppliedIndex());

@@ -38,7 +38,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
@@ -96,7 +95,7 @@ final class TestNode implements AutoCloseable {
 
   @CanIgnoreReturnValue
   TestNode start() throws Exception {
-    node = ServerNodes.create(config(), UnaryOperator.identity());
+    node = ServerNodes.create(config());
     node.start();
     channel = Dialer.plaintext().dial(address());
     return this;

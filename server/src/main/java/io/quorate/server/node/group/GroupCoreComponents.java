@@ -165,7 +165,7 @@ final class GroupCoreComponents implements Proposer.Source {
         resources.add(
             new PeerConnectionManager(
                 replicator,
-                Dialer.of(node.security()),
+                Dialer.of(node.security(), config),
                 ticker,
                 config.get(ReplicationSettings.RECONNECT_DELAY),
                 LoggerFactory.getLogger(PeerConnectionManager.class)));
