@@ -321,6 +321,26 @@ class WriteOutcomeTest {
     }
   }
 
+  @Test
+  void writeIsNotReportedAsCommittedBecauseItsSessionWas() {
+    var available = new AtomicBoolean();
+    cluster.script(
+        (node, request) ->
+            request.getWrite().getOperation().hasOpenSession() && !available.get()
+                ? Reaction.error(ErrorCode.CONCERN_NOT_MET)
+                : Reaction.SERVE);
+    try (var fresh = cluster.client().build()) {
+      var failed =
+          assertThrows(
+              UnavailableException.class,
+              () -> fresh.kv().withTimeout(SHORT_TIMEOUT).put("a", "1"));
+      assertEquals(Outcome.NOT_APPLIED, failed.outcome());
+
+      available.set(true);
+      assertEquals(1, fresh.kv().put("a", "2").version());
+    }
+  }
+
   /**
    * Verifies that calls still report their outcomes while an application callback blocks the
    * client's event loop.

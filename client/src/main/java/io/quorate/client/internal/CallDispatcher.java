@@ -500,7 +500,8 @@ final class CallDispatcher implements Connection.Events {
     if (call.done) {
       return;
     }
-    if (cause.retryable()) {
+    // A code such as CONCERN_NOT_MET would tell the caller that its own write was committed.
+    if (cause.retryable() || cause.outcome() == io.quorate.client.Outcome.APPLIED) {
       retryLater(call);
     } else {
       fail(call, CallFailure.withoutSession(call, cause));

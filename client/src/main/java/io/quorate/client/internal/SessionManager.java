@@ -118,10 +118,10 @@ final class SessionManager {
 
   /**
    * Converts a failure to open a session into the error for a write that was waiting for the
-   * session. The write itself was never sent, so its error must not report an UNKNOWN outcome.
+   * session. The write itself was never sent, so its error must not imply any other outcome.
    */
   private static Error asUnsentError(Error error) {
-    return ErrorMapper.outcome(error) != io.quorate.proto.v1.Outcome.UNKNOWN
+    return ErrorMapper.outcome(error) == io.quorate.proto.v1.Outcome.NOT_APPLIED
         ? error
         : Error.newBuilder()
             .setCode(io.quorate.proto.v1.ErrorCode.UNAVAILABLE)
