@@ -125,6 +125,19 @@ class ReturningVoterTest {
     }
   }
 
+  @Test
+  void aHaltedNodeIsResyncedFromALeaderThatJoinedAfterTheHalt() throws Exception {
+    try (var nodes = cluster("consensus", 3)) {
+      startWithLeader(nodes, "n2");
+      nodes.stop("n1");
+      new StateDirectory(groupDirectory(nodes).resolve("state")).markUnusable("halted by a test");
+      growToFive(nodes);
+      transferLeadership(nodes, "n4");
+
+      assertResyncBringsFiveVoters(nodes);
+    }
+  }
+
   private static void assertResyncBringsFiveVoters(ReplicatedNodes nodes) throws Exception {
     // Unlike a server, an embedded node refuses to start while it is halted.
     var config = NodeConfig.load(null, Map.of(), nodes.settings("n1"));

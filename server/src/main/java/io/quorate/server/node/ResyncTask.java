@@ -3,7 +3,6 @@ package io.quorate.server.node;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.v1.ClusterStatus;
-import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.ResyncReply;
 import io.quorate.proto.v1.ResyncRequest;
 import io.quorate.server.api.ExceptionMessages;
@@ -18,6 +17,7 @@ import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.StorageSettings;
 import io.quorate.server.node.group.Group;
+import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.replication.promotion.PromotionAcceptor;
 import io.quorate.server.storage.datadir.DataDirectory;
 import java.io.IOException;
@@ -96,8 +96,8 @@ final class ResyncTask implements AutoCloseable {
       close();
       currentRequest = request;
       if (request.getRepository().isEmpty()) {
-        NodeStatus source = source(open);
-        start("copying data from " + source.getId(), () -> run(() -> copy(open, source, acceptor)));
+        PeerAddress source = source(open);
+        start("copying data from " + source.name(), () -> run(() -> copy(open, source, acceptor)));
       } else {
         start(
             "copying backup " + request.getBackup(),
@@ -126,11 +126,11 @@ final class ResyncTask implements AutoCloseable {
     thread = NodeThreads.platform().name("quorate-resync").start(work);
   }
 
-  private String copy(Group open, NodeStatus source, PromotionAcceptor acceptor)
+  private String copy(Group open, PeerAddress source, PromotionAcceptor acceptor)
       throws IOException, InterruptedException {
-    open.copyFrom(source.getAddress());
+    open.copyFrom(source.grpc());
     acceptor.reopen();
-    return "copied the data of " + source.getId();
+    return "copied the data of " + source.name();
   }
 
   private String copy(ResyncRequest request, String groupId) throws IOException {
@@ -222,7 +222,7 @@ final class ResyncTask implements AutoCloseable {
     }
   }
 
-  private static NodeStatus source(Group open) {
+  private static PeerAddress source(Group open) {
     ClusterStatus cluster = open.clusterStatus();
     String self = open.status().getNodeId();
     if (cluster.getNodesCount() < 2) {
@@ -233,17 +233,26 @@ final class ResyncTask implements AutoCloseable {
           "the leader's data is wrong and must not be copied; first make another node the leader:"
               + " quorate switchover NODE");
     }
-    NodeStatus leader =
+    PeerAddress leader =
         cluster.getNodesList().stream()
             .filter(node -> node.getId().equals(cluster.getLeader()))
             .findFirst()
+            .map(
+                node ->
+                    new PeerAddress(
+                        node.getNodeId(),
+                        node.getId(),
+                        node.getAddress(),
+                        node.getRaft(),
+                        node.getHttp()))
+            .or(open::askForLeader)
             .orElseThrow(
                 () -> RequestException.unavailable("no leader is known to copy the data from"));
-    if (leader.getNodeId().equals(self)) {
+    if (leader.id().equals(self)) {
       throw RequestException.refused(
           "%s is the leader and cannot be resynced; first make another node the leader: %s"
               .formatted(
-                  leader.getId(),
+                  leader.name(),
                   cluster.getMode().equals("consensus")
                       ? "quorate leader step-down"
                       : "quorate switchover"));

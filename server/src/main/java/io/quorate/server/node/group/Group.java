@@ -2,6 +2,8 @@ package io.quorate.server.node.group;
 
 import io.quorate.command.Command;
 import io.quorate.engine.Engine;
+import io.quorate.proto.internal.v1.HelloReply;
+import io.quorate.proto.internal.v1.HelloRequest;
 import io.quorate.proto.v1.AuthChange;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
@@ -301,6 +303,31 @@ public final class Group implements AutoCloseable {
         .api
         .status(StatusRequest.getDefaultInstance(), RequestContext.internal(Duration.ofMillis(500)))
         .join();
+  }
+
+  /**
+   * Asks the other members for their leader. A halted node needs this if the leader has joined
+   * since the halt. Blocks for up to a second for each member.
+   */
+  public Optional<PeerAddress> askForLeader() {
+    return core.replicator.membership().peers().stream()
+        .flatMap(peer -> hello(peer.grpc()).stream())
+        .map(HelloReply::getLeaderGrpc)
+        .filter(address -> !address.isEmpty())
+        .flatMap(address -> hello(address).stream())
+        .filter(reply -> reply.getLeaderGrpc().equals(reply.getSelf().getGrpc()))
+        .map(reply -> PeerAddress.of(reply.getSelf()))
+        .findFirst();
+  }
+
+  /** Returns the reply of a node, or empty unless it responds and belongs to this cluster. */
+  private Optional<HelloReply> hello(String address) {
+    return core.node
+        .helloClient()
+        .hello(address, HelloRequest.getDefaultInstance(), Duration.ofMillis(500))
+        .handle((reply, _) -> Optional.ofNullable(reply))
+        .join()
+        .filter(reply -> reply.getSelf().getGroup().getGroupId().equals(spec().groupId()));
   }
 
   /**
