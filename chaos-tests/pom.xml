@@ -35,6 +35,11 @@
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
     </dependency>
+    <!-- The nodes of an in-process cluster log to their own files. -->
+    <dependency>
+      <groupId>ch.qos.logback</groupId>
+      <artifactId>logback-classic</artifactId>
+    </dependency>
     <!-- The gRPC stubs, for requests that must go to one specific node. -->
     <dependency>
       <groupId>io.quorate</groupId>

@@ -2,6 +2,8 @@ package io.quorate.chaos.cluster;
 
 import io.quorate.chaos.Await;
 import io.quorate.chaos.invariant.RaftInvariants;
+import io.quorate.chaos.invariant.RareState;
+import io.quorate.chaos.network.Network;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateClientBuilder;
@@ -11,14 +13,16 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster of real server processes on this machine. Tests normally use it through {@link
- * ClusterBuilder#run}, which starts the cluster, checks it after the test, and keeps its directory
- * on failure.
+ * A cluster of real servers, which run in their own processes or {@linkplain
+ * ClusterBuilder#inProcess in this JVM}. Tests normally use it through {@link ClusterBuilder#run},
+ * which starts the cluster, checks it after the test, and keeps its directory on failure.
  */
 public final class Cluster implements AutoCloseable {
   /**
@@ -33,6 +37,7 @@ public final class Cluster implements AutoCloseable {
   private final boolean primaryReplica;
   private final List<Pattern> allowedErrors;
   private final ClusterSecurity security;
+  private final @Nullable Network network;
   private volatile QuorateClient client;
   private final StatusPoller poller;
   private final List<Runnable> cleanups = new ArrayList<>();
@@ -51,7 +56,9 @@ public final class Cluster implements AutoCloseable {
       List<ClusterNode> mirrors,
       boolean primaryReplica,
       List<Pattern> allowedErrors,
-      ClusterSecurity security) {
+      ClusterSecurity security,
+      @Nullable Network network) {
+    this.network = network;
     this.security = security;
     this.primaryReplica = primaryReplica;
     this.directory = directory;
@@ -72,6 +79,15 @@ public final class Cluster implements AutoCloseable {
 
   public Path directory() {
     return directory;
+  }
+
+  boolean isInProcess() {
+    return network != null;
+  }
+
+  /** Returns the links between the nodes of an in-process cluster. */
+  public Network network() {
+    return Objects.requireNonNull(network, "only an in-process cluster has a network");
   }
 
   public List<ClusterNode> nodes() {
@@ -260,7 +276,7 @@ public final class Cluster implements AutoCloseable {
           failIfExited();
           var status = status();
           var allVoters = status.values().stream().allMatch(NodeStatus::voter);
-          return (!primaryReplica || allVoters || isInSyncSetComplete())
+          return (allVoters || isInSyncSetComplete())
               && nodes.stream()
                   .filter(ClusterNode::isUp)
                   .allMatch(node -> status.containsKey(node) && isServing(status.get(node)));
@@ -270,11 +286,14 @@ public final class Cluster implements AutoCloseable {
 
   private boolean isInSyncSetComplete() {
     var replication = client.admin().status().writeQuorum();
-    return replication.filter(now -> now.members() == now.desiredMembers()).isPresent();
+    return replication
+        .filter(now -> primaryReplica || !now.autoFailover())
+        .filter(now -> now.members() == now.desiredMembers())
+        .isPresent();
   }
 
-  private boolean isServing(NodeStatus status) {
-    return (primaryReplica || status.voter()) && status.state() == NodeStatus.State.RUNNING;
+  private static boolean isServing(NodeStatus status) {
+    return status.state() == NodeStatus.State.RUNNING;
   }
 
   // Fails immediately if a node exited during startup, instead of waiting for the timeout. The
@@ -315,6 +334,11 @@ public final class Cluster implements AutoCloseable {
         all.stream().flatMap(node -> node.log().lines().stream()).toList());
   }
 
+  /** Returns how often the checks of the invariants have seen each state. */
+  public Map<RareState, Integer> rareStates() {
+    return invariants.rareStates();
+  }
+
   /**
    * Checks the conditions that must hold after every test: Raft's invariants hold, all nodes have
    * identical data (compared by hash), no node logged an unexpected error, and no node leaked
@@ -326,7 +350,7 @@ public final class Cluster implements AutoCloseable {
     awaitEqualDigests();
     checkRaftInvariants();
     ResourceLeakCheck.awaitNone(
-        security, nodesAndMirrors().stream().filter(ClusterNode::isUp).toList());
+        security, nodesAndMirrors().stream().filter(ClusterNode::isUp).toList(), !isInProcess());
     for (var node : nodesAndMirrors()) {
       node.log().requireNoErrors(node.name(), allowedErrors);
     }
@@ -357,7 +381,12 @@ public final class Cluster implements AutoCloseable {
   void stop() {
     stopped = true;
     client.close();
-    nodesAndMirrors().forEach(ClusterNode::shutDown);
+    if (network == null) {
+      nodesAndMirrors().forEach(ClusterNode::shutDown);
+    } else {
+      network.heal();
+      nodesAndMirrors().parallelStream().forEach(ClusterNode::shutDown);
+    }
     cleanups.forEach(Runnable::run);
     cleanups.clear();
   }

@@ -1,6 +1,7 @@
 package io.quorate.chaos.cluster;
 
 import io.quorate.chaos.TestLog;
+import io.quorate.chaos.network.Network;
 import io.quorate.harness.local.CertificateDirectory;
 import io.quorate.harness.local.NodeConfigFile;
 import io.quorate.harness.local.NodeDirectory;
@@ -31,6 +32,7 @@ public final class ClusterBuilder {
   private boolean primaryReplica;
   private boolean certificates;
   private boolean tls;
+  private @Nullable Network network;
   private String preset = "ci";
   private String heap = "256m";
   private List<String> jvm = List.of();
@@ -63,6 +65,17 @@ public final class ClusterBuilder {
     // Disable the JIT warm-up that each node runs at startup. Nodes restart often in these tests,
     // so the warm-up would only waste CPU time.
     settings.put("election.warm_up", "false");
+  }
+
+  /**
+   * Runs the nodes in this JVM, where they start faster and are connected by a {@link
+   * Cluster#network}. They cannot be paused, and the options for their processes have no effect.
+   */
+  public ClusterBuilder inProcess() {
+    network = new Network();
+    // A node that is being killed cannot reach a successor.
+    settings.putIfAbsent("election.transfer_timeout", "100ms");
+    return this;
   }
 
   /** Sets the number of initial voters. The default is 3. */
@@ -228,7 +241,8 @@ public final class ClusterBuilder {
               Map.of()));
     }
     var mirrorNodes = createMirrors(directory, all, security);
-    return new Cluster(directory, all, mirrorNodes, primaryReplica, allowedErrors, security);
+    return new Cluster(
+        directory, all, mirrorNodes, primaryReplica, allowedErrors, security, network);
   }
 
   private List<ClusterNode> createMirrors(
@@ -316,7 +330,7 @@ public final class ClusterBuilder {
         node,
         location,
         files,
-        new ClusterNode.Launch(program, heap, jvm, Map.copyOf(nodeSettings), variables),
+        new ClusterNode.Launch(program, heap, jvm, Map.copyOf(nodeSettings), variables, network),
         security);
   }
 
@@ -380,7 +394,11 @@ public final class ClusterBuilder {
     }
     // Request thread dumps, which show where a hung node is blocked. Each dump goes to the node's
     // log file, which is kept after a failure.
-    cluster.nodesAndMirrors().stream().filter(ClusterNode::isUp).forEach(ClusterNode::dumpThreads);
+    if (!cluster.isInProcess()) {
+      cluster.nodesAndMirrors().stream()
+          .filter(ClusterNode::isUp)
+          .forEach(ClusterNode::dumpThreads);
+    }
     try {
       cluster.close();
     } catch (AssertionError | RuntimeException e) {

@@ -1,8 +1,10 @@
 package io.quorate.chaos.cluster;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.chaos.Await;
 import io.quorate.chaos.TestLog;
 import io.quorate.chaos.invariant.NodeProbe;
+import io.quorate.chaos.network.Network;
 import io.quorate.harness.local.NodeDirectory;
 import io.quorate.harness.local.NodeProcess;
 import io.quorate.harness.os.Directories;
@@ -14,18 +16,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node of a test cluster: its directory, its network location and, while it runs, its process.
- * Not thread-safe.
+ * One node of a test cluster: its directory, its network location and, while it runs, its process
+ * or its instance in this JVM. Not thread-safe.
  */
 public final class ClusterNode {
-  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
-
   private final String name;
   private final NodeDirectory files;
   private final Launch launch;
@@ -37,16 +38,21 @@ public final class ClusterNode {
   /** The text that marks the end of a JVM thread dump in the node's log. */
   private static final String END_OF_DUMP = "JNI global refs";
 
-  private volatile @Nullable NodeProcess process;
+  private volatile @Nullable RunningNode process;
   private volatile boolean paused;
 
-  /** The parameters for starting the node's process. */
+  /**
+   * The parameters for starting the node.
+   *
+   * @param network the network of an in-process cluster, or null to start a process
+   */
   record Launch(
       ServerProgram program,
       String heap,
       List<String> jvm,
       Map<String, String> settings,
-      Map<String, String> environment) {}
+      Map<String, String> environment,
+      @Nullable Network network) {}
 
   ClusterNode(
       String name,
@@ -103,6 +109,19 @@ public final class ClusterNode {
     }
   }
 
+  /** Returns the member ID in the node's data directory, or empty if it has none. */
+  public Optional<String> id() {
+    try {
+      return Optional.of(
+          new ObjectMapper()
+              .readTree(data().resolve("node.json").toFile())
+              .get("node_id")
+              .asText());
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+  }
+
   public LogFile log() {
     return new LogFile(files.log());
   }
@@ -113,7 +132,7 @@ public final class ClusterNode {
   }
 
   /**
-   * Starts the process without waiting for it to be ready.
+   * Starts the node without waiting for it to be ready.
    *
    * @param settings {@code key=value} settings for this run only, which override all other settings
    */
@@ -121,43 +140,48 @@ public final class ClusterNode {
     if (isRunning()) {
       throw new IllegalStateException(name + " is already running");
     }
-    var command = new ArrayList<>(location.prefix());
-    command.addAll(program.command(launch.heap(), launch.jvm()));
-    command.addAll(List.of("--config", files.config().toString()));
-    command.addAll(List.of("--set", "listen.base_port=" + location.basePort()));
-    for (var setting : launch.settings().entrySet()) {
-
-      command.addAll(List.of("--set", setting.getKey() + "=" + setting.getValue()));
-    }
+    var all = new LinkedHashMap<String, String>();
+    all.put("listen.base_port", Integer.toString(location.basePort()));
+    all.putAll(launch.settings());
     for (var setting : settings) {
-      command.addAll(List.of("--set", setting));
+      var parts = setting.split("=", 2);
+      all.put(parts[0], parts[1]);
     }
-    process = NodeProcess.start(command, program.jvmOptions(), launch.environment(), files.log());
+    var network = launch.network();
+    process = network == null ? startProcess(all) : new InProcessNode(files, all, network);
     paused = false;
   }
 
-  /** Kills the process with SIGKILL. */
+  private RunningNode startProcess(Map<String, String> settings) {
+    var command = new ArrayList<>(location.prefix());
+    command.addAll(program.command(launch.heap(), launch.jvm()));
+    command.addAll(List.of("--config", files.config().toString()));
+    settings.forEach((key, value) -> command.addAll(List.of("--set", key + "=" + value)));
+    return new RunningNode.Separate(
+        NodeProcess.start(command, program.jvmOptions(), launch.environment(), files.log()));
+  }
+
+  /** Kills the process with SIGKILL, or has the same effect on a node in this JVM. */
   public void kill() {
     running().kill();
     paused = false;
   }
 
-  /** Sends SIGTERM and blocks until the process exits. */
+  /** Shuts the node down as SIGTERM does, and blocks until it has stopped. */
   public void terminate() {
     running().terminate();
-    running().awaitExit(STOP_TIMEOUT);
     paused = false;
   }
 
   /** Pauses the process with SIGSTOP, which leaves it alive but unresponsive. */
   public void pause() {
-    running().pause();
+    ownProcess().pause();
     paused = true;
   }
 
   /** Resumes the paused process with SIGCONT. */
   public void resume() {
-    running().resume();
+    ownProcess().resume();
     paused = false;
   }
 
@@ -226,7 +250,7 @@ public final class ClusterNode {
 
   public boolean isRunning() {
     var current = process;
-    return current != null && current.isAlive();
+    return current != null && current.exitCode().isEmpty();
   }
 
   public boolean isPaused() {
@@ -240,7 +264,7 @@ public final class ClusterNode {
 
   /** Blocks until the process exits on its own, and returns its exit code. */
   public int awaitExit(Duration timeout) {
-    return running().awaitExit(timeout);
+    return ownProcess().awaitExit(timeout);
   }
 
   /** Blocks until the node's log contains {@code text}. */
@@ -250,13 +274,13 @@ public final class ClusterNode {
   }
 
   public long pid() {
-    return running().pid();
+    return ownProcess().pid();
   }
 
   /** Makes the JVM append a thread dump to the node's log, and waits up to five seconds for it. */
   void dumpThreads() {
     var before = log().count(END_OF_DUMP);
-    running().requestThreadDump();
+    ownProcess().requestThreadDump();
     try {
       Await.until(
           name + " dumps its threads",
@@ -285,12 +309,19 @@ public final class ClusterNode {
   void shutDown() {
     direct.close();
     var current = process;
-    if (current != null) {
-      current.close();
+    if (current instanceof InProcessNode node) {
+      node.discard();
+    } else if (current != null) {
+      current.kill();
     }
   }
 
-  private NodeProcess running() {
+  private NodeProcess ownProcess() {
+    if (running() instanceof RunningNode.Separate(var own)) return own;
+    throw new IllegalStateException(name + " has no process of its own in an in-process cluster");
+  }
+
+  private RunningNode running() {
     var current = process;
     if (current == null) {
       throw new IllegalStateException(name + " was never started");

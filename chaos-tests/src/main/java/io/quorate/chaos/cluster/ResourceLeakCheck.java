@@ -33,12 +33,17 @@ record ResourceLeakCheck(double views, double pinned, double threads) {
   /**
    * Blocks until none of the given nodes has leaked resources.
    *
+   * @param ownProcesses whether each node has its own process, so that its threads can be counted
    * @throws AssertionError if resources remain after the timeout; the message lists them
    */
-  static void awaitNone(ClusterSecurity security, List<ClusterNode> nodes) {
+  static void awaitNone(ClusterSecurity security, List<ClusterNode> nodes, boolean ownProcesses) {
     try (var http = security.newHttpClient()) {
       for (var node : nodes) {
-        awaitNone(node.name(), () -> scrape(http, security.uri(node, "/metrics")), RELEASE_TIMEOUT);
+        awaitNone(
+            node.name(),
+            () -> scrape(http, security.uri(node, "/metrics")),
+            RELEASE_TIMEOUT,
+            ownProcesses);
       }
     }
   }
@@ -48,15 +53,20 @@ record ResourceLeakCheck(double views, double pinned, double threads) {
    * format, show no leaked threads or read snapshots.
    */
   static void awaitNone(String node, Await.Probe<String> metrics, Duration timeout) {
+    awaitNone(node, metrics, timeout, true);
+  }
+
+  private static void awaitNone(
+      String node, Await.Probe<String> metrics, Duration timeout, boolean countThreads) {
     Await.until(
         node + " holds no views (read snapshots) and has at most " + MAX_THREADS + " threads",
         timeout,
-        () -> parse(metrics.call()).isClean(),
+        () -> parse(metrics.call()).isClean(countThreads),
         () -> describe(metrics));
   }
 
-  private boolean isClean() {
-    return views == 0 && threads <= MAX_THREADS;
+  private boolean isClean(boolean countThreads) {
+    return views == 0 && (!countThreads || threads <= MAX_THREADS);
   }
 
   private static String describe(Await.Probe<String> metrics) {

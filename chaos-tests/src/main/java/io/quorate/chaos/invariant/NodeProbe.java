@@ -35,9 +35,14 @@ public record NodeProbe(String name, Path dataDirectory, Supplier<Optional<NodeS
    *
    * @param status the status from before the log was read, or empty unless the node was a running
    *     Raft member of the epoch
+   * @param snapshotIndex the index of the last snapshot that the node installed, or -1
    */
   record Observation(
-      String node, GroupSpec epoch, Optional<NodeStatus> status, List<StoredEntry> log) {}
+      String node,
+      GroupSpec epoch,
+      Optional<NodeStatus> status,
+      List<StoredEntry> log,
+      long snapshotIndex) {}
 
   /** Returns a probe that requests the status from a gRPC address. */
   public static NodeProbe of(
@@ -77,7 +82,9 @@ public record NodeProbe(String name, Path dataDirectory, Supplier<Optional<NodeS
       var log = StoredEntry.readAll(group.log());
       // A node records a new epoch before it discards committed entries of the old one.
       var isSameEpoch = identity.equals(JSON.readTree(Files.readAllBytes(file)));
-      return Optional.of(new Observation(name, epoch, reported.filter(_ -> isSameEpoch), log));
+      return Optional.of(
+          new Observation(
+              name, epoch, reported.filter(_ -> isSameEpoch), log, group.installedIndex()));
     } catch (IOException e) {
       return Optional.empty();
     }

@@ -2,6 +2,7 @@ package io.quorate.chaos.invariant;
 
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 
@@ -19,6 +20,7 @@ public final class RaftInvariants {
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
   private final int attempts;
+  private final RareState.Counter rareStates = new RareState.Counter();
   private RaftHistory history = new RaftHistory();
 
   public RaftInvariants() {
@@ -27,6 +29,11 @@ public final class RaftInvariants {
 
   RaftInvariants(int attempts) {
     this.attempts = attempts;
+  }
+
+  /** Returns how often the checks have seen each state. Those never seen are absent. */
+  public synchronized Map<RareState, Integer> rareStates() {
+    return Map.copyOf(rareStates.counts);
   }
 
   /**
@@ -49,8 +56,10 @@ public final class RaftInvariants {
     for (var attempt = 1; ; attempt++) {
       var extended = history.copy();
       try {
-        nodes.forEach(node -> node.observe().ifPresent(extended::add));
+        var seen = nodes.stream().flatMap(node -> node.observe().stream()).toList();
+        seen.forEach(extended::add);
         history = extended;
+        rareStates.add(seen);
         return;
       } catch (AssertionError violation) {
         if (attempt == attempts) throw violation;

@@ -1,0 +1,189 @@
+package io.quorate.chaos.network;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.server.rpc.Dialer;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the state of two links to a call that a node receives. It is independent of gRPC, of
+ * which Ratis has its own copy. While the links are open, every event stays on its own thread.
+ * Thread-safe.
+ */
+final class IncomingCall {
+  private final Network.Endpoint receiver;
+  private final IntConsumer requestMessages;
+  private final Runnable fail;
+  private final EventQueue requests = new EventQueue();
+  private final EventQueue replies = new EventQueue();
+
+  /** The name of the calling node, or null for a client. */
+  private volatile @Nullable String sender;
+
+  private volatile boolean broken;
+
+  @GuardedBy("this")
+  private boolean closed;
+
+  /** The number of messages that were read before the node requested them. */
+  @GuardedBy("this")
+  private int readAhead;
+
+  /**
+   * Creates the state of a call.
+   *
+   * @param requestMessages asks the transport for more messages
+   * @param fail closes the call with an error
+   */
+  IncomingCall(Network.Endpoint receiver, IntConsumer requestMessages, Runnable fail) {
+    this.receiver = receiver;
+    this.requestMessages = requestMessages;
+    this.fail = fail;
+  }
+
+  void setSender(@Nullable String name) {
+    sender = name;
+  }
+
+  /** Returns whether a message was lost, so that the node must see the call as canceled. */
+  boolean isBroken() {
+    return broken;
+  }
+
+  void onMessage(Runnable deliver) {
+    if (!receive(deliver)) {
+      // The transport would discard unread messages when the sender cancels the call.
+      synchronized (this) {
+        readAhead++;
+      }
+      requestMessages.accept(1);
+    }
+  }
+
+  /** Passes on a message or the end of the requests. Returns whether it was delivered at once. */
+  boolean receive(Runnable deliver) {
+    var from = sender;
+    if (from != null && receiver.isDisconnected(from)) broken = true;
+    return requests.send(
+        from == null ? null : receiver.linkFrom(from),
+        () -> {
+          if (!receiver.isDisconnected()) receiver.context.execute(deliver);
+        });
+  }
+
+  /** Passes on an event of the local transport, which no link affects, after any held messages. */
+  void onEvent(Runnable deliver) {
+    requests.add(() -> receiver.context.execute(deliver));
+  }
+
+  void request(int count) {
+    int missing;
+    synchronized (this) {
+      missing = Math.max(0, count - readAhead);
+      readAhead -= count - missing;
+    }
+    if (missing > 0) requestMessages.accept(missing);
+  }
+
+  void reply(Runnable send) {
+    sendReply(() -> write(send, false));
+  }
+
+  void close(Runnable send) {
+    sendReply(() -> write(send, true));
+  }
+
+  private void sendReply(Runnable write) {
+    var to = sender;
+    var _ = replies.send(to == null ? null : receiver.linkTo(to), write);
+  }
+
+  private synchronized void write(Runnable send, boolean isLast) {
+    if (!closed) {
+      closed = isLast;
+      try {
+        send.run();
+      } catch (RejectedExecutionException e) {
+        // The node has stopped, and has closed its connections.
+      }
+    }
+  }
+
+  private void abort() {
+    broken = true;
+    write(fail, true);
+  }
+
+  /** The events of one direction, in order. */
+  private final class EventQueue {
+    @GuardedBy("this")
+    private final Queue<Runnable> held = new ArrayDeque<>();
+
+    @GuardedBy("this")
+    private boolean delayed;
+
+    @GuardedBy("this")
+    private boolean draining;
+
+    boolean send(@Nullable Link link, Runnable event) {
+      if (broken || receiver.isDisconnected()) return false;
+      synchronized (this) {
+        var state =
+            link == null
+                ? Link.State.OPEN
+                : link.admit(this::startDraining, IncomingCall.this::abort);
+        if (state == Link.State.DROPPING) {
+          broken = true;
+          CompletableFuture.delayedExecutor(Dialer.USER_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+              .execute(IncomingCall.this::abort);
+          return false;
+        }
+        delayed |= state == Link.State.HOLDING;
+        if (delayed) return !held.add(event);
+      }
+      event.run();
+      return true;
+    }
+
+    void add(Runnable event) {
+      synchronized (this) {
+        if (delayed) {
+          held.add(event);
+          return;
+        }
+      }
+      event.run();
+    }
+
+    private synchronized void startDraining() {
+      if (!draining) {
+        draining = true;
+        Thread.ofPlatform().daemon().name("held-messages").start(this::drain);
+      }
+    }
+
+    private void drain() {
+      for (var event = next(); event != null; event = next()) {
+        try {
+          event.run();
+        } catch (RuntimeException e) {
+          abort(); // gRPC also fails a call whose handler throws.
+        }
+      }
+    }
+
+    private synchronized @Nullable Runnable next() {
+      var event = held.poll();
+      if (event == null) {
+        delayed = false;
+        draining = false;
+      }
+      return event;
+    }
+  }
+}
