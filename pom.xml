@@ -829,7 +829,7 @@
       <id>integration</id>
       <properties>
         <unit.tags>!soak</unit.tags>
-        <it.tags>!(consensus | primary | storage | nemesis)</it.tags>
+        <it.tags>!(consensus | primary | storage | nemesis | explorer)</it.tags>
       </properties>
       <build>
         <plugins>
@@ -873,7 +873,7 @@
       <id>chaos</id>
       <properties>
         <!-- -Dpart=NAME runs one part. -->
-        <part>consensus | primary | storage | nemesis</part>
+        <part>consensus | primary | storage | nemesis | explorer</part>
         <unit.skip>true</unit.skip>
         <it.tags>${part}</it.tags>
         <it.forks>1</it.forks>

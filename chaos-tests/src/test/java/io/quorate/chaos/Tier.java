@@ -35,6 +35,9 @@ public final class Tier {
    */
   static final String NEMESIS = "nemesis";
 
+  /** The tag of the fault explorer's run with random plans. It runs with {@code -Pchaos}. */
+  static final String EXPLORER = "explorer";
+
   /**
    * The tag of tests that must have the machine to themselves, because they use short election
    * timeouts, check a time limit, or wait for a search index, which is built at a low priority.

@@ -47,6 +47,9 @@ public record Scenario(
    */
   public static final int DEFAULT_MIN_OPERATIONS = 20;
 
+  /** The longest pause of a worker, which gives enough load without saturating the machine. */
+  private static final Duration MAX_PAUSE = Duration.ofMillis(8);
+
   private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(2);
 
   public Scenario {
@@ -169,7 +172,8 @@ public record Scenario(
         workloads.stream()
             .map(
                 workload ->
-                    new WorkloadRunner(workload, cluster, directory().resolve("history"), seed))
+                    new WorkloadRunner(
+                        workload, cluster, directory().resolve("history"), seed, MAX_PAUSE))
             .toList();
     var errors = new ExpectedErrors(cluster, phases);
     try {

@@ -7,28 +7,41 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /** Writes a timestamped line for each event of a scenario to the console and to the report file. */
-final class ScenarioLog {
-  private final String name;
+public final class ScenarioLog {
+  private final @Nullable String name;
   private final Path file;
   private final long start = System.nanoTime();
 
-  ScenarioLog(String name, Path file) {
+  /** Returns a log that prints nothing. */
+  public static ScenarioLog inFile(Path file) {
+    return new ScenarioLog(null, file);
+  }
+
+  ScenarioLog(@Nullable String name, Path file) {
     this.name = name;
     this.file = file;
   }
 
   @FormatMethod
-  void line(String format, Object... values) {
+  public void line(String format, @Nullable Object... values) {
     var text = String.format(Locale.ROOT, format, values);
     var seconds = (System.nanoTime() - start) / 1e9;
-    TestLog.line("%s %6.1f s: %s", name, seconds, text);
+    if (name != null) TestLog.line("%s %6.1f s: %s", name, seconds, text);
     try {
       Files.writeString(
           file,
-          String.format(Locale.ROOT, "%6.1f s  %s%n", seconds, text),
+          String.format(
+              Locale.ROOT,
+              "%s %6.1f s  %s%n",
+              Instant.now().truncatedTo(ChronoUnit.MILLIS),
+              seconds,
+              text),
           StandardOpenOption.CREATE,
           StandardOpenOption.APPEND);
     } catch (IOException e) {

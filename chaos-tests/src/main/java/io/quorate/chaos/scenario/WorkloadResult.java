@@ -15,7 +15,7 @@ public record WorkloadResult(String workload, int operations, List<CheckResult> 
     reports = List.copyOf(reports);
   }
 
-  static WorkloadResult of(Workload workload, List<Path> files) throws IOException {
+  public static WorkloadResult of(Workload workload, List<Path> files) throws IOException {
     var history = History.read(files.toArray(Path[]::new));
     return new WorkloadResult(
         workload.name(),
@@ -31,7 +31,7 @@ public record WorkloadResult(String workload, int operations, List<CheckResult> 
    * Returns whether the history passed every checker. An inconclusive checker, or a checker that
    * had no operations to check, counts as a failure.
    */
-  boolean isValid() {
+  public boolean isValid() {
     return reports.stream().allMatch(report -> report.isValid() && report.operations() > 0);
   }
 

@@ -10,6 +10,7 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.RolledBackException;
 import io.quorate.client.WriteLostException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -20,14 +21,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the workers of one workload, each on its own thread, and counts their outcomes. */
-final class WorkloadRunner {
-  /**
-   * The maximum pause between two operations of a worker. This value produces enough load without
-   * saturating the machine.
-   */
-  private static final long MAX_PAUSE_MS = 8;
-
+public final class WorkloadRunner {
   private final Workload workload;
+  private final Duration maxPause;
   private final WorkloadContext context;
   private final List<Thread> threads = new ArrayList<>();
   private final AtomicLong succeeded = new AtomicLong();
@@ -36,13 +32,16 @@ final class WorkloadRunner {
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
   private volatile boolean stopped;
 
-  WorkloadRunner(Workload workload, Cluster cluster, Path directory, long seed) {
+  /** Creates a runner whose workers pause for 1 ms to {@code maxPause} between two operations. */
+  public WorkloadRunner(
+      Workload workload, Cluster cluster, Path directory, long seed, Duration maxPause) {
+    this.maxPause = maxPause;
     this.workload = workload;
     this.context =
         new WorkloadContext(cluster, workload.name(), directory.resolve(workload.name()), seed);
   }
 
-  void start() {
+  public void start() {
     workload.prepare(context);
     for (var number = 0; number < workload.workers(context.nodes().size()); number++) {
       var worker = workload.worker(context, number);
@@ -58,7 +57,8 @@ final class WorkloadRunner {
     try {
       while (!stopped) {
         step(worker);
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1 + random.nextLong(MAX_PAUSE_MS)));
+        LockSupport.parkNanos(
+            TimeUnit.MILLISECONDS.toNanos(1 + random.nextLong(maxPause.toMillis())));
       }
     } catch (RuntimeException | Error e) {
       failure.compareAndSet(null, e);
@@ -81,11 +81,11 @@ final class WorkloadRunner {
     }
   }
 
-  String name() {
+  public String name() {
     return workload.name();
   }
 
-  Workload workload() {
+  public Workload workload() {
     return workload;
   }
 
@@ -93,7 +93,7 @@ final class WorkloadRunner {
    * Returns the number of successful operations so far. Throws {@link AssertionError} if a worker
    * has failed.
    */
-  long succeeded() {
+  public long succeeded() {
     var problem = failure.get();
     if (problem != null) {
       throw new AssertionError("a worker of " + name() + " failed", problem);
@@ -107,9 +107,14 @@ final class WorkloadRunner {
         .formatted(succeeded(), noEffect.get(), failed.get());
   }
 
-  /** Stops the workers and waits for their in-flight operations to finish. */
-  void stop() {
+  /** Makes the workers stop after their current operations. */
+  public void requestStop() {
     stopped = true;
+  }
+
+  /** Stops the workers and waits for their in-flight operations to finish. */
+  public void stop() {
+    requestStop();
     try {
       for (var thread : threads) {
         thread.join();
@@ -120,12 +125,12 @@ final class WorkloadRunner {
     }
   }
 
-  void finish() {
+  public void finish() {
     workload.finish(context);
   }
 
   /** Closes the clients and recorders, and returns the files of the complete history. */
-  List<Path> close() {
+  public List<Path> close() {
     context.close();
     return context.files();
   }

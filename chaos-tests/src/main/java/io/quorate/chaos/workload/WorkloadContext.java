@@ -135,9 +135,9 @@ public final class WorkloadContext implements AutoCloseable {
         description, Cluster.TIMEOUT, () -> Optional.of(call.get()), cluster::describe);
   }
 
-  /** Performs and records final reads of {@code keys} on every node, to reveal lost writes. */
+  /** Performs and records final reads of {@code keys} on every running node with data. */
   void readOnAllNodes(List<Bytes> keys) {
-    for (var node : nodes()) {
+    for (var node : cluster.dataNodes()) {
       var kv = recordingClient("final-" + node, node).kv();
       for (var first = 0; first < keys.size(); first += READ_BATCH_SIZE) {
         var batch = keys.subList(first, Math.min(keys.size(), first + READ_BATCH_SIZE));

@@ -1,0 +1,55 @@
+package io.quorate.chaos;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.google.common.collect.Sets;
+import io.quorate.chaos.explorer.FaultExplorer;
+import io.quorate.chaos.explorer.Plan;
+import io.quorate.chaos.invariant.RareState;
+import java.time.Duration;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class FaultExplorerIT {
+  /** A run of this length must reach every rare state. */
+  private static final Duration LONG_RUN = Duration.ofMinutes(30);
+
+  /** To keep a plan that has found a bug, add it here without the steps that it does not need. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "consensus isolate:leader add repair kill:leader purge repair repeat",
+        "semi-sync wipe:follower restart hold:leader promote repair",
+        "consensus halt:follower add isolate:leader repair",
+      })
+  void survives(String plan) {
+    new FaultExplorer().run(Plan.parse(plan), TestSeed.value());
+  }
+
+  @Test
+  @Tag(Tier.EXPLORER)
+  @Timeout(value = 1, unit = TimeUnit.DAYS)
+  void survivesRandomPlans() {
+    var duration = Duration.ofMinutes(Long.getLong("quorate.minutes", 60));
+    var explorer = new FaultExplorer();
+    var start = System.nanoTime();
+    for (var seed = TestSeed.value(); System.nanoTime() - start < duration.toNanos(); seed++) {
+      var plan = Plan.random(new SplittableRandom(seed));
+      TestLog.line("seed %d: %s", seed, plan);
+      explorer.run(plan, seed);
+    }
+    TestLog.line("rare states: %s", explorer.rareStates());
+    if (duration.compareTo(LONG_RUN) >= 0) {
+      assertEquals(
+          Set.of(),
+          Sets.complementOf(explorer.rareStates().keySet(), RareState.class),
+          "the states that no plan has reached");
+    }
+  }
+}
