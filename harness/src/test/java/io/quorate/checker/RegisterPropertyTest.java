@@ -184,8 +184,8 @@ class RegisterPropertyTest {
   @ParameterizedTest
   @EnumSource
   void acceptsRealExecutions(Workload workload) {
-    var seed = new Random().nextLong();
-    System.out.println("seed " + seed + " of " + workload);
+    long seed = Long.getLong("quorate.seed", System.nanoTime());
+    System.out.println("-Dquorate.seed=" + seed + " for " + workload);
     var random = new Random(seed);
     for (var round = 0; round < ROUNDS; round++) {
       var operations = new Execution(random, workload).operations;
@@ -197,8 +197,8 @@ class RegisterPropertyTest {
   @ParameterizedTest
   @EnumSource
   void agreesWithBruteForceOnMutatedHistories(Workload workload) {
-    var seed = new Random().nextLong();
-    System.out.println("seed " + seed + " of " + workload);
+    long seed = Long.getLong("quorate.seed", System.nanoTime());
+    System.out.println("-Dquorate.seed=" + seed + " for " + workload);
     var random = new Random(seed);
     var violated = 0;
     var linearizable = 0;

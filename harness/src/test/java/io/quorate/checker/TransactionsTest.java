@@ -178,8 +178,8 @@ class TransactionsTest {
 
   @Test
   void acceptsRandomSerialExecutionsUnlessAnAppendDisappears() {
-    var seed = new Random().nextLong();
-    System.out.println("seed " + seed);
+    long seed = Long.getLong("quorate.seed", System.nanoTime());
+    System.out.println("-Dquorate.seed=" + seed);
     var random = new Random(seed);
     for (var round = 0; round < 300; round++) {
       var txns = new Txns();

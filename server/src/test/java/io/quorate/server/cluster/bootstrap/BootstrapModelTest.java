@@ -15,6 +15,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -241,10 +242,12 @@ class BootstrapModelTest {
   }
 
   @RepeatedTest(5)
-  void neverProducesTwoLiveClusters() {
-    long seed = new Random().nextLong();
+  void neverProducesTwoLiveClusters(RepetitionInfo repetition) {
+    long seed = Long.getLong("quorate.seed", System.nanoTime());
+    System.out.println("-Dquorate.seed=" + seed);
+    long first = seed + 500L * repetition.getCurrentRepetition();
     for (int run = 0; run < 500; run++) {
-      simulate(seed + run, 3 + 2 * (run % 2), run % 4 * 3);
+      simulate(first + run, 3 + 2 * (run % 2), run % 4 * 3);
     }
     assertTrue(
         runsWithLiveCluster > 100,
