@@ -38,6 +38,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -172,9 +173,7 @@ class FailedApplyTest {
   }
 
   private static void awaitFailure(RaftMemberLifecycle division) {
-    while (division.failureReason().isEmpty()) {
-      Thread.onSpinWait();
-    }
+    poll("the division fails").until(() -> division.failureReason().isPresent());
   }
 
   @Test
@@ -198,14 +197,12 @@ class FailedApplyTest {
     assertTrue(applying.await(10, TimeUnit.SECONDS));
     var _ = replicator.propose(ENTRY);
     var log = Objects.requireNonNull(replicator.currentDivision()).getRaftLog();
-    while (log.getLastCommittedIndex() <= next) {
-      Thread.onSpinWait();
-    }
+    poll("the last entry is committed").until(() -> log.getLastCommittedIndex() > next);
 
     var stopped = CompletableFuture.runAsync(() -> stop(division));
-    while (!hasThreadIn("org.apache.ratis.server.impl.StateMachineUpdater", "stopAndJoin")) {
-      Thread.onSpinWait();
-    }
+    poll("the stop waits for the apply thread")
+        .until(
+            () -> hasThreadIn("org.apache.ratis.server.impl.StateMachineUpdater", "stopAndJoin"));
     opened.getLast().close();
     resume.countDown();
 
@@ -214,6 +211,14 @@ class FailedApplyTest {
     assertTrue(division.isStopped());
     division.start();
     Awaitility.await().until(() -> replicator.leadership().ready());
+  }
+
+  /** Waits without treating the injected failure of the apply thread as a failure of the test. */
+  private static ConditionFactory poll(String condition) {
+    return Awaitility.await(condition)
+        .dontCatchUncaughtExceptions()
+        .pollInterval(Duration.ofMillis(1))
+        .atMost(Duration.ofSeconds(60));
   }
 
   private static void stop(RaftMemberLifecycle division) {
