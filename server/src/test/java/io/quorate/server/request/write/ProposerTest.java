@@ -117,11 +117,13 @@ class ProposerTest {
         proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30)));
     assertEquals(Outcome.NOT_APPLIED, rejection(rejected).error().getOutcome());
     entryVersion = PUT.minEntryVersion();
-    // A retry can still join the batch that was started with the old version.
-    Awaitility.await()
-        .ignoreExceptions()
-        .untilAsserted(() -> proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30))).join());
-    assertEquals(1, entries.size());
+    // The batch with the old version may still be open. A change of the in-sync set never joins an
+    // open batch, so it ends that one.
+    var replicas = new ReplicaSet("a", Set.of("a"), 1, "async", 1, false);
+    Deadline deadline = Deadline.after(Duration.ofSeconds(30));
+    proposer.propose(new Command.SetReplicas(replicas), deadline).join();
+    proposer.propose(PUT, deadline).join();
+    assertEquals(List.of(1, 1), entries.stream().map(entry -> entry.commands().size()).toList());
   }
 
   @Test
