@@ -1,6 +1,6 @@
 package io.quorate.cli;
 
-import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,9 +9,10 @@ import io.quorate.cli.FakeCluster.CliResult;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
-import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -172,46 +173,50 @@ class MainTest {
     assertTrue(JsonDocument.of(result.err()).text("error").contains("'put'"), result::toString);
   }
 
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "kv put k v",
-        "kv get k",
-        "kv delete k",
-        "kv scan k",
-        "kv export",
-        "lease list",
-        "collection list",
-        "doc get c a",
-        "resolve 1-1",
-        "status",
-        "leader show",
-        "leader step-down",
-        "leader transfer n2",
-        "election list",
-        "failover",
-        "switchover",
-        "node list",
-        "node remove n2",
-        "node ok-to-stop n2",
-        "replication status",
-        "replication promote",
-        "replication resync n2",
-        "scrub",
-        "recover verify"
-      })
-  void exitsWith3IfTheClusterIsUnreachable(String line) {
-    // In a cold JVM, the short timeout can expire before the connection is refused.
-    await().pollDelay(Duration.ZERO).untilAsserted(() -> assertUnreachable(line));
+  @Test
+  void exitsWith3IfTheClusterIsUnreachable() {
+    var lines =
+        List.of(
+            "kv put k v",
+            "kv get k",
+            "kv delete k",
+            "kv scan k",
+            "kv export",
+            "lease list",
+            "collection list",
+            "doc get c a",
+            "resolve 1-1",
+            "status",
+            "leader show",
+            "leader step-down",
+            "leader transfer n2",
+            "election list",
+            "failover",
+            "switchover",
+            "node list",
+            "node remove n2",
+            "node ok-to-stop n2",
+            "replication status",
+            "replication promote",
+            "replication resync n2",
+            "scrub",
+            "recover verify");
+    // The connection must be refused before the timeout expires, so load the classes first and use
+    // a long timeout. Each command waits for that long, so they run concurrently.
+    CliResult.of("status", "--endpoints=127.0.0.1:1", "--timeout=50ms");
+    try (var threads = Executors.newCachedThreadPool()) {
+      var runs = lines.stream().map(line -> threads.submit(() -> assertUnreachable(line))).toList();
+      assertAll(runs.stream().map(run -> run::get));
+    }
   }
 
   private static void assertUnreachable(String line) {
-    var result = CliResult.of((line + " --endpoints=127.0.0.1:1 --timeout=50ms").split(" ", -1));
-    assertEquals(ExitCode.UNHEALTHY, result.code(), result::toString);
+    var result = CliResult.of((line + " --endpoints=127.0.0.1:1 --timeout=5s").split(" ", -1));
+    assertEquals(ExitCode.UNHEALTHY, result.code(), () -> line + ": " + result);
     var cause =
         "quorate: no node responds at 127.0.0.1:1; set --endpoints or QUORATE_ENDPOINTS to gRPC"
             + " addresses, or start a local cluster with `quorate up`";
-    assertTrue(result.err().startsWith(cause), result::toString);
+    assertTrue(result.err().startsWith(cause), () -> line + ": " + result);
   }
 
   @Test
