@@ -549,6 +549,9 @@
           <skipTests>${unit.skip}</skipTests>
           <systemPropertyVariables>
             <quorate.seed>${quorate.seed}</quorate.seed>
+            <!-- Selects the port region in TestPorts. Without the leading zero, Maven would evaluate the placeholder to null before
+                 Surefire replaces it. -->
+            <quorate.test.fork>0${surefire.forkNumber}</quorate.test.fork>
           </systemPropertyVariables>
         </configuration>
       </plugin>

@@ -79,16 +79,6 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <systemPropertyVariables>
-            <!-- Selects the port region in TestPorts. Without the leading zero, Maven would evaluate the placeholder to null before Surefire replaces it. -->
-            <quorate.test.fork>0${surefire.forkNumber}</quorate.test.fork>
-          </systemPropertyVariables>
-        </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <version>3.6.1</version>
         <executions>

@@ -16,7 +16,6 @@ import io.quorate.harness.local.ClusterFile;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.Node;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -297,23 +296,16 @@ class RestoreMessagesTest {
   }
 
   private Path writeConfig() throws IOException {
-    try (var grpc = new ServerSocket(0);
-        var raft = new ServerSocket(0);
-        var http = new ServerSocket(0)) {
-      return Files.writeString(
-          directory.resolve("node.yaml"),
-          """
-          node: {name: n1, data_dir: %s}
-          listen: {grpc_port: %d, raft_port: %d, http_port: %d}
-          members: [n1=127.0.0.1:%2$d]
-          membership.bootstrap_delay: 0s
-          election.warm_up: false
-          """
-              .formatted(
-                  directory.resolve("data"),
-                  grpc.getLocalPort(),
-                  raft.getLocalPort(),
-                  http.getLocalPort()));
-    }
+    return Files.writeString(
+        directory.resolve("node.yaml"),
+        """
+        node: {name: n1, data_dir: %s}
+        listen: {grpc_port: %d, raft_port: %d, http_port: %d}
+        members: [n1=127.0.0.1:%2$d]
+        membership.bootstrap_delay: 0s
+        election.warm_up: false
+        """
+            .formatted(
+                directory.resolve("data"), TestPorts.next(), TestPorts.next(), TestPorts.next()));
   }
 }

@@ -31,7 +31,6 @@ import io.quorate.tls.BearerToken;
 import io.quorate.tls.CertificateAuthority;
 import io.quorate.tls.Pem;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -182,13 +181,9 @@ class AuthServiceTest {
     settings.put("tls.cert_path", certificate.toString());
     settings.put("tls.key_path", key.toString());
     settings.put("tls.ca_path", root.toString());
-    try (var grpc = new ServerSocket(0);
-        var raft = new ServerSocket(0);
-        var http = new ServerSocket(0)) {
-      settings.put("listen.grpc_port", Integer.toString(grpc.getLocalPort()));
-      settings.put("listen.raft_port", Integer.toString(raft.getLocalPort()));
-      settings.put("listen.http_port", Integer.toString(http.getLocalPort()));
-    }
+    settings.put("listen.grpc_port", Integer.toString(TestPorts.next()));
+    settings.put("listen.raft_port", Integer.toString(TestPorts.next()));
+    settings.put("listen.http_port", Integer.toString(TestPorts.next()));
     return NodeConfig.load(null, Map.of(), settings);
   }
 }

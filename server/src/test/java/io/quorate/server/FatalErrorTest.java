@@ -12,7 +12,6 @@ import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.Node;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -117,28 +116,25 @@ class FatalErrorTest {
     };
   }
 
-  private Map<String, String> settings(String name) throws IOException {
-    try (var grpc = new ServerSocket(0);
-        var raft = new ServerSocket(0);
-        var http = new ServerSocket(0)) {
-      return Map.of(
-          "node.name",
-          name,
-          "node.data_dir",
-          directory.resolve(name).toString(),
-          "listen.grpc_port",
-          Integer.toString(grpc.getLocalPort()),
-          "listen.raft_port",
-          Integer.toString(raft.getLocalPort()),
-          "listen.http_port",
-          Integer.toString(http.getLocalPort()),
-          "members",
-          name + "=127.0.0.1:" + grpc.getLocalPort(),
-          "membership.bootstrap_delay",
-          "0s",
-          "election.warm_up",
-          "false");
-    }
+  private Map<String, String> settings(String name) {
+    int grpcPort = TestPorts.next();
+    return Map.of(
+        "node.name",
+        name,
+        "node.data_dir",
+        directory.resolve(name).toString(),
+        "listen.grpc_port",
+        Integer.toString(grpcPort),
+        "listen.raft_port",
+        Integer.toString(TestPorts.next()),
+        "listen.http_port",
+        Integer.toString(TestPorts.next()),
+        "members",
+        name + "=127.0.0.1:" + grpcPort,
+        "membership.bootstrap_delay",
+        "0s",
+        "election.warm_up",
+        "false");
   }
 
   private static void assertPortClosed(int port) {

@@ -1,6 +1,7 @@
 package io.quorate.chaos.inprocess;
 
 import io.quorate.chaos.Await;
+import io.quorate.e2e.TestPorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,7 +36,7 @@ final class InJvmGroup implements AutoCloseable {
       peers.add(
           RaftPeer.newBuilder()
               .setId("n" + i)
-              .setAddress("127.0.0.1:" + InJvmServer.freePort())
+              .setAddress("127.0.0.1:" + TestPorts.allocate())
               .setPriority(i == 1 ? 1 : 0)
               .build());
     }

@@ -1,8 +1,6 @@
 package io.quorate.chaos.inprocess;
 
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -53,12 +51,6 @@ final class InJvmServer implements AutoCloseable {
     var started = new InJvmServer(self, group, directory, maxElectionTimeout);
     started.server.start();
     return started;
-  }
-
-  static int freePort() throws IOException {
-    try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    }
   }
 
   private static RaftProperties properties(

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.FakeCluster.CliResult;
+import io.quorate.cli.TestPorts;
 import io.quorate.client.QuorateClient;
 import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.proto.internal.v1.PromotionStepRequest;
@@ -17,7 +18,6 @@ import io.quorate.server.node.Node;
 import io.quorate.server.peer.PromotionClient;
 import io.quorate.server.rpc.NodeChannels;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -208,13 +208,9 @@ class ReplicationPromoteCommandTest {
     if (!primary.isEmpty()) {
       settings.put("replication.primary_address", primary);
     }
-    try (var grpc = new ServerSocket(0);
-        var raft = new ServerSocket(0);
-        var http = new ServerSocket(0)) {
-      settings.put("listen.grpc_port", Integer.toString(grpc.getLocalPort()));
-      settings.put("listen.raft_port", Integer.toString(raft.getLocalPort()));
-      settings.put("listen.http_port", Integer.toString(http.getLocalPort()));
-    }
+    settings.put("listen.grpc_port", Integer.toString(TestPorts.next()));
+    settings.put("listen.raft_port", Integer.toString(TestPorts.next()));
+    settings.put("listen.http_port", Integer.toString(TestPorts.next()));
     var config = NodeConfig.load(null, Map.of(), settings);
     var node = new Node(config);
     nodes.add(node);

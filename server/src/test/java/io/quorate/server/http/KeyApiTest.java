@@ -8,12 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.quorate.server.TestPorts;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.Node;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -68,10 +68,8 @@ class KeyApiTest {
   private NodeConfig startNode(Path directory, String name, Map<String, String> role)
       throws Exception {
     Map<String, String> settings = new HashMap<>(role);
-    try (var sockets = new CloseableStack()) {
-      for (String port : List.of("listen.grpc_port", "listen.raft_port", "listen.http_port")) {
-        settings.put(port, Integer.toString(sockets.add(new ServerSocket(0)).getLocalPort()));
-      }
+    for (String port : List.of("listen.grpc_port", "listen.raft_port", "listen.http_port")) {
+      settings.put(port, Integer.toString(TestPorts.next()));
     }
     settings.put("node.name", name);
     settings.put("node.data_dir", directory.resolve(name).toString());

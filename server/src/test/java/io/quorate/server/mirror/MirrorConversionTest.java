@@ -12,6 +12,7 @@ import io.quorate.engine.Engine;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.PromoteMirrorReply;
 import io.quorate.server.ServerNodes;
+import io.quorate.server.TestPorts;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.NodeSettings;
@@ -23,7 +24,6 @@ import io.quorate.server.storage.datadir.MirrorPromotionFile;
 import io.quorate.store.DurableFiles;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -116,29 +116,25 @@ class MirrorConversionTest {
   }
 
   private NodeConfig config() throws IOException {
-    try (var grpc = new ServerSocket(0);
-        var raft = new ServerSocket(0);
-        var http = new ServerSocket(0)) {
-      return NodeConfig.load(
-          null,
-          Map.of(),
-          Map.of(
-              "node.name",
-              "m1",
-              "node.data_dir",
-              root.toString(),
-              "mirror.upstreams",
-              "127.0.0.1:1",
-              "election.warm_up",
-              "false",
-              "disk.ballast_bytes",
-              "0",
-              "listen.grpc_port",
-              Integer.toString(grpc.getLocalPort()),
-              "listen.raft_port",
-              Integer.toString(raft.getLocalPort()),
-              "listen.http_port",
-              Integer.toString(http.getLocalPort())));
-    }
+    return NodeConfig.load(
+        null,
+        Map.of(),
+        Map.of(
+            "node.name",
+            "m1",
+            "node.data_dir",
+            root.toString(),
+            "mirror.upstreams",
+            "127.0.0.1:1",
+            "election.warm_up",
+            "false",
+            "disk.ballast_bytes",
+            "0",
+            "listen.grpc_port",
+            Integer.toString(TestPorts.next()),
+            "listen.raft_port",
+            Integer.toString(TestPorts.next()),
+            "listen.http_port",
+            Integer.toString(TestPorts.next())));
   }
 }

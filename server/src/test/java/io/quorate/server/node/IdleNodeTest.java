@@ -4,9 +4,9 @@ import static java.util.stream.Collectors.toSet;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.server.TestPorts;
 import io.quorate.server.config.NodeConfig;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -50,33 +50,30 @@ class IdleNodeTest {
   private final NodeConfig config;
 
   IdleNodeTest(@TempDir Path directory) throws IOException {
-    try (var grpc = new ServerSocket(0);
-        var raft = new ServerSocket(0);
-        var web = new ServerSocket(0)) {
-      var settings =
-          Map.of(
-              "node.name",
-              "a",
-              "node.data_dir",
-              directory.toString(),
-              "listen.grpc_port",
-              Integer.toString(grpc.getLocalPort()),
-              "listen.raft_port",
-              Integer.toString(raft.getLocalPort()),
-              "listen.http_port",
-              Integer.toString(web.getLocalPort()),
-              "members",
-              "a=127.0.0.1:" + grpc.getLocalPort(),
-              "membership.bootstrap_delay",
-              "0s",
-              "election.warm_up",
-              "false",
-              "state.flush_bytes",
-              "256KiB",
-              "state.flush_interval",
-              "1d");
-      config = NodeConfig.load(null, Map.of(), settings);
-    }
+    int grpcPort = TestPorts.next();
+    var settings =
+        Map.of(
+            "node.name",
+            "a",
+            "node.data_dir",
+            directory.toString(),
+            "listen.grpc_port",
+            Integer.toString(grpcPort),
+            "listen.raft_port",
+            Integer.toString(TestPorts.next()),
+            "listen.http_port",
+            Integer.toString(TestPorts.next()),
+            "members",
+            "a=127.0.0.1:" + grpcPort,
+            "membership.bootstrap_delay",
+            "0s",
+            "election.warm_up",
+            "false",
+            "state.flush_bytes",
+            "256KiB",
+            "state.flush_interval",
+            "1d");
+    config = NodeConfig.load(null, Map.of(), settings);
   }
 
   @Test

@@ -20,10 +20,10 @@ import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.proto.v1.ResyncRequest;
 import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.TestPorts;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.rpc.Dialer;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -51,10 +51,8 @@ class UnsetFieldsTest {
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
     Map<String, String> settings = new HashMap<>();
-    try (var sockets = new CloseableStack()) {
-      for (String port : List.of("listen.grpc_port", "listen.raft_port", "listen.http_port")) {
-        settings.put(port, Integer.toString(sockets.add(new ServerSocket(0)).getLocalPort()));
-      }
+    for (String port : List.of("listen.grpc_port", "listen.raft_port", "listen.http_port")) {
+      settings.put(port, Integer.toString(TestPorts.next()));
     }
     settings.put("node.data_dir", directory.toString());
     settings.put("replication.role", "primary");

@@ -1,12 +1,12 @@
 package io.quorate.server.ratis;
 
 import io.quorate.ratis.StateMachineHost;
+import io.quorate.server.TestPorts;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.security.PeerVerifier;
 import io.quorate.server.security.TransportSecurity;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.apache.ratis.server.RaftServer;
@@ -56,10 +56,8 @@ final class TestRatis {
     return host;
   }
 
-  static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0)) {
-      return socket.getLocalPort();
-    }
+  static int freePort() {
+    return TestPorts.next();
   }
 
   static PeerAddress peer(String id, int port) {

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.TlsChannelCredentials;
+import io.quorate.server.TestPorts;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.SecuritySettings;
@@ -15,7 +16,6 @@ import io.quorate.tls.CertificateAuthority;
 import io.quorate.tls.CertifiedKey;
 import io.quorate.tls.Pem;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -84,7 +84,10 @@ final class SecuredCluster implements AutoCloseable {
   /** Starts one member for each map of additional settings. They are named n1, n2 and so on. */
   void start(Path directory, List<Map<String, String>> additions) throws Exception {
     Path caFile = Files.writeString(directory.resolve("ca.pem"), Pem.encode(ca.root().chain()));
-    List<String> ports = freePorts(3 * additions.size());
+    List<String> ports =
+        IntStream.range(0, 3 * additions.size())
+            .mapToObj(_ -> Integer.toString(TestPorts.next()))
+            .toList();
     String addresses =
         IntStream.range(0, additions.size())
             .filter(i -> !additions.get(i).containsKey("node.role"))
@@ -206,16 +209,6 @@ final class SecuredCluster implements AutoCloseable {
         HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).sslContext(context).build();
     resources.add(http::shutdownNow);
     return new TestClient(member, channel, http, null);
-  }
-
-  private static List<String> freePorts(int count) throws IOException {
-    List<String> ports = new ArrayList<>();
-    try (var sockets = new CloseableStack()) {
-      while (ports.size() < count) {
-        ports.add(Integer.toString(sockets.add(new ServerSocket(0)).getLocalPort()));
-      }
-    }
-    return ports;
   }
 
   @Override

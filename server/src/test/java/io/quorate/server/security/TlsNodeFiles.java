@@ -1,5 +1,6 @@
 package io.quorate.server.security;
 
+import io.quorate.server.TestPorts;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.TlsMode;
 import io.quorate.tls.CertificateAuthority;
@@ -7,7 +8,6 @@ import io.quorate.tls.CertifiedKey;
 import io.quorate.tls.Pem;
 import io.quorate.tls.TrustAnchors;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -30,13 +30,9 @@ public final class TlsNodeFiles {
     this.name = name;
     this.directory = Files.createTempDirectory(parent, name);
     renew(ca);
-    try (var grpc = new ServerSocket(0);
-        var raft = new ServerSocket(0);
-        var http = new ServerSocket(0)) {
-      set("listen.grpc_port", grpc.getLocalPort());
-      set("listen.raft_port", raft.getLocalPort());
-      set("listen.http_port", http.getLocalPort());
-    }
+    set("listen.grpc_port", TestPorts.next());
+    set("listen.raft_port", TestPorts.next());
+    set("listen.http_port", TestPorts.next());
     set("node.name", name).set("node.data_dir", directory.resolve("data"));
     set("election.warm_up", false).set("disk.ballast_bytes", 0).set("tls.reload_interval", "100ms");
   }

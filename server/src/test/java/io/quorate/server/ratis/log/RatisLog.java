@@ -1,7 +1,7 @@
 package io.quorate.server.ratis.log;
 
+import io.quorate.server.TestPorts;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -42,7 +42,7 @@ final class RatisLog implements AutoCloseable {
   RatisLog(Path storage, int segmentBytes) throws Exception {
     ExitUtils.disableSystemExit();
     ExitUtils.setTerminateOnUncaughtException(false);
-    int port = freePort();
+    int port = TestPorts.next();
     RaftProperties properties = new RaftProperties();
     RaftServerConfigKeys.setStorageDir(properties, List.of(storage.toFile()));
     GrpcConfigKeys.Server.setHost(properties, "127.0.0.1");
@@ -111,11 +111,5 @@ final class RatisLog implements AutoCloseable {
   @Override
   public void close() throws IOException {
     server.close();
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0)) {
-      return socket.getLocalPort();
-    }
   }
 }
