@@ -64,6 +64,8 @@
     <jdk17.tests.phase>none</jdk17.tests.phase>
     <!-- The seed of all randomized tests. -Dquorate.seed=random picks a new one, which the tests print. -->
     <quorate.seed>1</quorate.seed>
+    <!-- The time limit of a test method without its own @Timeout. -->
+    <test.timeout>20 m</test.timeout>
     <!-- Either check or apply. To reformat the sources, run: mvn -N process-sources -Dformat.mode=apply -->
     <format.mode>check</format.mode>
     <format.skip>false</format.skip>
@@ -552,6 +554,7 @@
             <!-- Selects the port region in TestPorts. Without the leading zero, Maven would evaluate the placeholder to null before
                  Surefire replaces it. -->
             <quorate.test.fork>0${surefire.forkNumber}</quorate.test.fork>
+            <junit.jupiter.execution.timeout.testable.method.default>${test.timeout}</junit.jupiter.execution.timeout.testable.method.default>
           </systemPropertyVariables>
         </configuration>
       </plugin>
@@ -896,6 +899,7 @@
         <it.tags>any() | none()</it.tags>
         <it.forks>1</it.forks>
         <quorate.seed>random</quorate.seed>
+        <test.timeout>12 h</test.timeout>
       </properties>
     </profile>
     <!-- The adapters for other stores, which only the benchmark scripts build. -->
