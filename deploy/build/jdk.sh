@@ -16,15 +16,15 @@ version_of() {
   return 0
 }
 
-old_jdks=""
-# Sets $java if it is still empty and the JDK at $1 is recent enough.
+other_jdks=""
+# Sets $java if it is still empty and the JDK at $1 has the version that pom.xml requires.
 try_jdk() {
   [ -z "$java" ] && [ -n "$1" ] || return 0
   version_of "$1"
-  if [ "$version" -ge 25 ]; then java=$1/bin/java; elif [ "$version" -gt 0 ]; then old_jdks="$old_jdks  Java $version in $1"$'\n'; fi
+  if [ "$version" -eq 25 ]; then java=$1/bin/java; elif [ "$version" -gt 0 ]; then other_jdks="$other_jdks  Java $version in $1"$'\n'; fi
 }
 
-# Sets $java to the java executable of a JDK 25 or newer, or exits.
+# Sets $java to the java executable of a JDK 25, or exits.
 find_jdk() {
   local jdk on_path
   java=""
@@ -38,14 +38,14 @@ find_jdk() {
     for jdk in /usr/lib/jvm/* /opt/* "$HOME"/.sdkman/candidates/java/* "$HOME"/.jdks/*; do try_jdk "$jdk"; done
   fi
   if [ -z "$java" ] && [ -x /usr/libexec/java_home ]; then
-    try_jdk "$(/usr/libexec/java_home -v 25+ 2>/dev/null || true)"
+    try_jdk "$(/usr/libexec/java_home -v 25 2>/dev/null || true)"
   fi
   if [ -z "$java" ]; then
     {
-      echo "$0: JDK 25 or newer is required, but none was found."
-      if [ -n "$old_jdks" ]; then printf 'These JDKs are too old:\n%s' "$old_jdks"; fi
+      echo "$0: JDK 25 is required, but none was found."
+      if [ -n "$other_jdks" ]; then printf 'These JDKs have another version:\n%s' "$other_jdks"; fi
       echo "Searched JAVA_HOME, PATH, /usr/lib/jvm, /opt, ~/.sdkman, ~/.jdks and, on macOS, java_home."
-      echo "Install one (a package such as openjdk-25-jdk or temurin-25-jdk, or: sdk install java 25-tem), or set JAVA_HOME."
+      echo "Install JDK 25 (a package such as openjdk-25-jdk or temurin-25-jdk, or: sdk install java 25-tem), or set JAVA_HOME."
     } >&2
     exit 1
   fi
