@@ -38,6 +38,7 @@ import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.PeerVerifier;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -131,7 +132,10 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
         new WriteConcernWaiter(member, new ReplicationTracker(Runnable::run), _ -> false),
         (requests, _, _) -> Collections.nCopies(requests.size(), unsupported()),
         new WriteValidator(VALUE_BYTES),
-        new WriteReplyBuilder(member.groupId(), member.self(), _ -> 0));
+        new WriteReplyBuilder(member.groupId(), member.self(), _ -> 0),
+        Optional::empty,
+        _ -> false,
+        Authorizer.DISABLED);
   }
 
   private static <T> CompletableFuture<T> unsupported() {

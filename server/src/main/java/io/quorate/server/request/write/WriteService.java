@@ -57,29 +57,6 @@ public final class WriteService implements WriteApi {
   private final Authorizer authorizer;
 
   /**
-   * Creates a service that never rejects writes because of the cluster's condition, such as full
-   * disks.
-   */
-  public WriteService(
-      Consensus consensus,
-      Proposer proposer,
-      WriteConcernWaiter concerns,
-      WriteApi forwarder,
-      WriteValidator validator,
-      WriteReplyBuilder replies) {
-    this(
-        consensus,
-        proposer,
-        concerns,
-        forwarder,
-        validator,
-        replies,
-        Optional::empty,
-        _ -> false,
-        Authorizer.DISABLED);
-  }
-
-  /**
    * Creates the service that handles the client writes that this node receives.
    *
    * @param forwarder the handler for writes while this node is not the leader

@@ -28,9 +28,11 @@ import io.quorate.server.peer.FakeGroup;
 import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.ReplicationTracker;
+import io.quorate.server.security.Authorizer;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -60,7 +62,10 @@ class WriteConcernWaiterTest {
           (requests, call, answering) ->
               List.of(CompletableFuture.failedFuture(new AssertionError())),
           new WriteValidator(1 << 20),
-          new WriteReplyBuilder(FakeGroup.GROUP, "n1", _ -> 0));
+          new WriteReplyBuilder(FakeGroup.GROUP, "n1", _ -> 0),
+          Optional::empty,
+          _ -> false,
+          Authorizer.DISABLED);
 
   @Test
   void aWitnessDoesNotCountTowardWriteConcerns() {

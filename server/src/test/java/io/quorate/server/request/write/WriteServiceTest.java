@@ -32,8 +32,10 @@ import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.peer.FakeGroup;
 import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.ReplicationTracker;
+import io.quorate.server.security.Authorizer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -65,7 +67,10 @@ class WriteServiceTest {
           (requests, call, answering) ->
               List.of(CompletableFuture.failedFuture(new AssertionError())),
           new WriteValidator(1 << 20),
-          new WriteReplyBuilder(group.groupId(), "a", _ -> 0));
+          new WriteReplyBuilder(group.groupId(), "a", _ -> 0),
+          Optional::empty,
+          _ -> false,
+          Authorizer.DISABLED);
 
   @BeforeEach
   void commitImmediately() {
