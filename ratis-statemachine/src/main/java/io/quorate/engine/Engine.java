@@ -12,15 +12,10 @@ import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.digest.Digest;
 import io.quorate.digest.DigestMark;
-import io.quorate.document.DocumentQuery;
-import io.quorate.document.IndexMaintenance;
 import io.quorate.kv.HeaderTable;
 import io.quorate.kv.KvCache;
-import io.quorate.lease.LeaseQuery;
 import io.quorate.proto.v1.AuthPolicy;
-import io.quorate.session.IdempotencyTable;
 import io.quorate.session.SessionCapacity;
-import io.quorate.session.SessionQuery;
 import io.quorate.store.AppliedPosition;
 import io.quorate.store.Batch;
 import io.quorate.store.Checkpoint;
@@ -135,11 +130,11 @@ public final class Engine implements AutoCloseable {
     this.headers = headers;
     this.entryVersion = store.format();
     this.applier = new CommandApplier(store, headers);
-    this.head = load(applier);
+    this.head = StateSummary.load(store, applier);
     this.stored = head;
     this.durable = head.applied();
     this.configuration = AppliedConfiguration.load(store);
-    this.trimmedTo = head.firstChange();
+    this.trimmedTo = head.changes().first();
     List<DigestMark> marks = digestMarks();
     this.lastMark = marks.isEmpty() ? null : marks.getLast();
   }
@@ -164,33 +159,6 @@ public final class Engine implements AutoCloseable {
       store.close();
       throw e;
     }
-  }
-
-  private StateSummary load(CommandApplier loaded) {
-    AppliedPosition position =
-        AppliedPosition.read(store.get(ColumnFamily.META, Keyspace.APPLIED_KEY));
-    return new StateSummary(
-        position.applied(),
-        position.timeMs(),
-        TermHistory.load(store),
-        loaded.settings(),
-        loaded.replicas(),
-        loaded.authPolicy(),
-        loaded.digestRoot(),
-        loaded.revisions().last(),
-        loaded.revisions().epoch(),
-        loaded.revisions().epochBase(),
-        loaded.changes().first(),
-        loaded.changes().next(),
-        loaded.changes().bytes(),
-        loaded.nextKeyExpiryMs(),
-        LeaseQuery.nextExpiryMs(store, 0),
-        SessionQuery.nextExpiryMs(store, 0),
-        IdempotencyTable.nextExpiryMs(store),
-        DocumentQuery.hasCollections(store),
-        DocumentQuery.hasDropped(store),
-        IndexMaintenance.isPending(store),
-        position.applied().index());
   }
 
   /**
@@ -221,18 +189,18 @@ public final class Engine implements AutoCloseable {
    * revisions.
    */
   public long revision() {
-    return head.revision();
+    return head.revisions().last();
   }
 
   /** Returns the epoch in which a revision was assigned, or 0 unless that is the latest epoch. */
   public long epochOfRevision(long revision) {
     StateSummary current = head;
-    return revision > current.epochBaseRevision() ? current.revisionEpoch() : 0;
+    return revision > current.revisions().epochBase() ? current.revisions().epoch() : 0;
   }
 
   /** Returns whether the revision has yet to jump for the epoch that the given Raft term is in. */
   public boolean needsRevisionJump(long term) {
-    return head.revisionEpoch() != TermHistory.epochOf(term);
+    return head.revisions().epoch() != TermHistory.epochOf(term);
   }
 
   /**
@@ -240,7 +208,7 @@ public final class Engine implements AutoCloseable {
    * The time may be too early, in which case {@link Command.ExpireKeys} corrects it.
    */
   public long nextKeyExpiryMs() {
-    return head.nextKeyExpiryMs();
+    return head.expiries().keyMs();
   }
 
   /** Returns the cluster time of the last applied entry. */
@@ -253,7 +221,7 @@ public final class Engine implements AutoCloseable {
    * none.
    */
   public long nextLeaseExpiryMs() {
-    return head.nextLeaseExpiryMs();
+    return head.expiries().leaseMs();
   }
 
   /**
@@ -261,7 +229,7 @@ public final class Engine implements AutoCloseable {
    * none.
    */
   public long nextSessionExpiryMs() {
-    return head.nextSessionExpiryMs();
+    return head.expiries().sessionMs();
   }
 
   /**
@@ -269,7 +237,7 @@ public final class Engine implements AutoCloseable {
    * if there is none.
    */
   public long nextIdempotencyExpiryMs() {
-    return head.nextIdempotencyExpiryMs();
+    return head.expiries().idempotencyMs();
   }
 
   /** Returns the term of an applied entry, or 0 if it is no longer known. */
@@ -282,17 +250,17 @@ public final class Engine implements AutoCloseable {
    * delete.
    */
   public boolean hasDropped() {
-    return head.hasDropped();
+    return head.documents().hasDropped();
   }
 
   /** Returns whether a collection has existed at any time since this engine was opened. */
   public boolean hasHadCollections() {
-    return head.hasHadCollections();
+    return head.documents().hasHadCollections();
   }
 
   /** Returns whether {@link Command.MaintainIndexes} has an index to build or delete. */
   public boolean hasIndexTasks() {
-    return head.hasIndexTasks();
+    return head.documents().hasIndexTasks();
   }
 
   /**
@@ -300,7 +268,7 @@ public final class Engine implements AutoCloseable {
    * majority commit.
    */
   public Optional<ReplicaSet> replicas() {
-    return Optional.ofNullable(head.replicas());
+    return Optional.ofNullable(head.cluster().replicas());
   }
 
   /**
@@ -313,7 +281,7 @@ public final class Engine implements AutoCloseable {
 
   /** Returns the replicated settings as of the last applied entry. */
   public ReplicatedSettings settings() {
-    return head.settings();
+    return head.cluster().settings();
   }
 
   /**
@@ -321,12 +289,12 @@ public final class Engine implements AutoCloseable {
    * same instance is returned until the policy changes.
    */
   public AuthPolicy authPolicy() {
-    return head.authPolicy();
+    return head.cluster().authPolicy();
   }
 
   /** Returns an upper bound on the log index of the last change to the set of registered nodes. */
   public long nodesIndex() {
-    return head.nodesIndex();
+    return head.cluster().nodesIndex();
   }
 
   /**
@@ -399,7 +367,6 @@ public final class Engine implements AutoCloseable {
       applier = new CommandApplier(store, headers);
     }
     CommandApplier loaded = applier;
-    var applied = new TermIndex(term, index);
     long timeMs = Math.max(before.timeMs(), entry.timeMs());
     var batch = new Batch(store, term, index, timeMs, entry.wallMs(), hasher);
     List<AppliedCommand> results = loaded.apply(entry, batch);
@@ -409,38 +376,7 @@ public final class Engine implements AutoCloseable {
           Keyspace.FORMAT_KEY,
           Bytes.wrap(ByteBuffer.allocate(4).putInt(entry.version()).array()));
     }
-    var after =
-        new StateSummary(
-            applied,
-            timeMs,
-            before.history().with(term, index),
-            loaded.settings(),
-            loaded.replicas(),
-            loaded.authPolicy(),
-            loaded.digestRoot(),
-            loaded.revisions().last(),
-            loaded.revisions().epoch(),
-            loaded.revisions().epochBase(),
-            loaded.changes().first(),
-            loaded.changes().next(),
-            loaded.changes().bytes(),
-            loaded.nextKeyExpiryMs(),
-            nextLeaseExpiryMs(before, batch),
-            nextSessionExpiryMs(before, batch),
-            batch.hasWritten(ColumnFamily.SESSION, Keyspace.IDEMPOTENCY_TOTALS_KEY)
-                ? IdempotencyTable.nextExpiryMs(batch)
-                : before.nextIdempotencyExpiryMs(),
-            before.hasHadCollections()
-                || batch.hasWrittenPrefix(ColumnFamily.DOCUMENT, Keyspace.COLLECTIONS),
-            batch.hasWrittenPrefix(ColumnFamily.DOCUMENT, Keyspace.DROPPED)
-                ? DocumentQuery.hasDropped(batch)
-                : before.hasDropped(),
-            batch.hasWrittenPrefix(ColumnFamily.DOCUMENT, Keyspace.INDEX_TASKS)
-                ? IndexMaintenance.isPending(batch)
-                : before.hasIndexTasks(),
-            batch.hasWrittenPrefix(ColumnFamily.CLUSTER, Keyspace.NODES)
-                ? index
-                : before.nodesIndex());
+    StateSummary after = before.after(new TermIndex(term, index), batch, loaded);
     synchronized (commitLock) {
       onResults.accept(results);
       // Invalidate the cached keys first, because the write may fail with an exception.
@@ -470,20 +406,6 @@ public final class Engine implements AutoCloseable {
     stored = after;
   }
 
-  // The earliest lease expiration can only move earlier if this entry added a lease, so only the
-  // leases in the batch have to be checked.
-  private static long nextLeaseExpiryMs(StateSummary before, Batch batch) {
-    return batch.hasWrittenPrefix(ColumnFamily.LEASE, Keyspace.LEASE_EXPIRIES)
-        ? LeaseQuery.nextExpiryMs(batch, Math.min(before.nextLeaseExpiryMs(), batch.timeMs()))
-        : before.nextLeaseExpiryMs();
-  }
-
-  private static long nextSessionExpiryMs(StateSummary before, Batch batch) {
-    return batch.hasWrittenPrefix(ColumnFamily.SESSION, Keyspace.SESSION_EXPIRIES)
-        ? SessionQuery.nextExpiryMs(batch, Math.min(before.nextSessionExpiryMs(), batch.timeMs()))
-        : before.nextSessionExpiryMs();
-  }
-
   private void checkUsable() {
     if (failure != null) {
       throw new IllegalStateException(
@@ -498,10 +420,8 @@ public final class Engine implements AutoCloseable {
    */
   public void configure(AppliedConfiguration next) {
     checkUsable();
-    TermIndex position = next.position();
     synchronized (commitLock) {
-      StateSummary after =
-          head.advancedTo(position, head.history().with(position.term(), position.index()));
+      StateSummary after = head.advancedTo(next.position());
       Batch batch = emptyBatch(after);
       next.store(batch);
       write(after, batch);
@@ -522,7 +442,7 @@ public final class Engine implements AutoCloseable {
   public void advance(long term, long index) {
     synchronized (commitLock) {
       if (index > head.applied().index()) {
-        head = head.advancedTo(new TermIndex(term, index), head.history().with(term, index));
+        head = head.advancedTo(new TermIndex(term, index));
       }
     }
   }
@@ -557,7 +477,7 @@ public final class Engine implements AutoCloseable {
       }
       reached = durable;
     }
-    trimmedTo = target.firstChange();
+    trimmedTo = target.changes().first();
     store.dropFiles(ColumnFamily.CHANGE, Keyspace.change(trimmedTo));
     return reached;
   }
@@ -782,7 +702,7 @@ public final class Engine implements AutoCloseable {
    * StateView#operations}. Does not access the database, and so never blocks.
    */
   public long operations() {
-    return head.nextChange() - 1;
+    return head.changes().next() - 1;
   }
 
   /**
@@ -803,7 +723,7 @@ public final class Engine implements AutoCloseable {
   public long countSessions() {
     return count(
         ColumnFamily.SESSION,
-        Keyspace.sessionExpiry(head.nextSessionExpiryMs(), 0),
+        Keyspace.sessionExpiry(head.expiries().sessionMs(), 0),
         Keyspace.SESSION_EXPIRIES.prefixEnd());
   }
 
@@ -814,7 +734,7 @@ public final class Engine implements AutoCloseable {
   public long countLeases() {
     return count(
         ColumnFamily.LEASE,
-        Keyspace.leaseExpiry(head.nextLeaseExpiryMs(), 0),
+        Keyspace.leaseExpiry(head.expiries().leaseMs(), 0),
         Keyspace.LEASE_EXPIRIES.prefixEnd());
   }
 
@@ -853,9 +773,9 @@ public final class Engine implements AutoCloseable {
         unflushedBytes(),
         store.property("rocksdb.cur-size-all-mem-tables"),
         store.diskBytes(),
-        summary.firstChange(),
-        summary.nextChange(),
-        summary.changeBytes());
+        summary.changes().first(),
+        summary.changes().next(),
+        summary.changes().bytes());
   }
 
   /**

@@ -124,7 +124,7 @@ public final class StateView implements AutoCloseable {
    * Returns the total number of changes ever recorded in the change log, including trimmed ones.
    */
   public long operations() {
-    return head.nextChange() - 1;
+    return head.changes().next() - 1;
   }
 
   /**
@@ -132,12 +132,12 @@ public final class StateView implements AutoCloseable {
    * revisions.
    */
   public long revision() {
-    return head.revision();
+    return head.revisions().last();
   }
 
   /** Returns whether an epoch has begun, but the revision has not jumped for it yet. */
   public boolean needsRevisionJump() {
-    return head.revisionEpoch() != TermHistory.epochOf(head.applied().term());
+    return head.revisions().epoch() != TermHistory.epochOf(head.applied().term());
   }
 
   /**
@@ -150,7 +150,7 @@ public final class StateView implements AutoCloseable {
   }
 
   public ReplicatedSettings settings() {
-    return head.settings();
+    return head.cluster().settings();
   }
 
   public DigestRoot digest() {
@@ -204,7 +204,7 @@ public final class StateView implements AutoCloseable {
 
   /** Returns the access control policy, including token hashes. */
   public AuthPolicy authPolicy() {
-    return head.authPolicy();
+    return head.cluster().authPolicy();
   }
 
   public CollectionList collections(ListCollections request, SearchIndex indexes) {
@@ -373,7 +373,7 @@ public final class StateView implements AutoCloseable {
    * returns the number that the next record will get.
    */
   public long firstChange() {
-    return head.firstChange();
+    return head.changes().first();
   }
 
   /**
@@ -381,7 +381,7 @@ public final class StateView implements AutoCloseable {
    * of this view.
    */
   public long nodesIndex() {
-    return head.nodesIndex();
+    return head.cluster().nodesIndex();
   }
 
   /** Returns all registered nodes, ordered by ID. */
