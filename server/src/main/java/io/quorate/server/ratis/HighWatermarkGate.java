@@ -54,20 +54,22 @@ final class HighWatermarkGate implements AutoCloseable {
   private record QueuedEntry(
       long index, long syncTerm, @Nullable ReplicaSet replicas, Runnable apply) {}
 
-  private final String self;
-  private volatile long epoch = 1;
-  private volatile boolean firstPrimary;
-
   /**
-   * Whether this node can apply committed entries without checking the write quorum itself. This is
-   * true after a promotion if another member is the primary or the leader is elected. In those
-   * cases, a commit index that this node receives covers only entries that have already reached the
-   * quorum.
+   * The epoch that this node is in.
+   *
+   * @param follower whether this node can apply committed entries without checking the write quorum
+   *     itself. This is true after a promotion if another member is the primary or the leader is
+   *     elected, because the commit index then covers only entries that have reached the quorum.
+   * @param previousSets the in-sync sets that may have been in effect at the promotion
    */
-  private volatile boolean follower;
+  private record Epoch(
+      long number,
+      boolean elected,
+      boolean firstPrimary,
+      boolean follower,
+      List<ReplicaSet> previousSets) {}
 
-  private volatile boolean elected;
-
+  private final String self;
   private final LongFunction<Set<String>> replicasWithEntry;
   private final Runnable onRelease;
   private final Runnable onInSyncSetChange;
@@ -109,9 +111,7 @@ final class HighWatermarkGate implements AutoCloseable {
    */
   private volatile @Nullable ReplicaSet nextReplicas;
 
-  /** The in-sync sets that may have been in effect when this node was promoted to primary. */
-  private volatile List<ReplicaSet> previousInSyncSets = List.of();
-
+  private volatile Epoch epoch = new Epoch(1, false, false, false, List.of());
   private volatile long lastAppliedIndex = -1;
 
   /**
@@ -144,11 +144,15 @@ final class HighWatermarkGate implements AutoCloseable {
    * queued.
    */
   synchronized void enterEpoch(EpochHistory history) {
-    epoch = history.initialSet().epoch();
-    elected = history.initialSet().elected();
-    firstPrimary = !elected && history.initialSet().primary().equals(self);
-    follower = !firstPrimary;
-    previousInSyncSets = history.previousSets();
+    ReplicaSet initial = history.initialSet();
+    boolean firstPrimary = !initial.elected() && initial.primary().equals(self);
+    epoch =
+        new Epoch(
+            initial.epoch(),
+            initial.elected(),
+            firstPrimary,
+            !firstPrimary,
+            history.previousSets());
   }
 
   void require(Supplier<SyncQuorum> quorum) {
@@ -200,7 +204,8 @@ final class HighWatermarkGate implements AutoCloseable {
    */
   boolean isStartingEpoch() {
     ReplicaSet current = replicas;
-    return firstPrimary && (current == null || current.epoch() < epoch);
+    Epoch entered = epoch;
+    return entered.firstPrimary && (current == null || current.epoch() < entered.number);
   }
 
   /**
@@ -211,12 +216,12 @@ final class HighWatermarkGate implements AutoCloseable {
   synchronized boolean needsEpochStartEntry() {
     return isStartingEpoch()
         && changes.stream()
-            .noneMatch(change -> Objects.requireNonNull(change.replicas).epoch() == epoch);
+            .noneMatch(change -> Objects.requireNonNull(change.replicas).epoch() == epoch.number);
   }
 
   /** Returns the in-sync set that is in effect, or empty if the group commits by Raft majority. */
   Optional<ReplicaSet> replicas() {
-    return elected ? Optional.empty() : Optional.ofNullable(replicas);
+    return epoch.elected ? Optional.empty() : Optional.ofNullable(replicas);
   }
 
   /**
@@ -224,7 +229,7 @@ final class HighWatermarkGate implements AutoCloseable {
    * none.
    */
   Optional<ReplicaSet> nextReplicas() {
-    return elected ? Optional.empty() : Optional.ofNullable(nextReplicas);
+    return epoch.elected ? Optional.empty() : Optional.ofNullable(nextReplicas);
   }
 
   /**
@@ -232,7 +237,7 @@ final class HighWatermarkGate implements AutoCloseable {
    */
   synchronized List<ReplicaSet> possibleInSyncSets() {
     return Stream.concat(replicas().stream(), changes.stream().map(QueuedEntry::replicas))
-        .filter(set -> !elected && set != null && set.epoch() == epoch)
+        .filter(set -> !epoch.elected && set != null && set.epoch() == epoch.number)
         .toList();
   }
 
@@ -349,7 +354,7 @@ final class HighWatermarkGate implements AutoCloseable {
     ReplicaSet current = replicas;
     // Only the primary checks the write quorum, because a replica learns that an entry is committed
     // only after the entry has reached that quorum.
-    return follower
+    return epoch.follower
         || current == null
         || !current.primary().equals(self)
         || current.writeQuorum() == 1
@@ -403,9 +408,9 @@ final class HighWatermarkGate implements AutoCloseable {
   private boolean isInEffect(QueuedEntry change) {
     ReplicaSet next = Objects.requireNonNull(change.replicas);
     if (isStartingEpoch()) {
-      return next.epoch() < epoch || isEpochEstablished(next, storedOn(change.index));
+      return next.epoch() < epoch.number || isEpochEstablished(next, storedOn(change.index));
     }
-    return follower
+    return epoch.follower
         || !next.primary().equals(self)
         || QuorumCalculator.isInEffect(next, replicas, storedOn(change.index));
   }
@@ -414,7 +419,7 @@ final class HighWatermarkGate implements AutoCloseable {
   private boolean isEpochEstablished(ReplicaSet initialSet, Set<String> storedOn) {
     return QuorumCalculator.meetsWriteQuorum(initialSet, storedOn)
         && (initialSet.forced()
-            || previousInSyncSets.stream()
+            || epoch.previousSets.stream()
                 .allMatch(previous -> QuorumCalculator.isInEffect(initialSet, previous, storedOn)));
   }
 
