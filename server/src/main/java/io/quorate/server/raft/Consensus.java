@@ -90,10 +90,7 @@ public interface Consensus {
 
   /** Returns the peer ids of all members except this node. */
   default List<String> otherMemberIds() {
-    return membership().peers().stream()
-        .map(PeerAddress::id)
-        .filter(id -> !id.equals(self()))
-        .toList();
+    return membership().idsExcept(self());
   }
 
   long commitIndex();

@@ -63,7 +63,7 @@ public final class LeaderHistory {
     }
   }
 
-  private final Consensus replicator;
+  private final String self;
   private final Supplier<Optional<Duration>> sinceLeaderContact;
   private final LongSupplier uncommitted;
   private final LongSupplier nanoTime;
@@ -91,11 +91,11 @@ public final class LeaderHistory {
    *     committed
    */
   public LeaderHistory(
-      Consensus replicator,
+      String self,
       Supplier<Optional<Duration>> sinceLeaderContact,
       LongSupplier uncommitted,
       LongSupplier nanoTime) {
-    this.replicator = replicator;
+    this.self = self;
     this.sinceLeaderContact = sinceLeaderContact;
     this.uncommitted = uncommitted;
     this.nanoTime = nanoTime;
@@ -146,12 +146,12 @@ public final class LeaderHistory {
    * Samples this node's Raft role in order to record when each phase of an election began. Called
    * periodically.
    */
-  public synchronized void poll() {
+  public synchronized void poll(Consensus replicator) {
     Leadership now = replicator.leadership();
     recordEndOfLeadership(now.isLeader() ? now.term() : 0);
     switch (now.role()) {
       case FOLLOWER, LEARNER -> {
-        if (!now.leader().isEmpty() && !now.leader().equals(replicator.self())) {
+        if (!now.leader().isEmpty() && !now.leader().equals(self)) {
           candidateSinceNanos = 0;
           sinceLeaderContact
               .get()
@@ -180,7 +180,7 @@ public final class LeaderHistory {
 
   /** Records that Ratis has reported the leader of the current term, which may be this node. */
   public synchronized void onLeaderChanged(String leader, long term) {
-    if (leader.equals(replicator.self())) {
+    if (leader.equals(self)) {
       onElected(term);
     } else if (term > 0) {
       candidateSinceNanos = 0;
@@ -226,7 +226,7 @@ public final class LeaderHistory {
             now,
             0,
             uncommitted.getAsLong());
-    recordLeader(replicator.self(), term);
+    recordLeader(self, term);
   }
 
   public synchronized void ready() {

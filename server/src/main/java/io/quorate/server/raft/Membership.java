@@ -30,6 +30,11 @@ public record Membership(
     return peers.stream().filter(peer -> peer.id().equals(id)).findFirst();
   }
 
+  /** Returns the peer ids of all members except the given one. */
+  public List<String> idsExcept(String member) {
+    return peers.stream().map(PeerAddress::id).filter(id -> !id.equals(member)).toList();
+  }
+
   /**
    * Returns the peers that match by id or, failing that, by name or by gRPC address. Two peers may
    * temporarily share a name.

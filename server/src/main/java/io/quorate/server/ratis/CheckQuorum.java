@@ -24,7 +24,6 @@ import org.slf4j.LoggerFactory;
 final class CheckQuorum {
   private static final Logger LOG = LoggerFactory.getLogger(CheckQuorum.class);
 
-  private final Replicator replicator;
   private final Consumer<Duration> onSilenceEnded;
   private final Runnable onChange;
   private long lastPollNanos;
@@ -45,9 +44,8 @@ final class CheckQuorum {
    *     bound of the time without them
    * @param onChange the callback to run when the result of {@link #isIsolatedIn} changes
    */
-  CheckQuorum(Replicator replicator, Consumer<Duration> onSilenceEnded, Runnable onChange) {
+  CheckQuorum(Consumer<Duration> onSilenceEnded, Runnable onChange) {
     this.onSilenceEnded = onSilenceEnded;
-    this.replicator = replicator;
     this.onChange = onChange;
   }
 
@@ -88,12 +86,13 @@ final class CheckQuorum {
    * @param timeout a time between the minimum election timeout, after which followers may elect a
    *     new leader, and the maximum, some time after which Ratis steps down
    */
-  void poll(Duration timeout, long nowNanos) {
+  void poll(Replicator replicator, Duration timeout, long nowNanos) {
     Leadership leadership = replicator.leadership();
     long term = leadership.term();
     long before = isolatedTerm;
     isolatedTerm =
-        leadership.isLeader() && nowNanos - updateContact(term, nowNanos) >= timeout.toNanos()
+        leadership.isLeader()
+                && nowNanos - updateContact(replicator, term, nowNanos) >= timeout.toNanos()
             ? term
             : -1;
     if (isolatedTerm != before) {
@@ -122,10 +121,10 @@ final class CheckQuorum {
   }
 
   /** Returns the time of the last contact with a majority. The election itself is the first. */
-  private long updateContact(long term, long nowNanos) {
+  private long updateContact(Replicator replicator, long term, long nowNanos) {
     Contact contact = lastContact;
     long nanos = contact.term() == term ? contact.nanos() : nowNanos;
-    Optional<Duration> since = sinceMajorityReplied();
+    Optional<Duration> since = sinceMajorityReplied(replicator);
     if (since.isPresent() && nowNanos - nanos > since.get().toNanos()) {
       long repliedNanos = nowNanos - since.get().toNanos();
       if (repliedNanos - lastPollNanos > 0) {
@@ -139,7 +138,7 @@ final class CheckQuorum {
   }
 
   /** Returns the age of the oldest reply in the majority that has replied most recently. */
-  private Optional<Duration> sinceMajorityReplied() {
+  private static Optional<Duration> sinceMajorityReplied(Replicator replicator) {
     Membership membership = replicator.membership();
     Map<String, Duration> ages = new HashMap<>();
     membership

@@ -7,6 +7,7 @@ import io.quorate.server.raft.ElectionTimeout;
 import io.quorate.server.raft.ElectionTimeout.Reason;
 import io.quorate.server.raft.LeaderHistory;
 import io.quorate.server.raft.Leadership;
+import io.quorate.server.raft.Replicator;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Optional;
@@ -38,7 +39,9 @@ public final class ElectionMonitor {
   /** The ratio of the first leader's grace period to the limit of the election timeouts. */
   private static final int GRACE_FACTOR = 3;
 
-  private final RatisGroup group;
+  private final LocalRaftMember division;
+  private final RaftLogProgress log;
+  private final boolean witness;
   private final RaftSettings settings;
   private final LeaderHistory history;
   private final CheckQuorum checkQuorum;
@@ -59,16 +62,24 @@ public final class ElectionMonitor {
    * @param onQuorumChange the callback to run when the local leader loses or regains contact with
    *     the majority
    */
-  ElectionMonitor(RatisGroup group, RaftSettings settings, Runnable onQuorumChange) {
-    this.group = group;
+  ElectionMonitor(
+      LocalRaftMember division,
+      RaftLogProgress log,
+      HighWatermark highWatermark,
+      RaftSettings settings,
+      boolean witness,
+      Runnable onQuorumChange) {
+    this.division = division;
+    this.log = log;
+    this.witness = witness;
     this.settings = settings;
     this.history =
         new LeaderHistory(
-            group,
-            group::sinceLeaderContact,
-            () -> Math.max(0, group.log().lastIndex() - group.commitIndex()),
+            division.self(),
+            division::sinceLeaderContact,
+            () -> Math.max(0, division.lastIndex() - highWatermark.commitIndex()),
             System::nanoTime);
-    this.checkQuorum = new CheckQuorum(group, this::onLateMajority, onQuorumChange);
+    this.checkQuorum = new CheckQuorum(this::onLateMajority, onQuorumChange);
     this.timeout =
         new AdaptiveElectionTimeout(
             settings.electionTimeout(),
@@ -95,18 +106,18 @@ public final class ElectionMonitor {
    * still in contact with a majority. On a leader, it must be called at least once per heartbeat
    * interval.
    */
-  void poll() {
-    history.poll();
+  void poll(Replicator group) {
+    history.poll(group);
     ElectionTimeout now = timeout();
     long nowNanos = System.nanoTime();
-    checkQuorum.poll(now.mean(), nowNanos);
+    checkQuorum.poll(group, now.mean(), nowNanos);
     logIfExtended(now);
-    RaftServer.Division current = group.currentDivision();
+    RaftServer.Division current = division.current();
     if (current == null) {
       return;
     }
     Leadership leadership = group.leadership();
-    defersToOthers = !leadership.isLeader() && (group.log().isReplaying() || !group.keepsData());
+    defersToOthers = !leadership.isLeader() && (log.isReplaying() || witness);
     if (current.getInfo().isLeaderReady()) {
       grace.end();
       timeout.onReplication(nowNanos);
@@ -191,7 +202,7 @@ public final class ElectionMonitor {
   ElectionTimeout ratisTimeout() {
     ElectionTimeout now = timeout();
     Duration period = grace.period();
-    RaftServer.Division current = period.isZero() ? null : group.currentDivision();
+    RaftServer.Division current = period.isZero() ? null : division.current();
     if (current != null && current.getInfo().isLeader()) {
       return new ElectionTimeout(now.min(), period, now.reason());
     }

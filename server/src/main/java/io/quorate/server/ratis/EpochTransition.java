@@ -8,8 +8,10 @@ import io.quorate.command.TermIndex;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.raft.CommittedEntry;
+import io.quorate.server.raft.ElectionControl;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.storage.state.LocalState;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -32,7 +34,17 @@ public final class EpochTransition {
   private static final Logger LOG = LoggerFactory.getLogger(EpochTransition.class);
   private static final Duration SEAL_TIMEOUT = Duration.ofSeconds(2);
 
-  private final RatisGroup group;
+  private final LocalRaftMember division;
+  private final LocalState state;
+  private final RaftLogProgress log;
+  private final EpochFencingInterceptor epochGate;
+  private final HighWatermarkGate watermarkGate;
+  private final LeaderReadiness readiness;
+  private final DamagedLogVoteGuard voteGuard;
+  private final MemberFullSync fullSync;
+  private final ElectionControl electionControl;
+  private final PendingEntries pending;
+  private final RaftEventExecutor events;
 
   /**
    * The Raft term in which this node, after its promotion to primary, appended the entry that
@@ -40,8 +52,29 @@ public final class EpochTransition {
    */
   private long epochStartTerm = -1;
 
-  EpochTransition(RatisGroup group) {
-    this.group = group;
+  EpochTransition(
+      LocalRaftMember division,
+      LocalState state,
+      RaftLogProgress log,
+      EpochFencingInterceptor epochGate,
+      HighWatermarkGate watermarkGate,
+      LeaderReadiness readiness,
+      DamagedLogVoteGuard voteGuard,
+      MemberFullSync fullSync,
+      ElectionControl electionControl,
+      PendingEntries pending,
+      RaftEventExecutor events) {
+    this.division = division;
+    this.state = state;
+    this.log = log;
+    this.epochGate = epochGate;
+    this.watermarkGate = watermarkGate;
+    this.readiness = readiness;
+    this.voteGuard = voteGuard;
+    this.fullSync = fullSync;
+    this.electionControl = electionControl;
+    this.pending = pending;
+    this.events = events;
   }
 
   /**
@@ -49,8 +82,8 @@ public final class EpochTransition {
    * {@link #continueIn} completes the promotion on this node.
    */
   public void blockLocalAppends() {
-    group.epochGate.blockLocalAppends();
-    group.events.leadershipChanged();
+    epochGate.blockLocalAppends();
+    events.leadershipChanged();
   }
 
   /**
@@ -60,18 +93,14 @@ public final class EpochTransition {
    * @return true if the log was frozen; false if the caller must close the Raft group to freeze it
    */
   public boolean seal() {
-    group.epochGate.close();
-    group.events.leadershipChanged();
+    epochGate.close();
+    events.leadershipChanged();
     // Connect to the other members now, because this node may soon be their primary and have to
     // replicate to them.
-    group.otherMemberIds().forEach(group.electionControl()::onPeerReachable);
+    division.membership().idsExcept(division.self()).forEach(electionControl::onPeerReachable);
     // A full sync would move the end of the log when it finishes.
-    boolean sealed =
-        !group.fullSync.isRunning()
-            && isRunning()
-            && group.log().flush(SEAL_TIMEOUT)
-            && tryResign();
-    group.events.run(() -> group.pending.failAll("another node is being promoted to primary"));
+    boolean sealed = !fullSync.isRunning() && isRunning() && log.flush(SEAL_TIMEOUT) && tryResign();
+    events.run(() -> pending.failAll("another node is being promoted to primary"));
     return sealed;
   }
 
@@ -83,7 +112,7 @@ public final class EpochTransition {
   private boolean tryResign() {
     try {
       if (!isLearner()) {
-        RoleAssignment.resign(Objects.requireNonNull(group.division.current()));
+        RoleAssignment.resign(Objects.requireNonNull(division.current()));
       }
       return true;
     } catch (IOException e) {
@@ -93,7 +122,7 @@ public final class EpochTransition {
   }
 
   private boolean isRunning() {
-    RaftServer.Division current = group.division.current();
+    RaftServer.Division current = division.current();
     return current != null
         && current.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING
         && current.getRaftLog().isOpened();
@@ -110,27 +139,27 @@ public final class EpochTransition {
     if (history == null
         || next.isElected()
         || !isRunning()
-        || !group.epochGate.isClosed()
-        || group.fullSync.isRunning()) {
+        || !epochGate.isClosed()
+        || fullSync.isRunning()) {
       return false;
     }
-    if (history.initialSet().primary().equals(group.self())) {
+    if (history.initialSet().primary().equals(division.self())) {
       return true;
     }
     // A learner's unapplied log entries may be truncated if the promotion was not forced, because
     // clients never saw those entries.
     boolean mayTruncate = isLearner() && !history.initialSet().forced();
-    TermIndex reached = mayTruncate ? group.local.state().applied() : group.log().end();
-    return group.watermarkGate.isIdle()
-        && group.local.state().applied().index() >= (isLearner() ? 0 : reached.index())
+    TermIndex reached = mayTruncate ? state.applied() : log.end();
+    return watermarkGate.isIdle()
+        && state.applied().index() >= (isLearner() ? 0 : reached.index())
         && history
-            .forkPoint(group.origin())
+            .forkPoint(division.origin())
             .filter(split -> reached.compareTo(split) <= 0)
             .isPresent();
   }
 
   private boolean isLearner() {
-    RaftServer.Division current = group.division.current();
+    RaftServer.Division current = division.current();
     return current != null && current.getInfo().isListener();
   }
 
@@ -142,11 +171,11 @@ public final class EpochTransition {
    *     the epoch
    */
   public void continueIn(GroupSpec next) throws IOException {
-    RaftServer.Division current = Objects.requireNonNull(group.division.current());
+    RaftServer.Division current = Objects.requireNonNull(division.current());
     boolean isFirstPrimary =
-        next.voters().stream().anyMatch(voter -> voter.id().equals(group.self()));
+        next.voters().stream().anyMatch(voter -> voter.id().equals(division.self()));
     LogConfiguration.Epoch epoch = RaftPeerConverter.epoch(next);
-    TermIndex end = group.log().end();
+    TermIndex end = log.end();
     if (isFirstPrimary) {
       enterEpoch(next);
       RoleAssignment.becomeLeader(current, epoch);
@@ -155,24 +184,24 @@ public final class EpochTransition {
         LogConfiguration.of(current).enter(epoch);
       } else {
         RoleAssignment.becomeLearner(current, epoch);
-        if (!group.log().end().equals(end)) {
+        if (!log.end().equals(end)) {
           throw new IOException(
               "the demoted primary appended an entry after its log was frozen for the promotion");
         }
       }
       enterEpoch(next);
     }
-    group.epochGate.open(next);
-    group.events.leadershipChanged();
+    epochGate.open(next);
+    events.leadershipChanged();
   }
 
   private void enterEpoch(GroupSpec next) {
-    group.watermarkGate.enterEpoch(Objects.requireNonNull(next.history()));
-    group.setOrigin(next);
+    watermarkGate.enterEpoch(Objects.requireNonNull(next.history()));
+    division.setOrigin(next);
     // Unlike a restarted primary, a newly promoted one need not wait for the replicas to confirm
     // its role. Either they agreed to the promotion, or the operator forced it.
-    group.readiness.confirm();
-    group.voteGuard.refresh();
+    readiness.confirm();
+    voteGuard.refresh();
   }
 
   /**
@@ -181,30 +210,29 @@ public final class EpochTransition {
    * starting or {@link EpochFencingInterceptor} still blocks appends.
    */
   void appendEpochStartEntry() {
-    if (group.watermarkGate.isStartingEpoch()
-        && group.readiness.readyTerm() == group.currentTerm()) {
-      group.events.run(() -> appendEpochStartEntry(group.readiness.readyTerm()));
+    if (watermarkGate.isStartingEpoch() && readiness.readyTerm() == division.currentTerm()) {
+      events.run(() -> appendEpochStartEntry(readiness.readyTerm()));
     }
   }
 
   private void appendEpochStartEntry(long term) {
-    RaftServer.Division current = group.ratisDivision();
-    if (current == null || term == epochStartTerm || !group.watermarkGate.needsEpochStartEntry()) {
+    RaftServer.Division current = division.ratisDivision();
+    if (current == null || term == epochStartTerm || !watermarkGate.needsEpochStartEntry()) {
       return;
     }
-    ReplicaSet initialSet = Objects.requireNonNull(group.origin().history()).initialSet();
+    ReplicaSet initialSet = Objects.requireNonNull(division.origin().history()).initialSet();
     ProposedCommand first = ProposedCommand.of(new Command.SetReplicas(initialSet));
     // Nothing has been negotiated yet, so use the version that every release supports.
     Entry entry = new Entry(1, 0, 0, List.of(first), false, 0);
-    CompletableFuture<CommittedEntry> logged = group.pending.add();
+    CompletableFuture<CommittedEntry> logged = pending.add();
     NodeThreads.whenDone(
         logged,
         (done, failure) -> {
           if (failure != null) {
-            group.events.run(() -> epochStartTerm = -1);
+            events.run(() -> epochStartTerm = -1);
           }
         });
-    if (group.epochGate.tryAppend(() -> group.pending.submit(current, entry, logged))) {
+    if (epochGate.tryAppend(() -> pending.submit(current, entry, logged))) {
       epochStartTerm = term;
     } else {
       logged.completeExceptionally(

@@ -13,7 +13,8 @@ import org.apache.ratis.server.RaftServer;
  * HighWatermarkGate}), and equal to it on all other nodes. Thread-safe.
  */
 final class HighWatermark {
-  private final RatisGroup group;
+  private final LocalRaftMember division;
+  private final HighWatermarkGate gate;
 
   /**
    * The last log index when this node became leader. It covers every write that a primary may have
@@ -21,8 +22,9 @@ final class HighWatermark {
    */
   private volatile long lastIndexAtElection = -1;
 
-  HighWatermark(RatisGroup group) {
-    this.group = group;
+  HighWatermark(LocalRaftMember division, HighWatermarkGate gate) {
+    this.division = division;
+    this.gate = gate;
   }
 
   /**
@@ -30,7 +32,7 @@ final class HighWatermark {
    * leader.
    */
   void onLeaderReady() {
-    lastIndexAtElection = group.log().lastIndex();
+    lastIndexAtElection = division.lastIndex();
   }
 
   /**
@@ -39,13 +41,19 @@ final class HighWatermark {
    */
   long commitIndex() {
     return delaysCommit()
-        ? Math.max(group.log().commitIndex(), lastIndexAtElection)
-        : group.log().commitIndex();
+        ? Math.max(cappedCommitIndex(), lastIndexAtElection)
+        : cappedCommitIndex();
+  }
+
+  /** Returns the high watermark, or -1 if the local Raft member is stopped. */
+  long cappedCommitIndex() {
+    RaftServer.Division current = division.current();
+    return current == null ? -1 : cappedCommitIndex(current.getRaftLog().getLastCommittedIndex());
   }
 
   /** Returns the index up to which other members may apply entries, given the Raft commit index. */
   long cappedCommitIndex(long committed) {
-    return delaysCommit() ? Math.min(committed, group.watermarkGate.lastAppliedIndex()) : committed;
+    return delaysCommit() ? Math.min(committed, gate.lastAppliedIndex()) : committed;
   }
 
   /**
@@ -53,10 +61,10 @@ final class HighWatermark {
    * quorum before this node applies them.
    */
   boolean delaysCommit() {
-    if (!group.watermarkGate.hasSyncQuorum()) {
+    if (!gate.hasSyncQuorum()) {
       return isPrimary();
     }
-    RaftServer.Division current = group.division.current();
+    RaftServer.Division current = division.current();
     return current != null && current.getInfo().isLeader();
   }
 
@@ -65,8 +73,8 @@ final class HighWatermark {
    * assumed to be a primary.
    */
   private boolean isPrimary() {
-    GroupSpec spec = group.origin();
-    String self = group.self();
+    GroupSpec spec = division.origin();
+    String self = division.self();
     if (spec.isElected()) {
       return false;
     }
@@ -76,9 +84,9 @@ final class HighWatermark {
     if (history != null) {
       return history.initialSet().primary().equals(self);
     }
-    Optional<ReplicaSet> known = group.watermarkGate.replicas();
+    Optional<ReplicaSet> known = gate.replicas();
     return known.isPresent()
         ? known.get().primary().equals(self)
-        : Set.of(self).containsAll(group.membership().voters());
+        : Set.of(self).containsAll(division.membership().voters());
   }
 }

@@ -4,6 +4,7 @@ import io.quorate.command.ReplicaSet;
 import io.quorate.server.raft.EpochConfirmation;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.Leadership;
+import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.raft.Role;
 import io.quorate.text.TermFormat;
 import java.util.List;
@@ -26,7 +27,14 @@ import org.slf4j.LoggerFactory;
 final class LeaderReadiness {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderReadiness.class);
 
-  private final RatisGroup group;
+  private final LocalRaftMember division;
+  private final EpochFencingInterceptor epochGate;
+  private final HighWatermarkGate watermarkGate;
+  private final ElectionMonitor elections;
+  private final DiskFence fence;
+  private final ReplicationTracker tracker;
+  private final RaftSettings settings;
+  private final boolean keepsData;
 
   private volatile long readyTerm = -1;
 
@@ -39,12 +47,27 @@ final class LeaderReadiness {
 
   private volatile Optional<String> unconfirmedReason = Optional.empty();
 
-  LeaderReadiness(RatisGroup group) {
-    this.group = group;
+  LeaderReadiness(
+      LocalRaftMember division,
+      EpochFencingInterceptor epochGate,
+      HighWatermarkGate watermarkGate,
+      ElectionMonitor elections,
+      DiskFence fence,
+      ReplicationTracker tracker,
+      RaftSettings settings,
+      boolean keepsData) {
+    this.division = division;
+    this.epochGate = epochGate;
+    this.watermarkGate = watermarkGate;
+    this.elections = elections;
+    this.fence = fence;
+    this.tracker = tracker;
+    this.settings = settings;
+    this.keepsData = keepsData;
   }
 
   Leadership leadership() {
-    RaftServer.Division current = group.division.current();
+    RaftServer.Division current = division.current();
     if (current == null) {
       return new Leadership(Role.NONE, 0, "", false);
     }
@@ -53,8 +76,8 @@ final class LeaderReadiness {
     // Report no role while the Raft member is not running or a promotion is in progress. A term
     // outside the current epoch means that this node has not heard from the new leader yet.
     if (info.getLifeCycleState() != LifeCycle.State.RUNNING
-        || group.epochGate.blocksLocalAppends()
-        || !group.origin().hasTerm(term)) {
+        || epochGate.blocksLocalAppends()
+        || !division.origin().hasTerm(term)) {
       return new Leadership(Role.NONE, term, "", false);
     }
     Role role = RaftPeerConverter.role(info.getCurrentRole());
@@ -65,8 +88,8 @@ final class LeaderReadiness {
             && info.isLeaderReady()
             && readyTerm == term
             && confirmed
-            && !group.watermarkGate.isStartingEpoch()
-            && group.keepsData();
+            && !watermarkGate.isStartingEpoch()
+            && keepsData;
     return new Leadership(role, term, leader == null ? "" : leader.toString(), ready);
   }
 
@@ -75,7 +98,7 @@ final class LeaderReadiness {
     return now.isLeader()
         && !now.ready()
         && mayLead(now.term())
-        && group.keepsData()
+        && keepsData
         && unconfirmedReason().isEmpty();
   }
 
@@ -83,50 +106,49 @@ final class LeaderReadiness {
    * Returns whether this node is allowed and healthy enough to act as the leader of the given term.
    */
   boolean mayLead(long term) {
-    GroupSpec spec = group.origin();
+    GroupSpec spec = division.origin();
     // After a promotion without automatic failover, only the new primary may be the leader,
     // although Ratis may still consider the former primary a voter.
     return (spec.history() == null
-            || spec.history().initialSet().hasVote(group.self())
+            || spec.history().initialSet().hasVote(division.self())
             || spec.isElected())
-        && !group.division.isLogFailed()
-        && group.division.applyFailure() == null
-        && !group.elections().isIsolated(term)
-        && !group.fence.isRaised();
+        && !division.isLogFailed()
+        && division.applyFailure() == null
+        && !elections.isIsolated(term)
+        && !fence.isRaised();
   }
 
   String notReadyReason(long term) {
-    if (!group.keepsData()) {
+    if (!keepsData) {
       return "this node is a witness and has the newest log; it will transfer leadership as soon as"
           + " a member with data has caught up";
     }
-    if (group.watermarkGate.isStartingEpoch()) {
+    if (watermarkGate.isStartingEpoch()) {
       return "this node has just become the primary and is waiting for enough members to follow it";
     }
-    return group
-        .fence
+    return fence
         .reason()
         .map(reason -> "this leader's disk does not accept writes: " + reason)
         .or(this::unconfirmedReason)
         .orElseGet(
             () ->
-                group.elections().isIsolated(term)
+                elections.isIsolated(term)
                     ? "this leader has lost contact with a majority of the voters: no response from"
                         + " "
-                        + group.membership().names(unresponsiveVoters())
+                        + division.membership().names(unresponsiveVoters())
                     : "elected in " + TermFormat.format(term) + " and not ready yet");
   }
 
   private List<String> unresponsiveVoters() {
-    return group
+    return division
         .membership()
         .allVoters()
-        .filter(id -> !id.equals(group.self()))
+        .filter(id -> !id.equals(division.self()))
         .filter(
             id ->
-                group
+                tracker
                     .sinceLastReply(id)
-                    .filter(since -> since.compareTo(group.minElectionTimeout()) < 0)
+                    .filter(since -> since.compareTo(settings.electionTimeoutMin()) < 0)
                     .isEmpty())
         .toList();
   }
@@ -144,7 +166,7 @@ final class LeaderReadiness {
     if (!confirmed) {
       checkConfirmation();
     }
-    readyTerm = group.currentTerm();
+    readyTerm = division.currentTerm();
   }
 
   /**
@@ -168,7 +190,7 @@ final class LeaderReadiness {
    * true only on the call that detects the confirmation.
    */
   boolean pollConfirmation() {
-    return !confirmed && readyTerm == group.currentTerm() && checkConfirmation();
+    return !confirmed && readyTerm == division.currentTerm() && checkConfirmation();
   }
 
   /**
@@ -180,17 +202,18 @@ final class LeaderReadiness {
    */
   private boolean checkConfirmation() {
     Set<String> replied =
-        group.otherMemberIds().stream()
-            .filter(id -> group.sinceLastReply(id).isPresent())
+        division.membership().idsExcept(division.self()).stream()
+            .filter(id -> tracker.sinceLastReply(id).isPresent())
             .collect(Collectors.toSet());
-    List<ReplicaSet> possibleInSyncSets = group.watermarkGate.possibleInSyncSets();
+    List<ReplicaSet> possibleInSyncSets = watermarkGate.possibleInSyncSets();
     Optional<String> waiting =
-        EpochConfirmation.waitingFor(group.self(), group.membership(), possibleInSyncSets, replied);
+        EpochConfirmation.waitingFor(
+            division.self(), division.membership(), possibleInSyncSets, replied);
     if (!waiting.equals(unconfirmedReason)) {
       LOG.info("{}", waiting.orElse("replicas have confirmed that this node is still the primary"));
     }
     unconfirmedReason = waiting;
-    if (waiting.isEmpty() && !group.watermarkGate.isStartingEpoch()) {
+    if (waiting.isEmpty() && !watermarkGate.isStartingEpoch()) {
       confirmed = true;
     }
     return confirmed;

@@ -20,6 +20,7 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.LastLeaderContact;
 import org.apache.ratis.server.impl.VoteFile;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
@@ -28,8 +29,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Wraps one Ratis division (this node's member of a Raft group), and tracks whether it is running,
- * its membership and its failures. One thread starts and stops the division; any thread may read
- * its status.
+ * its epoch, its membership and its failures. One thread starts and stops the division; any thread
+ * may read its status.
  */
 final class LocalRaftMember implements RaftMemberLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(LocalRaftMember.class);
@@ -37,6 +38,7 @@ final class LocalRaftMember implements RaftMemberLifecycle {
   private static final Duration NO_TIMEOUT = Duration.ofDays(365);
 
   private final RaftServerHost host;
+  private final String self;
   private final GroupSpec spec;
   private final RaftGroupId group;
   private final RaftAdminRequestFactory requests;
@@ -46,6 +48,7 @@ final class LocalRaftMember implements RaftMemberLifecycle {
   private final MemberFullSync fullSync;
   private final RaftSelfCheck selfCheck;
 
+  private volatile GroupSpec origin;
   private volatile RaftServer.@Nullable Division current;
   private volatile @Nullable Throwable logFailure;
   private volatile @Nullable Throwable applyFailure;
@@ -77,7 +80,9 @@ final class LocalRaftMember implements RaftMemberLifecycle {
       MemberFullSync fullSync,
       RaftSelfCheck selfCheck) {
     this.host = host;
+    this.self = host.self();
     this.spec = spec;
+    this.origin = spec;
     this.group = RaftServerHost.id(spec);
     this.requests = requests;
     this.pending = pending;
@@ -100,6 +105,57 @@ final class LocalRaftMember implements RaftMemberLifecycle {
 
   RaftServer.@Nullable Division current() {
     return current;
+  }
+
+  /**
+   * Returns the Ratis division (the local Raft member) as soon as Ratis has created it, even if it
+   * is still starting. Returns null if it is stopped.
+   */
+  RaftServer.@Nullable Division ratisDivision() {
+    try {
+      return host.server().getDivision(group);
+    } catch (IOException e) {
+      return null;
+    }
+  }
+
+  /**
+   * Returns the current term. This also works while the local Raft member is starting, because the
+   * member can win an election before its startup has completed.
+   */
+  long currentTerm() {
+    RaftServer.Division known = ratisDivision();
+    return known == null ? 0 : known.getInfo().getCurrentTerm();
+  }
+
+  String self() {
+    return self;
+  }
+
+  /** Returns the specification with which this node entered its current epoch. */
+  GroupSpec origin() {
+    return origin;
+  }
+
+  void setOrigin(GroupSpec next) {
+    origin = next;
+  }
+
+  /** Returns the last index of the local log, whether or not that entry is committed. */
+  long lastIndex() {
+    RaftServer.Division division = current;
+    return division == null ? -1 : division.getRaftLog().getNextIndex() - 1;
+  }
+
+  Optional<Duration> sinceLeaderContact() {
+    RaftServer.Division division = current;
+    return division == null ? Optional.empty() : LastLeaderContact.since(division);
+  }
+
+  /** Fails the pending proposals and notifies the listeners, both on the Raft events thread. */
+  void onFailure(String reason) {
+    events.run(() -> pending.failAll(reason));
+    events.leadershipChanged();
   }
 
   /**

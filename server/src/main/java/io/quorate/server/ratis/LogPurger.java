@@ -38,7 +38,7 @@ public final class LogPurger implements AutoCloseable {
   }
 
   private void poll() {
-    RaftServer.Division division = replicator.currentDivision();
+    RaftServer.Division division = replicator.division().current();
     long durable = state.durable().index();
     if (division == null || durable < 0) {
       return;

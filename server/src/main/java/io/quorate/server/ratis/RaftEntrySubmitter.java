@@ -9,6 +9,7 @@ import io.quorate.server.raft.Leadership;
 import io.quorate.server.ratis.workaround.FollowerLog;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
@@ -17,13 +18,35 @@ import org.jspecify.annotations.Nullable;
  * acknowledged before they committed. Thread-safe.
  */
 final class RaftEntrySubmitter {
-  private final RatisGroup group;
+  private final LocalRaftMember division;
+  private final LeaderReadiness readiness;
+  private final HighWatermark highWatermark;
+  private final PendingEntries pending;
+  private final EpochFencingInterceptor epochGate;
+  private final DiskFence fence;
+  private final ElectionMonitor elections;
+  private final Supplier<String> leaderAddress;
 
   /** The position of the last entry that was acknowledged before it was committed. */
   private volatile TermIndex lastTentative = TermIndex.NONE;
 
-  RaftEntrySubmitter(RatisGroup group) {
-    this.group = group;
+  RaftEntrySubmitter(
+      LocalRaftMember division,
+      LeaderReadiness readiness,
+      HighWatermark highWatermark,
+      PendingEntries pending,
+      EpochFencingInterceptor epochGate,
+      DiskFence fence,
+      ElectionMonitor elections,
+      Supplier<String> leaderAddress) {
+    this.division = division;
+    this.readiness = readiness;
+    this.highWatermark = highWatermark;
+    this.pending = pending;
+    this.epochGate = epochGate;
+    this.fence = fence;
+    this.elections = elections;
+    this.leaderAddress = leaderAddress;
   }
 
   /**
@@ -33,25 +56,25 @@ final class RaftEntrySubmitter {
    *     none
    */
   CompletableFuture<CommittedEntry> submit(Entry entry, @Nullable Consumer<TermIndex> onDisk) {
-    Leadership now = group.readiness.leadership();
+    Leadership now = readiness.leadership();
     if (!now.isLeader()) {
       return CompletableFuture.failedFuture(
-          RequestException.notLeader(group.leaderAddress(), "this node is not the leader"));
+          RequestException.notLeader(leaderAddress.get(), "this node is not the leader"));
     }
     if (!now.ready()) {
       return CompletableFuture.failedFuture(
-          RequestException.unavailable(group.readiness.notReadyReason(now.term())));
+          RequestException.unavailable(readiness.notReadyReason(now.term())));
     }
-    CompletableFuture<CommittedEntry> result = group.pending.add();
-    RaftServer.Division current = group.division.current();
+    CompletableFuture<CommittedEntry> result = pending.add();
+    RaftServer.Division current = division.current();
     if (current == null
-        || group.fence.isRaised()
-        || !group.epochGate.tryAppend(() -> append(current, entry, result, onDisk))) {
+        || fence.isRaised()
+        || !epochGate.tryAppend(() -> append(current, entry, result, onDisk))) {
       // This node's state changed after the leadership check above. That change fails all pending
       // entries, but may have happened just before this entry was registered, so fail this entry
       // explicitly.
       result.completeExceptionally(
-          RequestException.unavailable(group.readiness.notReadyReason(now.term())));
+          RequestException.unavailable(readiness.notReadyReason(now.term())));
     }
     return result;
   }
@@ -61,7 +84,7 @@ final class RaftEntrySubmitter {
       Entry entry,
       CompletableFuture<CommittedEntry> result,
       @Nullable Consumer<TermIndex> onDisk) {
-    EntrySubmission submission = group.pending.submit(current, entry, result);
+    EntrySubmission submission = pending.submit(current, entry, result);
     TermIndex position = onDisk == null ? null : submission.position();
     if (onDisk == null || position == null) {
       return;
@@ -74,9 +97,9 @@ final class RaftEntrySubmitter {
           if (!result.isDone()
               && current.getRaftLog().getFlushIndex() >= position.index()
               && current.getInfo().getCurrentTerm() == position.term()
-              && !group.epochGate.blocksLocalAppends()
-              && group.readiness.mayLead(position.term())
-              && group.elections().mayAcknowledgeTentatively(position.term())) {
+              && !epochGate.blocksLocalAppends()
+              && readiness.mayLead(position.term())
+              && elections.mayAcknowledgeTentatively(position.term())) {
             lastTentative = position;
             onDisk.accept(position);
           }
@@ -86,8 +109,8 @@ final class RaftEntrySubmitter {
 
   long acknowledgedIndex() {
     TermIndex last = lastTentative;
-    return last.term() == group.readiness.readyTerm()
-        ? Math.max(group.commitIndex(), last.index())
-        : group.commitIndex();
+    return last.term() == readiness.readyTerm()
+        ? Math.max(highWatermark.commitIndex(), last.index())
+        : highWatermark.commitIndex();
   }
 }

@@ -62,7 +62,7 @@ public final class RaftLogProgress implements RetainedLog {
    * it remains to be replayed.
    */
   void opened() {
-    lastIndexAtStart = lastIndex();
+    lastIndexAtStart = division.lastIndex();
   }
 
   /**
@@ -73,11 +73,8 @@ public final class RaftLogProgress implements RetainedLog {
     commits.poll();
   }
 
-  long commitIndex() {
-    RaftServer.Division current = division.current();
-    return current == null
-        ? -1
-        : highWatermark.cappedCommitIndex(current.getRaftLog().getLastCommittedIndex());
+  private long commitIndex() {
+    return highWatermark.cappedCommitIndex();
   }
 
   /** Returns the first index of the local log, or -1 if the local Raft member is stopped. */
@@ -103,7 +100,7 @@ public final class RaftLogProgress implements RetainedLog {
   boolean flush(Duration timeout) {
     Deadline deadline = Deadline.after(timeout);
     RaftServer.Division current = division.current();
-    while (current != null && current.getRaftLog().getFlushIndex() < lastIndex()) {
+    while (current != null && current.getRaftLog().getFlushIndex() < division.lastIndex()) {
       if (deadline.isPast()) {
         return false;
       }
@@ -192,12 +189,6 @@ public final class RaftLogProgress implements RetainedLog {
         .setTerm(entry.getTerm())
         .setData(ByteString.copyFrom(data))
         .build();
-  }
-
-  /** Returns the last index of the local log, whether or not that entry is committed. */
-  long lastIndex() {
-    RaftServer.Division current = division.current();
-    return current == null ? -1 : current.getRaftLog().getNextIndex() - 1;
   }
 
   /**

@@ -99,7 +99,7 @@ public final class RaftMemberSupervisor implements AutoCloseable {
       RatisGroup replicator, LocalState state, BooleanSupplier hasSpace, Runnable declareFull) {
     this(
         replicator,
-        replicator.division,
+        replicator.division(),
         state,
         hasSpace,
         declareFull,

@@ -6,6 +6,7 @@ import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.concurrent.BackgroundTask;
+import io.quorate.server.concurrent.FatalErrorHandler;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.CommitPolicy;
 import io.quorate.server.raft.CommitPolicySelector;
@@ -24,6 +25,8 @@ import io.quorate.server.ratis.workaround.FollowerLog;
 import io.quorate.server.ratis.workaround.NextIndexBackoffFix;
 import io.quorate.server.ratis.workaround.PeerChannels;
 import io.quorate.server.ratis.workaround.UnverifiedCommitFix;
+import io.quorate.server.storage.state.ApplyScheduler;
+import io.quorate.server.storage.state.LocalState;
 import io.quorate.server.storage.state.StateMachineResources;
 import java.io.IOException;
 import java.time.Duration;
@@ -32,9 +35,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.impl.LastLeaderContact;
 import org.apache.ratis.server.impl.LogConfiguration;
 import org.apache.ratis.server.impl.PromotedLearner;
 import org.jspecify.annotations.Nullable;
@@ -61,27 +64,20 @@ public final class RatisGroup implements Replicator, AutoCloseable {
 
   private static final Duration EXPECTED_ELECTION_TIME = Duration.ofSeconds(1);
 
-  // The parts of the group reach each other through these fields.
-  final StateMachineResources local;
-  final LocalRaftMember division;
-  final HighWatermarkGate watermarkGate;
-  final HighWatermark highWatermark;
-  final EpochFencingInterceptor epochGate;
-  final LeaderReadiness readiness;
-  final DamagedLogVoteGuard voteGuard;
-  final FollowerAppendMonitor appendMonitor = new FollowerAppendMonitor(System::nanoTime);
-  final MemberFullSync fullSync;
-  final DiskFence fence = new DiskFence();
-  final PendingEntries pending;
-  final RaftEventExecutor events = new RaftEventExecutor();
-
+  private final LocalState state;
+  private final LocalRaftMember division;
+  private final HighWatermarkGate watermarkGate;
+  private final HighWatermark highWatermark;
+  private final EpochFencingInterceptor epochGate;
+  private final LeaderReadiness readiness;
+  private final DamagedLogVoteGuard voteGuard;
+  private final FollowerAppendMonitor appendMonitor = new FollowerAppendMonitor(System::nanoTime);
+  private final MemberFullSync fullSync;
+  private final DiskFence fence = new DiskFence();
+  private final PendingEntries pending;
+  private final RaftEventExecutor events = new RaftEventExecutor();
   private final RaftSettings settings;
-  private final String self;
-  private final RaftGroupId group;
   private final ReplicationTracker tracker;
-  private final DurableAppendInterceptor appends;
-  private final RaftServer server;
-  private final RaftAdminRequestFactory requests;
   private final RaftAdminClient admin;
   private final RaftLogProgress log;
   private final RaftSelfCheck selfCheck;
@@ -93,7 +89,6 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   private final StateMachineCallbacks callbacks;
   private final BackgroundTask pollTask;
   private volatile Deadline electionExpectedUntil = Deadline.after(Duration.ZERO);
-  private volatile GroupSpec spec;
   private volatile @Nullable CommitPolicySelector policy;
 
   /**
@@ -115,43 +110,63 @@ public final class RatisGroup implements Replicator, AutoCloseable {
       ReplicationTracker tracker,
       PeerAddressRegistry registry,
       Ticker ticker) {
+    RaftGroupId group = RaftServerHost.id(spec);
     this.settings = settings;
-    this.spec = spec;
-    this.self = host.self();
-    this.group = RaftServerHost.id(spec);
-    this.epochGate = new EpochFencingInterceptor(spec);
-    this.local = local;
+    this.state = local.state();
     this.tracker = tracker;
-    this.server = host.server();
-    this.appends =
-        new DurableAppendInterceptor(
-            FollowerLog.of(this::ratisDivision),
-            LoggerFactory.getLogger(DurableAppendInterceptor.class));
+    this.epochGate = new EpochFencingInterceptor(spec);
+    // A part receives only parts that were created before it. The three references to methods of
+    // this object break cycles, and are not called until the group is registered.
     this.fullSync = new MemberFullSync(local.snapshots(), this::currentTerm);
-    this.selfCheck = new RaftSelfCheck(local.state());
-    this.requests = new RaftAdminRequestFactory(self, group);
-    RaftExceptionTranslator failures = new RaftExceptionTranslator(this::leaderAddress);
-    this.pending = new PendingEntries(failures);
-    this.division =
-        new LocalRaftMember(host, spec, requests, pending, events, registry, fullSync, selfCheck);
-    this.admin = new RaftAdminClient(server, requests, failures);
+    Supplier<String> leaderAddress = this::leaderAddress;
+    var failures = new RaftExceptionTranslator(leaderAddress);
     this.watermarkGate =
         new HighWatermarkGate(
-            self,
+            host.self(),
             spec.history(),
             index -> tracker.membersWith(index, false),
             this::onEntryReleased,
             events::leadershipChanged);
-    this.highWatermark = new HighWatermark(this);
-    this.readiness = new LeaderReadiness(this);
-    this.submitter = new RaftEntrySubmitter(this);
-    this.log = new RaftLogProgress(division, appends, local.state(), highWatermark);
-    this.voteGuard = new DamagedLogVoteGuard(this::origin, log::end);
-    this.elections = new ElectionMonitor(this, settings, events::leadershipChanged);
-    this.channels = new PeerChannels(this, host.connections());
+    this.selfCheck = new RaftSelfCheck(state);
+    this.pending = new PendingEntries(failures);
+    var requests = new RaftAdminRequestFactory(host.self(), group);
+    this.division =
+        new LocalRaftMember(host, spec, requests, pending, events, registry, fullSync, selfCheck);
+    this.admin = new RaftAdminClient(host.server(), requests, failures);
+    var appends =
+        new DurableAppendInterceptor(
+            FollowerLog.of(division::ratisDivision),
+            LoggerFactory.getLogger(DurableAppendInterceptor.class));
+    this.highWatermark = new HighWatermark(division, watermarkGate);
+    this.log = new RaftLogProgress(division, appends, state, highWatermark);
+    this.voteGuard = new DamagedLogVoteGuard(division::origin, log::end);
+    this.elections =
+        new ElectionMonitor(
+            division, log, highWatermark, settings, local.witness(), events::leadershipChanged);
+    this.readiness =
+        new LeaderReadiness(
+            division,
+            epochGate,
+            watermarkGate,
+            elections,
+            fence,
+            tracker,
+            settings,
+            !local.witness());
+    this.submitter =
+        new RaftEntrySubmitter(
+            division,
+            readiness,
+            highWatermark,
+            pending,
+            epochGate,
+            fence,
+            elections,
+            leaderAddress);
+    this.channels = new PeerChannels(host.connections(), settings.electionTimeoutMin());
     this.electionControl =
         new RatisElectionControl(
-            server,
+            host.server(),
             group,
             division::current,
             appends,
@@ -159,8 +174,42 @@ public final class RatisGroup implements Replicator, AutoCloseable {
             () ->
                 !fence.isRaised() && voteGuard.damage().isEmpty() && selfCheck.failure().isEmpty(),
             LoggerFactory.getLogger(RatisElectionControl.class));
-    this.epochs = new EpochTransition(this);
-    this.callbacks = new StateMachineCallbacks(this);
+    this.epochs =
+        new EpochTransition(
+            division,
+            state,
+            log,
+            epochGate,
+            watermarkGate,
+            readiness,
+            voteGuard,
+            fullSync,
+            electionControl,
+            pending,
+            events);
+    var applyScheduler =
+        new ApplyScheduler(
+            highWatermark::commitIndex,
+            () -> readiness.leadership().isFollowing(),
+            state::pauseApply,
+            System::nanoTime);
+    this.callbacks =
+        new StateMachineCallbacks(
+            local,
+            division,
+            watermarkGate,
+            highWatermark,
+            readiness,
+            elections,
+            epochs,
+            voteGuard,
+            appendMonitor,
+            fullSync,
+            selfCheck,
+            pending,
+            events,
+            applyScheduler,
+            FatalErrorHandler.current());
     tracker.onAdvance(watermarkGate::onReplicationProgress);
     host.register(
         group,
@@ -168,18 +217,18 @@ public final class RatisGroup implements Replicator, AutoCloseable {
             settings,
             callbacks,
             tracker,
-            id -> Optional.of(membership().nameOf(id)),
+            id -> Optional.of(division.membership().nameOf(id)),
             fence,
-            () -> leadership().isFollowing() && appends.isDiskKeepingUp(),
+            () -> readiness.leadership().isFollowing() && appends.isDiskKeepingUp(),
             List.of(
                 new UnverifiedCommitFix(),
-                new LogConfiguration.Interceptor(this::ratisDivision),
+                new LogConfiguration.Interceptor(division::ratisDivision),
                 appends,
                 fullSync,
-                new NextIndexBackoffFix(FollowerLog.of(this::ratisDivision)),
+                new NextIndexBackoffFix(FollowerLog.of(division::ratisDivision)),
                 appendMonitor,
                 voteGuard,
-                new PromotedLearner(this::ratisDivision),
+                new PromotedLearner(division::ratisDivision),
                 elections.votes(),
                 elections.requests(),
                 epochGate)));
@@ -247,6 +296,14 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     return callbacks;
   }
 
+  LocalRaftMember division() {
+    return division;
+  }
+
+  long currentTerm() {
+    return division.currentTerm();
+  }
+
   private void onEntryReleased() {
     if (highWatermark.delaysCommit()) {
       tracker.wakeAppenders();
@@ -275,9 +332,9 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     }
     voteGuard.refresh();
     epochs.appendEpochStartEntry();
-    channels.poll(System.nanoTime());
-    elections.poll();
-    if ((leadership.isLeader() ? !leadership.ready() : channels.isLeaderless())
+    channels.poll(this, System.nanoTime());
+    elections.poll(this);
+    if ((leadership.isLeader() ? !leadership.ready() : channels.isLeaderless(this))
         || !electionExpectedUntil.isPast()) {
       pollTask.wakeIn(ELECTION_POLL_INTERVAL);
     }
@@ -298,11 +355,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
 
   @Override
   public Optional<Duration> sinceLeaderContact() {
-    RaftServer.Division current = division.current();
-    if (current == null) {
-      return Optional.empty();
-    }
-    return LastLeaderContact.since(current);
+    return division.sinceLeaderContact();
   }
 
   /**
@@ -334,8 +387,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
    */
   public void fence(String reason) {
     fence.raise(reason);
-    events.run(() -> pending.failAll("this node's disk does not accept writes: " + reason));
-    events.leadershipChanged();
+    division.onFailure("this node's disk does not accept writes: " + reason);
   }
 
   public void unfence() {
@@ -393,16 +445,12 @@ public final class RatisGroup implements Replicator, AutoCloseable {
 
   @Override
   public String self() {
-    return self;
+    return division.self();
   }
 
   @Override
   public GroupSpec origin() {
-    return spec;
-  }
-
-  void setOrigin(GroupSpec next) {
-    spec = next;
+    return division.origin();
   }
 
   @Override
@@ -482,36 +530,6 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     return admin.transferLeadership(target, timeout);
   }
 
-  /**
-   * Returns the Ratis division (the local Raft member) as soon as Ratis has created it, even if it
-   * is still starting. Returns null if it is stopped.
-   */
-  RaftServer.@Nullable Division ratisDivision() {
-    try {
-      return server.getDivision(group);
-    } catch (IOException e) {
-      return null;
-    }
-  }
-
-  /**
-   * Returns the current term. This also works while the local Raft member is starting, because the
-   * member can win an election before its startup has completed.
-   */
-  long currentTerm() {
-    RaftServer.Division known = ratisDivision();
-    return known == null ? 0 : known.getInfo().getCurrentTerm();
-  }
-
-  RaftServer.@Nullable Division currentDivision() {
-    return division.current();
-  }
-
-  /** Returns whether this node stores user data, which a witness does not. */
-  boolean keepsData() {
-    return !local.witness();
-  }
-
   @Override
   public Optional<ReplicaSet> replicas() {
     return watermarkGate.replicas();
@@ -530,7 +548,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     pollTask.close();
     elections.close();
     electionControl.close();
-    local.state().stop();
+    state.stop();
     division.close();
     pending.failAll("the node stopped");
     events.close();

@@ -10,6 +10,7 @@ import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.ratis.log.LogRecovery;
 import io.quorate.server.ratis.workaround.AdjustableElectionTimeouts;
 import io.quorate.server.storage.state.ApplyScheduler;
+import io.quorate.server.storage.state.StateMachineResources;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
@@ -32,40 +33,42 @@ import org.slf4j.LoggerFactory;
  * holding its locks, so notifications only set fields, complete futures or hand work to the {@link
  * RaftEventExecutor} thread.
  */
-final class StateMachineCallbacks implements StateMachineHost {
+record StateMachineCallbacks(
+    StateMachineResources local,
+    LocalRaftMember division,
+    HighWatermarkGate watermarkGate,
+    HighWatermark highWatermark,
+    LeaderReadiness readiness,
+    ElectionMonitor elections,
+    EpochTransition epochs,
+    DamagedLogVoteGuard voteGuard,
+    FollowerAppendMonitor appendMonitor,
+    MemberFullSync fullSync,
+    RaftSelfCheck selfCheck,
+    PendingEntries pending,
+    RaftEventExecutor events,
+    ApplyScheduler applyScheduler,
+    FatalErrorHandler fatalErrors)
+    implements StateMachineHost {
   private static final Logger LOG = LoggerFactory.getLogger(StateMachineCallbacks.class);
-
-  private final RatisGroup group;
-  private final ApplyScheduler applyScheduler;
-  private final FatalErrorHandler fatalErrors = FatalErrorHandler.current();
-
-  StateMachineCallbacks(RatisGroup group) {
-    this.group = group;
-    this.applyScheduler =
-        new ApplyScheduler(
-            group::commitIndex,
-            () -> group.leadership().isFollowing(),
-            group.local.state()::pauseApply,
-            System::nanoTime);
-  }
 
   @Override
   public void starting(RaftServer.Division started) throws IOException {
-    AdjustableElectionTimeouts.install(started, group.elections()::ratisTimeout);
-    group.division.onStarting(started);
+    AdjustableElectionTimeouts.install(started, elections::ratisTimeout);
+    division.onStarting(started);
     DurableStorage.install(started, log -> onLogOpened(started, log));
     TransientTransactions.install(started);
-    group.voteGuard.starting(started);
+    voteGuard.starting(started);
     ElectionGate.install(started, () -> mayCampaign(started));
-    group.appendMonitor.reset(false);
+    appendMonitor.reset(false);
   }
 
-  private boolean mayCampaign(RaftServer.Division division) {
-    var last = division.getRaftLog().getLastEntryTermIndex();
-    long lastTerm = last == null ? group.local.state().applied().term() : last.getTerm();
-    return group.logDamage().isEmpty()
-        && group.selfCheck().run(division)
-        && group.origin().mayCampaign(group.self(), lastTerm, voters(division));
+  private boolean mayCampaign(RaftServer.Division started) {
+    var last = started.getRaftLog().getLastEntryTermIndex();
+    long lastTerm = last == null ? local.state().applied().term() : last.getTerm();
+    return voteGuard.damage().isEmpty()
+        && selfCheck.run(started)
+        && division.origin().mayCampaign(division.self(), lastTerm, voters(started));
   }
 
   /** Returns the voters of a member, which may still be starting. */
@@ -76,39 +79,39 @@ final class StateMachineCallbacks implements StateMachineHost {
   }
 
   private void onLogOpened(RaftServer.Division started, RaftLog log) {
-    Engine engine = group.local.state().query(Function.identity()).orElseThrow();
-    LogConfiguration.install(started, log, engine, RaftPeerConverter.epoch(group.origin()));
-    if (voters(started).equals(Set.of(group.self()))) {
+    Engine engine = local.state().query(Function.identity()).orElseThrow();
+    LogConfiguration.install(started, log, engine, RaftPeerConverter.epoch(division.origin()));
+    if (voters(started).equals(Set.of(division.self()))) {
       RatisProperties.campaignImmediately(started.getRaftServer().getProperties());
     }
   }
 
   @Override
   public Engine open() throws IOException {
-    group.fullSync.install();
-    Engine engine = group.local.source().get();
+    fullSync.install();
+    Engine engine = local.source().get();
     try {
-      LogRecovery.discardUnlessMatching(group.division.directory(), engine.durable());
+      LogRecovery.discardUnlessMatching(division.directory(), engine.durable());
     } catch (IOException | RuntimeException e) {
       engine.close();
       throw e;
     }
-    group.watermarkGate.opened(engine.applied().index(), engine.replicas());
-    group.selfCheck().onStateOpened(engine.applied());
-    group.local.state().onOpened(engine);
+    watermarkGate.opened(engine.applied().index(), engine.replicas());
+    selfCheck.onStateOpened(engine.applied());
+    local.state().onOpened(engine);
     return engine;
   }
 
   @Override
   public boolean keepsData() {
-    return group.keepsData();
+    return !local.witness();
   }
 
   @Override
   public void close(Engine engine) {
-    group.watermarkGate.close();
-    group.local.state().onClosed();
-    if (group.events.isStopped()) {
+    watermarkGate.close();
+    local.state().onClosed();
+    if (events.isStopped()) {
       flushAtShutdown(engine);
     }
     engine.close();
@@ -136,17 +139,17 @@ final class StateMachineCallbacks implements StateMachineHost {
   @Override
   public void whenReplicated(
       TermIndex position, boolean ownWrite, @Nullable ReplicaSet next, Runnable apply) {
-    group.watermarkGate.offer(position, ownWrite, next, apply);
+    watermarkGate.offer(position, ownWrite, next, apply);
   }
 
   @Override
   public long cappedCommitIndex(long committed) {
-    return group.highWatermark.cappedCommitIndex(committed);
+    return highWatermark.cappedCommitIndex(committed);
   }
 
   @Override
   public void applied(TermIndex position) {
-    group.local.state().applied(position);
+    local.state().applied(position);
   }
 
   @Override
@@ -155,12 +158,10 @@ final class StateMachineCallbacks implements StateMachineHost {
     if (cause instanceof java.lang.Error) {
       fatalErrors.uncaughtException(Thread.currentThread(), cause);
     }
-    group.division.applyFailed(cause);
+    division.applyFailed(cause);
     String reason = RaftExceptionTranslator.firstLine(cause);
     LOG.error("entry {} could not be applied: {}", position, reason);
-    group.events.run(
-        () -> group.pending.failAll("this node failed to apply a log entry: " + reason));
-    group.events.leadershipChanged();
+    division.onFailure("this node failed to apply a log entry: " + reason);
   }
 
   @Override
@@ -169,20 +170,19 @@ final class StateMachineCallbacks implements StateMachineHost {
     if (source.isEmpty()) {
       return CompletableFuture.failedFuture(new IOException("the leader's address is unknown"));
     }
-    group.appendMonitor.onFullSync();
+    appendMonitor.onFullSync();
     LOG.info(
         "full sync from {}: its log no longer has the entries after index {}",
         source.get().name(),
-        group.local.state().applied().index());
+        local.state().applied().index());
     // The notification wakes the supervisor, which installs the snapshot.
-    return group
-        .fullSync
+    return fullSync
         .start(() -> leader().orElse(source.get()), firstIndex)
         .whenComplete(
             (_, failure) -> {
               if (failure == null) {
-                group.events.leadershipChanged();
-              } else if (!group.events.isStopped()) {
+                events.leadershipChanged();
+              } else if (!events.isStopped()) {
                 LOG.error(
                     "the full sync failed and will be retried: {}", ExceptionMessages.of(failure));
               }
@@ -191,64 +191,62 @@ final class StateMachineCallbacks implements StateMachineHost {
 
   /** Returns the leader's address, even if this member has no role or does not list the leader. */
   private Optional<PeerAddress> leader() {
-    return Optional.ofNullable(group.ratisDivision())
-        .map(division -> division.getInfo().getLeaderId())
+    return Optional.ofNullable(division.ratisDivision())
+        .map(known -> known.getInfo().getLeaderId())
         .map(Object::toString)
-        .flatMap(id -> group.membership().peer(id).or(() -> group.fullSync.addressOf(id)));
+        .flatMap(id -> division.membership().peer(id).or(() -> fullSync.addressOf(id)));
   }
 
   @Override
   public void leaderChanged(String leader) {
-    group.local.state().suspendApplyPauses();
-    if (leader.equals(group.self())) {
+    local.state().suspendApplyPauses();
+    if (leader.equals(division.self())) {
       // The fault tests parse this message. It precedes every request of the new leader.
       LOG.info(
           "member {} is the leader of Raft term {} in cluster {}",
           leader,
-          group.currentTerm(),
-          group.origin().groupId());
-      group.pending.resetUnknownCount();
-      group.appendMonitor.reset(true);
+          division.currentTerm(),
+          division.origin().groupId());
+      pending.resetUnknownCount();
+      appendMonitor.reset(true);
     }
-    group.elections().history().onLeaderChanged(leader, group.currentTerm());
-    group.events.leadershipChanged();
+    elections.history().onLeaderChanged(leader, division.currentTerm());
+    events.leadershipChanged();
   }
 
   @Override
   public void leaderReady() {
-    group.highWatermark.onLeaderReady();
-    group.readiness.onLeaderReady();
-    group.elections().history().ready();
-    group.epochs().appendEpochStartEntry();
-    group.events.leadershipChanged();
+    highWatermark.onLeaderReady();
+    readiness.onLeaderReady();
+    elections.history().ready();
+    epochs.appendEpochStartEntry();
+    events.leadershipChanged();
   }
 
   @Override
   public void notLeader() {
-    group.events.leadershipChanged();
+    events.leadershipChanged();
   }
 
   @Override
   public void configurationChanged() {
-    group.events.leadershipChanged();
+    events.leadershipChanged();
   }
 
   @Override
   public void logFailed(Throwable cause) {
-    if (group.division.logFailed(cause)) {
+    if (division.logFailed(cause)) {
       String reason = RaftExceptionTranslator.firstLine(cause);
       LOG.error("the log cannot be written: {}", reason);
-      group.events.run(() -> group.pending.failAll("this node's log failed: " + reason));
-      group.events.leadershipChanged();
+      division.onFailure("this node's log failed: " + reason);
     }
   }
 
   @Override
   public void divisionClosed() {
-    if (!group.events.isStopped()) {
+    if (!events.isStopped()) {
       LOG.warn("Ratis closed the local Raft member");
-      group.events.run(() -> group.pending.failAll("the local Raft member closed"));
-      group.events.leadershipChanged();
+      division.onFailure("the local Raft member closed");
     }
   }
 }

@@ -20,23 +20,23 @@ class LeaderHistoryTest {
   private Duration sinceContact = Duration.ofMillis(30);
   private long uncommitted = 3;
   private final LeaderHistory history =
-      new LeaderHistory(raft, () -> Optional.of(sinceContact), () -> uncommitted, () -> nanos);
+      new LeaderHistory("a", () -> Optional.of(sinceContact), () -> uncommitted, () -> nanos);
 
   private void lead(long term) {
     raft.become(new Leadership(Role.LEADER, term, "a", false));
     history.onLeaderChanged("a", term);
     raft.lead(term);
     history.ready();
-    history.poll();
+    history.poll(raft);
   }
 
   @Test
   void recordsElectionTimestampsAndInheritedEntries() {
     follow("b", 5);
-    history.poll();
+    history.poll(raft);
     nanos += 300 * MS;
     raft.become(new Leadership(Role.CANDIDATE, 6, "", false));
-    history.poll();
+    history.poll(raft);
     nanos += 20 * MS;
     lead(6);
     LeaderHistory.WonElection won = history.last();
@@ -54,7 +54,7 @@ class LeaderHistoryTest {
     history.onLeaderChanged("b", 6);
     // Ratis has already made this node the leader but has not reported the election yet.
     raft.become(new Leadership(Role.LEADER, 7, "a", false));
-    history.poll();
+    history.poll(raft);
     history.onLeaderChanged("a", 7);
     assertEquals(new LeaderTerm(6, "b"), history.last().before());
     assertEquals(new LeaderTerm(6, "b"), history.before(7));
@@ -66,7 +66,7 @@ class LeaderHistoryTest {
     // Ratis raises the term before it clears the leader, so the old leader can briefly appear with
     // the new term.
     raft.follow("b", 6);
-    history.poll();
+    history.poll(raft);
     assertEquals(new LeaderTerm(5, "b"), history.before(9));
     history.onLeaderReported(new LeaderTerm(7, "c"));
     assertEquals(new LeaderTerm(7, "c"), history.before(9));
@@ -82,7 +82,7 @@ class LeaderHistoryTest {
     history.onLeaderChanged("b", 5);
     history.onLeaderChanged("c", 7);
     raft.follow("c", 7);
-    history.poll();
+    history.poll(raft);
     lead(9);
     assertEquals(List.of(new LeaderTerm(7, "c")), history.between(5, 9));
     assertEquals(List.of(), history.between(8, 9));
@@ -92,13 +92,13 @@ class LeaderHistoryTest {
   @Test
   void recordsWhenLeadershipEnded() {
     lead(5);
-    history.poll();
+    history.poll(raft);
     assertEquals(0, history.endNanos(5));
     nanos += 10 * MS;
     raft.follow("b", 6);
-    history.poll();
+    history.poll(raft);
     nanos += 10 * MS;
-    history.poll();
+    history.poll(raft);
     assertEquals(1010 * MS, history.endNanos(5));
     lead(7);
     assertEquals(0, history.endNanos(7));
@@ -109,10 +109,10 @@ class LeaderHistoryTest {
   void stallWindowStartsNoEarlierThanTheElection() {
     nanos += 5000 * MS;
     lead(5);
-    history.poll();
+    history.poll(raft);
     nanos += 100 * MS;
     raft.follow("b", 6);
-    history.poll();
+    history.poll(raft);
     assertEquals(6000 * MS, history.stallWindowStartNanos(5, Duration.ofSeconds(4)));
     assertEquals(6090 * MS, history.stallWindowStartNanos(5, Duration.ofMillis(10)));
   }

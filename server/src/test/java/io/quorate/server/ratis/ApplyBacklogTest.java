@@ -77,7 +77,7 @@ class ApplyBacklogTest {
 
   @Test
   void keepsTheBacklogOnDiskAndAppliesAllOfIt() throws Exception {
-    var log = Objects.requireNonNull(follower.currentDivision()).getRaftLog();
+    var log = Objects.requireNonNull(follower.division().current()).getRaftLog();
     // Index 0 cannot hold commands.
     var metadata = MetadataProto.newBuilder().setCommitIndex(-1);
     log.appendEntry(LogEntryProto.newBuilder().setTerm(1).setMetadataEntry(metadata).build())

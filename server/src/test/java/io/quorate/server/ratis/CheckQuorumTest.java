@@ -20,12 +20,11 @@ class CheckQuorumTest {
   private final FakeReplicator replicator = new FakeReplicator("a").voters("a", "b", "c");
   private final AtomicInteger changes = new AtomicInteger();
   private final List<Duration> silences = new ArrayList<>();
-  private final CheckQuorum checkQuorum =
-      new CheckQuorum(replicator, silences::add, changes::incrementAndGet);
+  private final CheckQuorum checkQuorum = new CheckQuorum(silences::add, changes::incrementAndGet);
   private Duration timeout = Duration.ofMillis(300);
 
   private boolean isIsolatedAt(long ms) {
-    checkQuorum.poll(timeout, ms * MS);
+    checkQuorum.poll(replicator, timeout, ms * MS);
     return checkQuorum.isIsolatedIn(5);
   }
 

@@ -108,7 +108,7 @@ class FailedApplyTest {
 
   @Test
   void rejectsProposalsUntilTheDivisionRestarts() throws Exception {
-    RaftMemberLifecycle division = replicator.division;
+    RaftMemberLifecycle division = replicator.division();
     opened.getLast().close();
     // The proposal succeeds even though the store is closed, because it completes before its result
     // is written to the store.
@@ -156,7 +156,7 @@ class FailedApplyTest {
   }
 
   private void restartAfterFailure() throws IOException {
-    RaftMemberLifecycle division = replicator.division;
+    RaftMemberLifecycle division = replicator.division();
     awaitFailure(division);
     division.stop();
     division.start();
@@ -178,7 +178,7 @@ class FailedApplyTest {
 
   @Test
   void stopsEvenIfApplyFailsDuringTheStop() throws Exception {
-    RaftMemberLifecycle division = replicator.division;
+    RaftMemberLifecycle division = replicator.division();
     var applying = new CountDownLatch(1);
     var resume = new CountDownLatch(1);
     long last = replicator.propose(ENTRY).get(10, TimeUnit.SECONDS).position().index();
@@ -196,7 +196,7 @@ class FailedApplyTest {
     var _ = replicator.propose(ENTRY);
     assertTrue(applying.await(10, TimeUnit.SECONDS));
     var _ = replicator.propose(ENTRY);
-    var log = Objects.requireNonNull(replicator.currentDivision()).getRaftLog();
+    var log = Objects.requireNonNull(replicator.division().current()).getRaftLog();
     poll("the last entry is committed").until(() -> log.getLastCommittedIndex() > next);
 
     var stopped = CompletableFuture.runAsync(() -> stop(division));

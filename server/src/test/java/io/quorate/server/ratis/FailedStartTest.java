@@ -66,7 +66,7 @@ class FailedStartTest {
             new ReplicationTracker(Runnable::run),
             new PeerAddressRegistry(List.of()),
             ticker);
-    division = replicator.division;
+    division = replicator.division();
   }
 
   @BeforeEach

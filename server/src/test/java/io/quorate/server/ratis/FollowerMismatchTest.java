@@ -146,7 +146,7 @@ class FollowerMismatchTest {
   @Test
   void aDelayedWriteDoesNotLowerTheStoredTerm() throws IOException {
     var file =
-        Objects.requireNonNull(follower.currentDivision()).getRaftStorage().getMetadataFile();
+        Objects.requireNonNull(follower.division().current()).getRaftStorage().getMetadataFile();
     file.persist(RaftStorageMetadata.valueOf(3, RaftPeerId.valueOf("new")));
     file.persist(RaftStorageMetadata.valueOf(2, RaftPeerId.valueOf("a")));
     assertEquals(3, LogVerifier.verify(log).term());

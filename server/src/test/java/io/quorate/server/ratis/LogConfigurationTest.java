@@ -96,9 +96,9 @@ class LogConfigurationTest {
   void returnsToTheConfigurationOfItsStateWhenTheLogHasNoOther() throws Exception {
     commit(configuration(1, 1, "abcd"));
     assertEquals(1, state.query(Engine::flush).orElseThrow().index());
-    member.division.stop();
-    OfflineLogEditor.discard(member.division.directory().log());
-    member.division.start();
+    member.division().stop();
+    OfflineLogEditor.discard(member.division().directory().log());
+    member.division().start();
     assertVoters("abcd");
 
     append(configuration(1, 2, "abcde"));
@@ -149,16 +149,19 @@ class LogConfigurationTest {
 
   @Test
   void doesNotElectItselfInAnEpochWhoseOtherInitialVotersHaveBeenRemoved() throws Exception {
-    member.division.stop();
-    member.setOrigin(nextEpoch(ReplicaSet.ofVoters("b", Set.of("a", "b", "c"), false, 2), "ade"));
-    member.division.start();
+    member.division().stop();
+    member
+        .division()
+        .setOrigin(nextEpoch(ReplicaSet.ofVoters("b", Set.of("a", "b", "c"), false, 2), "ade"));
+    member.division().start();
 
-    var info = Objects.requireNonNull(member.currentDivision()).getInfo();
+    var info = Objects.requireNonNull(member.division().current()).getInfo();
     await()
         .until(
             () ->
                 info.isLeader()
-                    || VoteFile.isStuckCandidate(Objects.requireNonNull(member.currentDivision())));
+                    || VoteFile.isStuckCandidate(
+                        Objects.requireNonNull(member.division().current())));
     assertEquals(1, info.getCurrentTerm());
   }
 
@@ -181,7 +184,7 @@ class LogConfigurationTest {
     assertEquals(1, member.currentTerm());
     assertVoters("ab");
     assertTrue(member.recoveryReason().orElseThrow().contains("has rebuilt it"));
-    member.division.runSelfCheck();
+    member.division().runSelfCheck();
     assertEquals(Optional.empty(), member.recoveryReason());
     assertEquals(1, member.selfCheck().failureCount());
   }
@@ -206,7 +209,7 @@ class LogConfigurationTest {
 
     member.electionControl().start("b", 1);
     assertEquals(1, member.currentTerm());
-    member.division.runSelfCheck();
+    member.division().runSelfCheck();
     assertTrue(
         member.recoveryReason().orElseThrow().contains("does not match its state at index 1"));
 
@@ -218,15 +221,15 @@ class LogConfigurationTest {
 
   /** Simulates a bug, by appending an entry without updating the configuration. */
   private void appendUnnoticed(LogEntryProto entry) {
-    Objects.requireNonNull(member.currentDivision()).getRaftLog().appendEntry(entry).join();
+    Objects.requireNonNull(member.division().current()).getRaftLog().appendEntry(entry).join();
   }
 
   private void assertVotersSurviveARestart(String expected) throws IOException {
     assertVoters(expected);
-    member.division.runSelfCheck();
+    member.division().runSelfCheck();
     assertEquals(0, member.selfCheck().failureCount());
-    member.division.stop();
-    member.division.start();
+    member.division().stop();
+    member.division().start();
     assertVoters(expected);
   }
 
@@ -250,7 +253,7 @@ class LogConfigurationTest {
       leader.append(1, List.of(entries));
       assertEquals(AppendResult.SUCCESS, leader.reply().getResult());
     }
-    member.division.runSelfCheck();
+    member.division().runSelfCheck();
   }
 
   private LogEntryProto configuration(long term, long index, String voters) {

@@ -145,14 +145,14 @@ class PendingSnapshotTest implements SnapshotTransfer {
     assertEquals(AppendResult.SUCCESS, append(first, 130));
     Path obstacle =
         Files.createDirectories(
-            member.division.directory().installedSnapshot().resolve("obstacle"));
+            member.division().directory().installedSnapshot().resolve("obstacle"));
     var snapshot = new TermIndex(2, FETCHED.index());
     beginFetch().complete(snapshot);
     Awaitility.await()
         .until(() -> supervisor.stopReason().orElse("").contains("cannot be started"));
 
     Files.delete(obstacle);
-    Files.delete(member.division.directory().installedSnapshot());
+    Files.delete(member.division().directory().installedSnapshot());
 
     awaitInstalled(snapshot);
     assertEquals(snapshot, member.log().end());

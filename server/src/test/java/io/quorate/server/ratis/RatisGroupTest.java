@@ -89,7 +89,7 @@ class RatisGroupTest {
   @Test
   void resumesAnAbandonedStartOfTheDivision() throws Exception {
     replicator.start();
-    RaftMemberLifecycle division = replicator.division;
+    RaftMemberLifecycle division = replicator.division();
     division.stop();
 
     // The interrupt makes start() give up without waiting for its timeout.

@@ -61,11 +61,11 @@ class UnwrittenVoteTest {
                 new PeerAddressRegistry(List.of()),
                 ticker)) {
       replicator.start();
-      await(() -> !tryRepair(replicator.division));
+      await(() -> !tryRepair(replicator.division()));
       assertEquals(Role.CANDIDATE, replicator.leadership().role());
 
       Files.delete(temporaryFile);
-      await(() -> tryRepair(replicator.division) && replicator.leadership().ready());
+      await(() -> tryRepair(replicator.division()) && replicator.leadership().ready());
     }
   }
 

@@ -30,26 +30,23 @@ public final class PeerChannels {
    */
   private static final Duration NORMAL_INTERVAL = Duration.ofMillis(500);
 
-  private final Replicator replicator;
   private final PeerConnections connections;
   private final Duration leaderOverdueAfter;
 
   private long lastResetNanos;
 
-  public PeerChannels(Replicator replicator, PeerConnections connections) {
-    this.replicator = replicator;
+  public PeerChannels(PeerConnections connections, Duration minElectionTimeout) {
     this.connections = connections;
-    this.leaderOverdueAfter = replicator.minElectionTimeout().dividedBy(2);
+    this.leaderOverdueAfter = minElectionTimeout.dividedBy(2);
   }
 
   /**
    * Updates the peers' addresses and resets their gRPC reconnect backoff if that is due. Called
    * periodically, always from the same thread.
    */
-  public void poll(long nowNanos) {
-
+  public void poll(Replicator replicator, long nowNanos) {
     if (nowNanos - lastResetNanos
-        >= (isLeaderless() ? LEADERLESS_INTERVAL : NORMAL_INTERVAL).toNanos()) {
+        >= (isLeaderless(replicator) ? LEADERLESS_INTERVAL : NORMAL_INTERVAL).toNanos()) {
       lastResetNanos = nowNanos;
       for (PeerAddress peer : replicator.membership().peers()) {
         if (!peer.id().equals(replicator.self())) {
@@ -60,12 +57,12 @@ public final class PeerChannels {
   }
 
   /** Returns whether this node neither is the leader nor has recently heard from one. */
-  public boolean isLeaderless() {
+  public boolean isLeaderless(Replicator replicator) {
     Leadership leadership = replicator.leadership();
-    return !leadership.isLeader() && (leadership.leader().isEmpty() || isLeaderOverdue());
+    return !leadership.isLeader() && (leadership.leader().isEmpty() || isLeaderOverdue(replicator));
   }
 
-  private boolean isLeaderOverdue() {
+  private boolean isLeaderOverdue(Replicator replicator) {
     return replicator
         .sinceLeaderContact()
         .filter(since -> since.compareTo(leaderOverdueAfter) > 0)
