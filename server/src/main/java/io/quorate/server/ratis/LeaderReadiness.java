@@ -6,7 +6,6 @@ import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.raft.Role;
-import io.quorate.text.TermFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -15,14 +14,14 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.LifeCycle;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Determines this node's role, and whether it may accept writes as the leader. It is not enough
- * that Ratis considers the leader ready. The node must also store data (not be a witness), have a
- * working disk and be in contact with a majority. A newly promoted or restarted primary must also
- * be accepted by enough replicas. Thread-safe.
+ * Determines this node's role, and collects the {@link LeaderConditions} that decide whether it may
+ * accept writes as the leader. Also tracks whether replicas have confirmed a restarted primary.
+ * Thread-safe.
  */
 final class LeaderReadiness {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderReadiness.class);
@@ -82,61 +81,50 @@ final class LeaderReadiness {
     }
     Role role = RaftPeerConverter.role(info.getCurrentRole());
     RaftPeerId leader = info.getLeaderId();
-    boolean ready =
-        role == Role.LEADER
-            && mayLead(term)
-            && info.isLeaderReady()
-            && readyTerm == term
-            && confirmed
-            && !watermarkGate.isStartingEpoch()
-            && keepsData;
+    boolean ready = role == Role.LEADER && conditions(term, info).isReady();
     return new Leadership(role, term, leader == null ? "" : leader.toString(), ready);
+  }
+
+  /**
+   * Reads the conditions without a lock, so their order matters. The failures are read before Ratis
+   * is asked, because they are cleared after a leader has stepped down. The confirmation is read
+   * before the gate, because a promotion changes the two in the opposite order.
+   *
+   * @param info the member's state, or null if the caller does not use {@link
+   *     LeaderConditions#isReady}
+   */
+  private LeaderConditions conditions(long term, @Nullable DivisionInfo info) {
+    GroupSpec spec = division.origin();
+    return new LeaderConditions(
+        term,
+        // After a promotion without automatic failover, only the new primary may be the leader,
+        // although Ratis may still consider the former primary a voter.
+        spec.history() == null
+            || spec.history().initialSet().hasVote(division.self())
+            || spec.isElected(),
+        division.isLogFailed() || division.applyFailure() != null,
+        elections.isIsolated(term),
+        fence.reason().orElse(null),
+        info != null && info.isLeaderReady(),
+        readyTerm,
+        confirmed,
+        unconfirmedReason().orElse(null),
+        watermarkGate.isStartingEpoch(),
+        keepsData);
   }
 
   boolean isBecomingLeader() {
     Leadership now = leadership();
-    return now.isLeader()
-        && !now.ready()
-        && mayLead(now.term())
-        && keepsData
-        && unconfirmedReason().isEmpty();
+    return now.isLeader() && !now.ready() && conditions(now.term(), null).expectsToBeReady();
   }
 
-  /**
-   * Returns whether this node is allowed and healthy enough to act as the leader of the given term.
-   */
   boolean mayLead(long term) {
-    GroupSpec spec = division.origin();
-    // After a promotion without automatic failover, only the new primary may be the leader,
-    // although Ratis may still consider the former primary a voter.
-    return (spec.history() == null
-            || spec.history().initialSet().hasVote(division.self())
-            || spec.isElected())
-        && !division.isLogFailed()
-        && division.applyFailure() == null
-        && !elections.isIsolated(term)
-        && !fence.isRaised();
+    return conditions(term, null).mayLead();
   }
 
   String notReadyReason(long term) {
-    if (!keepsData) {
-      return "this node is a witness and has the newest log; it will transfer leadership as soon as"
-          + " a member with data has caught up";
-    }
-    if (watermarkGate.isStartingEpoch()) {
-      return "this node has just become the primary and is waiting for enough members to follow it";
-    }
-    return fence
-        .reason()
-        .map(reason -> "this leader's disk does not accept writes: " + reason)
-        .or(this::unconfirmedReason)
-        .orElseGet(
-            () ->
-                elections.isIsolated(term)
-                    ? "this leader has lost contact with a majority of the voters: no response from"
-                        + " "
-                        + division.membership().names(unresponsiveVoters())
-                    : "elected in " + TermFormat.format(term) + " and not ready yet");
+    return conditions(term, null)
+        .notReadyReason(() -> division.membership().names(unresponsiveVoters()));
   }
 
   private List<String> unresponsiveVoters() {
