@@ -76,7 +76,8 @@ public final class FaultExplorer {
             .allowErrors("the full sync failed and will be retried");
     if (plan.has(Action.HALT)) builder.allowErrors(Operator.HALT_REASON);
     if (plan.has(Action.FAIL_WRITES)) {
-      builder.allowErrors("\\.new: Is a directory", "LeaderElection.*: Failed, state=");
+      builder.allowErrors(
+          "\\.new: Is a directory", "LeaderElection.*: Failed, state=", "a promotion step failed");
     }
     return switch (plan.topology()) {
       case CONSENSUS -> builder;
