@@ -40,7 +40,7 @@ class MirrorIT {
         .mirror("m2", "m1")
         .run(
             cluster -> {
-              cluster.startMirrors("m1", "m2");
+              cluster.start("m1", "m2");
               var middle = cluster.node("m1");
               var leaf = cluster.node("m2");
               try (var client = cluster.clientBuilder().build();
@@ -103,7 +103,7 @@ class MirrorIT {
         .mirror("m3", "m2")
         .run(
             cluster -> {
-              cluster.startMirrors("m1", "m2", "m3");
+              cluster.start("m1", "m2", "m3");
               var leaf = cluster.node("m3");
               var bound = Duration.ofSeconds(2);
               cluster.client().kv().put("key", "value");
@@ -150,9 +150,9 @@ class MirrorIT {
           var relay = new TcpRelay(cluster.node("n1").port());
           cluster.onClose(relay::close);
           cluster.node("hub").start("mirror.upstreams=" + relay.address());
-          cluster.startMirrors("a");
+          cluster.start("a");
           var one = bytesForWrites(cluster, relay);
-          cluster.startMirrors("b", "c", "d");
+          cluster.start("b", "c", "d");
           var four = bytesForWrites(cluster, relay);
           TestLog.line("the primary sent %d bytes with one leaf and %d with four", one, four);
           assertTrue(Math.abs(four - one) <= one / 10);

@@ -67,7 +67,7 @@ public final class SharedCluster
   @Override
   public void afterAll(ExtensionContext context) {
     if (cluster != null) {
-      ClusterBuilder.discard(cluster);
+      ClusterBuilder.discardChecked(cluster);
     }
   }
 }

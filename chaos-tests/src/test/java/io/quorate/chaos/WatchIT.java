@@ -66,7 +66,7 @@ class WatchIT {
         .mirror("m1", "n1", "n2", "n3")
         .run(
             cluster -> {
-              cluster.startMirrors("m1");
+              cluster.start("m1");
               var relays = new ArrayList<TcpRelay>();
               try (var members = cluster.clientBuilder().timeout(Cluster.TIMEOUT).build();
                   var mirror = connectOnlyTo(cluster, List.of(cluster.node("m1").address()));
@@ -364,7 +364,7 @@ class WatchIT {
         .mirror("m1", "n1", "n2")
         .run(
             cluster -> {
-              cluster.startMirrors("m1");
+              cluster.start("m1");
               try (var members = cluster.clientBuilder().timeout(Cluster.TIMEOUT).build();
                   var mirror = connectOnlyTo(cluster, List.of(cluster.node("m1").address()));
                   var onMember = members.kv().watchPrefix(PREFIX).open();

@@ -125,7 +125,7 @@ public final class SoakRun {
   }
 
   private void run() throws Exception {
-    cluster.startMirrors("m1");
+    cluster.start("m1");
     lead(measured);
     document
         .addAll(ResultFile.header(options.command(), MachineInfo.of(repository)))

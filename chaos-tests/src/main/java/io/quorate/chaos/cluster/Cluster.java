@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,17 +33,24 @@ public final class Cluster implements AutoCloseable {
   public static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final Path directory;
-  private final List<ClusterNode> nodes;
-  private final List<ClusterNode> mirrors;
+  private final List<ClusterNode> nodes = new CopyOnWriteArrayList<>();
+  private final List<ClusterNode> mirrors = new CopyOnWriteArrayList<>();
+  private final NodeFactory factory;
   private final boolean primaryReplica;
   private final List<Pattern> allowedErrors;
   private final ClusterSecurity security;
   private final @Nullable Network network;
-  private volatile QuorateClient client;
+  private @Nullable QuorateClient client;
   private final StatusPoller poller;
   private final List<Runnable> cleanups = new ArrayList<>();
   private final RaftInvariants invariants = new RaftInvariants();
   private volatile boolean stopped;
+  private volatile boolean safetyOnly;
+
+  /** Creates the files of a node that is added later. */
+  interface NodeFactory {
+    ClusterNode create(int number, String name, Map<String, String> settings);
+  }
 
   /**
    * Creates a cluster without starting its nodes.
@@ -57,20 +65,17 @@ public final class Cluster implements AutoCloseable {
       boolean primaryReplica,
       List<Pattern> allowedErrors,
       ClusterSecurity security,
-      @Nullable Network network) {
+      @Nullable Network network,
+      NodeFactory factory) {
+    this.factory = factory;
     this.network = network;
     this.security = security;
     this.primaryReplica = primaryReplica;
     this.directory = directory;
-    this.nodes = List.copyOf(nodes);
-    this.mirrors = List.copyOf(mirrors);
-    this.allowedErrors = List.copyOf(allowedErrors);
-    this.client = newClient();
+    this.nodes.addAll(nodes);
+    this.mirrors.addAll(mirrors);
+    this.allowedErrors = new CopyOnWriteArrayList<>(allowedErrors);
     this.poller = new StatusPoller(this::client, this.nodes);
-  }
-
-  private QuorateClient newClient() {
-    return clientBuilder().clientName("chaos").build();
   }
 
   public static ClusterBuilder named(String name) {
@@ -91,22 +96,46 @@ public final class Cluster implements AutoCloseable {
   }
 
   public List<ClusterNode> nodes() {
-    return nodes;
+    return List.copyOf(nodes);
   }
 
   /** Returns the mirrors, which {@link #nodes} and {@link #status()} do not include. */
   public List<ClusterNode> mirrors() {
-    return mirrors;
+    return List.copyOf(mirrors);
+  }
+
+  /**
+   * Adds a node without starting it. It joins the initial members, unless its settings include
+   * {@code members}, {@code replication.role} or, for a mirror, {@code mirror.upstreams}.
+   *
+   * @param settings {@code key=value} settings, which override those of the {@link ClusterBuilder}
+   */
+  public ClusterNode addNode(String name, String... settings) {
+    var own = ClusterNode.parse(settings);
+    var node = factory.create(nodes.size() + mirrors.size() + 1, name, own);
+    (own.containsKey("mirror.upstreams") ? mirrors : nodes).add(node);
+    return node;
+  }
+
+  /** Sets a configuration key on all current members, from their next start. */
+  public void set(String key, String value) {
+    nodes.forEach(node -> node.set(key, value));
+  }
+
+  /** Starts the named nodes together, and blocks until all of them are ready to serve clients. */
+  public void start(String... names) {
+    Stream.of(names).map(this::node).forEach(ClusterNode::start);
+    Stream.of(names).map(this::node).forEach(ClusterNode::awaitReady);
+  }
+
+  /** Checks Raft's invariants, and then shuts the named nodes down in the given order. */
+  public void stop(String... names) {
+    checkRaftInvariants();
+    Stream.of(names).map(this::node).forEach(ClusterNode::terminate);
   }
 
   List<ClusterNode> nodesAndMirrors() {
     return Stream.concat(nodes.stream(), mirrors.stream()).toList();
-  }
-
-  /** Starts the named mirrors, and blocks until all running mirrors are ready to serve reads. */
-  public void startMirrors(String... names) {
-    Stream.of(names).map(this::node).forEach(ClusterNode::start);
-    awaitMirrorsServing();
   }
 
   /** Blocks until every running mirror follows an upstream and is ready to serve reads. */
@@ -138,10 +167,11 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Returns a shared client with all nodes as endpoints and the default timeout. The caller must
-   * not close it.
+   * Returns a shared client with the default timeout, whose endpoints are the nodes at the time of
+   * the first call. The caller must not close it.
    */
-  public QuorateClient client() {
+  public synchronized QuorateClient client() {
+    if (client == null) client = clientBuilder().clientName("chaos").build();
     return client;
   }
 
@@ -150,9 +180,9 @@ public final class Cluster implements AutoCloseable {
    * the cluster. Call this method after bootstrapping the cluster again or changing the addresses
    * of its nodes.
    */
-  public Cluster recreateClient() {
-    client.close();
-    client = newClient();
+  public synchronized Cluster recreateClient() {
+    if (client != null) client.close();
+    client = null;
     return this;
   }
 
@@ -254,7 +284,7 @@ public final class Cluster implements AutoCloseable {
         timeout,
         () -> {
           failIfExited();
-          client.kv().withTimeout(Duration.ofSeconds(2)).put("chaos/ready", "yes");
+          client().kv().withTimeout(Duration.ofSeconds(2)).put("chaos/ready", "yes");
           return true;
         },
         this::describe);
@@ -285,7 +315,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   private boolean isInSyncSetComplete() {
-    var replication = client.admin().status().writeQuorum();
+    var replication = client().admin().status().writeQuorum();
     return replication
         .filter(now -> primaryReplica || !now.autoFailover())
         .filter(now -> now.members() == now.desiredMembers())
@@ -296,14 +326,9 @@ public final class Cluster implements AutoCloseable {
     return status.state() == NodeStatus.State.RUNNING;
   }
 
-  // Fails immediately if a node exited during startup, instead of waiting for the timeout. The
-  // reason for the exit is in the node's log.
+  // Fails immediately instead of waiting for the timeout.
   private void failIfExited() {
-    for (var node : nodesAndMirrors()) {
-      if (List.of("exited with 1", "exited with 2").contains(node.processState())) {
-        throw new AssertionError(node + " " + node.processState() + ":\n" + node.log().tail(20));
-      }
-    }
+    nodesAndMirrors().forEach(ClusterNode::failIfExited);
   }
 
   /**
@@ -339,18 +364,33 @@ public final class Cluster implements AutoCloseable {
     return invariants.rareStates();
   }
 
+  /** Allows further errors; see {@link ClusterBuilder#allowErrors}. */
+  public void allowErrors(String... regex) {
+    Stream.of(regex).map(Pattern::compile).forEach(allowedErrors::add);
+  }
+
+  /**
+   * Limits {@link #check} to Raft's invariants and the logged errors, for a test that ends with
+   * nodes that cannot serve, or that have formed separate clusters.
+   */
+  public void checkSafetyOnly() {
+    safetyOnly = true;
+  }
+
   /**
    * Checks the conditions that must hold after every test: Raft's invariants hold, all nodes have
    * identical data (compared by hash), no node logged an unexpected error, and no node leaked
    * threads or read snapshots.
    */
   public void check() {
-    awaitAllServing();
-    awaitMirrorsServing();
-    awaitEqualDigests();
+    var up = nodesAndMirrors().stream().filter(ClusterNode::isUp).toList();
+    if (!safetyOnly && !up.isEmpty()) {
+      awaitAllServing();
+      awaitMirrorsServing();
+      awaitEqualDigests();
+      ResourceLeakCheck.awaitNone(security, up, !isInProcess());
+    }
     checkRaftInvariants();
-    ResourceLeakCheck.awaitNone(
-        security, nodesAndMirrors().stream().filter(ClusterNode::isUp).toList(), !isInProcess());
     for (var node : nodesAndMirrors()) {
       node.log().requireNoErrors(node.name(), allowedErrors);
     }
@@ -373,14 +413,14 @@ public final class Cluster implements AutoCloseable {
     try {
       if (!stopped) checkRaftInvariants();
     } finally {
-      stop();
+      killAll();
     }
   }
 
   /** Kills all server processes, whatever their state. */
-  void stop() {
+  void killAll() {
     stopped = true;
-    client.close();
+    recreateClient();
     if (network == null) {
       nodesAndMirrors().forEach(ClusterNode::shutDown);
     } else {

@@ -94,7 +94,7 @@ public final class ClusterBuilder {
   }
 
   /**
-   * Adds a mirror, which is not started with the cluster; see {@link Cluster#startMirrors}.
+   * Adds a mirror, which is not started with the cluster; see {@link Cluster#start}.
    *
    * @param upstreams the names of the members or mirrors that it follows, in order of preference
    */
@@ -228,9 +228,11 @@ public final class ClusterBuilder {
       }
     }
     var security = new ClusterSecurity(new CertificateDirectory(directory.resolve("tls")), tls);
-    if (certificates) createCertificates(security.certificates(), locations);
     var all = new ArrayList<ClusterNode>();
     for (var number = 1; number <= locations.size(); number++) {
+      if (certificates) {
+        createCertificate(security, "n" + number, locations.get(number - 1), false);
+      }
       all.add(
           node(
               "n" + number,
@@ -241,8 +243,17 @@ public final class ClusterBuilder {
               Map.of()));
     }
     var mirrorNodes = createMirrors(directory, all, security);
+    Cluster.NodeFactory factory =
+        (number, node, own) -> {
+          var location = site.allocate(number);
+          var mirror = own.containsKey("mirror.upstreams");
+          if (certificates) createCertificate(security, node, location, mirror);
+          var joins = !mirror && !own.containsKey("replication.role");
+          return node(
+              node, directory, location, joins ? String.join(",", members) : "", security, own);
+        };
     return new Cluster(
-        directory, all, mirrorNodes, primaryReplica, allowedErrors, security, network);
+        directory, all, mirrorNodes, primaryReplica, allowedErrors, security, network, factory);
   }
 
   private List<ClusterNode> createMirrors(
@@ -257,15 +268,7 @@ public final class ClusterBuilder {
     }
     var created = new ArrayList<ClusterNode>();
     for (var mirror : locations.entrySet()) {
-      try {
-        if (certificates) {
-          security
-              .certificates()
-              .createMissingMirror(mirror.getKey(), List.of(mirror.getValue().host()));
-        }
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+      if (certificates) createCertificate(security, mirror.getKey(), mirror.getValue(), true);
       var upstreams =
           Objects.requireNonNull(mirrors.get(mirror.getKey())).stream()
               .map(addresses::get)
@@ -282,12 +285,15 @@ public final class ClusterBuilder {
     return created;
   }
 
-  private static void createCertificates(
-      CertificateDirectory directory, List<NodePlacement.Location> locations) {
-    var hosts = new LinkedHashMap<String, List<String>>();
-    for (var location : locations) hosts.put("n" + (hosts.size() + 1), List.of(location.host()));
+  private static void createCertificate(
+      ClusterSecurity security, String node, NodePlacement.Location location, boolean mirror) {
+    var hosts = List.of(location.host());
     try {
-      directory.createMissing("quorate", hosts);
+      if (mirror) {
+        security.certificates().createMissingMirror(node, hosts);
+      } else {
+        security.certificates().createMissing("quorate", Map.of(node, hosts));
+      }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -349,8 +355,18 @@ public final class ClusterBuilder {
 
   private void start(Cluster cluster) {
     var begin = System.nanoTime();
-    cluster.nodes().subList(0, nodes).forEach(ClusterNode::start);
-    cluster.awaitWritable(Duration.ofSeconds(90));
+    // No existing cluster can contact the only voter of a new one, so it need not wait for that.
+    var onlyVoter = primaryReplica || nodes == 1;
+    cluster
+        .node(1)
+        .start(onlyVoter ? new String[] {"membership.bootstrap_delay=0s"} : new String[0]);
+    cluster.nodes().subList(1, nodes).forEach(ClusterNode::start);
+    if (cluster.isInProcess()) {
+      // This leaves the store empty.
+      cluster.nodes().subList(0, nodes).forEach(ClusterNode::awaitReady);
+    } else {
+      cluster.awaitWritable(Duration.ofSeconds(90));
+    }
     cluster.awaitAllServing();
     TestLog.line("%s: up after %d ms", name, (System.nanoTime() - begin) / 1_000_000);
   }
@@ -369,9 +385,14 @@ public final class ClusterBuilder {
       fail(cluster, e);
       throw e;
     }
-    cluster.stop();
-    discard(cluster);
+    discardChecked(cluster);
     TestLog.line("%s: done after %d s", name, (System.nanoTime() - begin) / 1_000_000_000);
+  }
+
+  /** Stops a cluster that has just passed {@link Cluster#check}, and deletes its directory. */
+  public static void discardChecked(Cluster cluster) {
+    cluster.killAll();
+    discard(cluster);
   }
 
   /** Closes the cluster and, unless that finds a violation, deletes its directory. */

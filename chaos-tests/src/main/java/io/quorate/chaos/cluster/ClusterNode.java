@@ -1,17 +1,25 @@
 package io.quorate.chaos.cluster;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.quorate.chaos.Await;
 import io.quorate.chaos.TestLog;
 import io.quorate.chaos.invariant.NodeProbe;
 import io.quorate.chaos.network.Network;
+import io.quorate.client.NodeStatus;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateClientBuilder;
 import io.quorate.harness.local.NodeDirectory;
 import io.quorate.harness.local.NodeProcess;
 import io.quorate.harness.os.Directories;
 import io.quorate.harness.os.LogFile;
 import io.quorate.harness.os.PortAllocator;
+import io.quorate.server.config.NodeConfig;
+import io.quorate.server.node.ServerNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,6 +27,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +36,8 @@ import org.jspecify.annotations.Nullable;
  * or its instance in this JVM. Not thread-safe.
  */
 public final class ClusterNode {
+  private static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(30);
+
   private final String name;
   private final NodeDirectory files;
   private final Launch launch;
@@ -40,6 +51,9 @@ public final class ClusterNode {
 
   private volatile @Nullable RunningNode process;
   private volatile boolean paused;
+  private final Map<String, String> settings;
+  private final List<Object> interceptors = new ArrayList<>();
+  private @Nullable QuorateClient client;
 
   /**
    * The parameters for starting the node.
@@ -66,6 +80,7 @@ public final class ClusterNode {
     this.program = launch.program();
     this.files = files;
     this.launch = launch;
+    this.settings = new LinkedHashMap<>(launch.settings());
     this.direct = new SingleNodeClient(address(), security.channelCredentials());
   }
 
@@ -131,25 +146,149 @@ public final class ClusterNode {
     return direct;
   }
 
+  /** Returns a builder for a client that has only this node as its endpoint. */
+  public QuorateClientBuilder clientBuilder() {
+    return security.clientBuilder().endpoints(address()).timeout(CLIENT_TIMEOUT);
+  }
+
+  /**
+   * Returns a shared client from {@link #clientBuilder}, which is closed when the node stops.
+   * Unlike {@link #direct}, it may discover and use other nodes.
+   */
+  public synchronized QuorateClient client() {
+    if (client == null) client = clientBuilder().build();
+    return client;
+  }
+
+  private synchronized void closeClient() {
+    if (client != null) client.close();
+    client = null;
+  }
+
+  /** Returns the node's own status. */
+  public NodeStatus status() {
+    return client().admin().localStatus(address());
+  }
+
+  /** Sends a GET request, and returns the status code and the body, separated by a space. */
+  public String httpGet(String path) throws IOException, InterruptedException {
+    var request = HttpRequest.newBuilder(security.uri(this, path)).timeout(CLIENT_TIMEOUT).build();
+    try (var http = security.newHttpClient()) {
+      var response = http.send(request, HttpResponse.BodyHandlers.ofString());
+      return response.statusCode() + " " + response.body();
+    }
+  }
+
+  /** Returns the running node of an in-process cluster. */
+  public ServerNode server() {
+    return inProcess().server();
+  }
+
+  /** Sets a configuration key, from the node's next start. */
+  @CanIgnoreReturnValue
+  public ClusterNode set(String key, Object value) {
+    settings.put(key, value.toString());
+    return this;
+  }
+
+  /** Removes a key that a test has set, from the node's next start. */
+  @CanIgnoreReturnValue
+  public ClusterNode unset(String key) {
+    settings.remove(key);
+    return this;
+  }
+
+  /**
+   * Adds an {@linkplain NodeConfig#withInterceptors interceptor} to a node of an in-process
+   * cluster, from its next start.
+   */
+  @CanIgnoreReturnValue
+  public ClusterNode intercept(Object interceptor) {
+    interceptors.add(interceptor);
+    return this;
+  }
+
+  /** Returns the configuration with which the node would start now. */
+  public NodeConfig effectiveConfig() {
+    return NodeConfig.load(files.config(), Map.of(), allSettings());
+  }
+
+  private Map<String, String> allSettings(String... overrides) {
+    var all = new LinkedHashMap<String, String>();
+    all.put("listen.base_port", Integer.toString(location.basePort()));
+    all.putAll(settings);
+    all.putAll(parse(overrides));
+    return all;
+  }
+
+  static Map<String, String> parse(String... settings) {
+    var parsed = new LinkedHashMap<String, String>();
+    for (var setting : settings) {
+      var parts = setting.split("=", 2);
+      parsed.put(parts[0], parts[1]);
+    }
+    return parsed;
+  }
+
   /**
    * Starts the node without waiting for it to be ready.
    *
-   * @param settings {@code key=value} settings for this run only, which override all other settings
+   * @param overrides {@code key=value} settings for this run only, which override all others
    */
-  public void start(String... settings) {
+  public void start(String... overrides) {
     if (isRunning()) {
       throw new IllegalStateException(name + " is already running");
     }
-    var all = new LinkedHashMap<String, String>();
-    all.put("listen.base_port", Integer.toString(location.basePort()));
-    all.putAll(launch.settings());
-    for (var setting : settings) {
-      var parts = setting.split("=", 2);
-      all.put(parts[0], parts[1]);
-    }
+    var all = allSettings(overrides);
     var network = launch.network();
-    process = network == null ? startProcess(all) : new InProcessNode(files, all, network);
+    process =
+        network == null ? startProcess(all) : new InProcessNode(files, all, network, interceptors);
     paused = false;
+  }
+
+  /**
+   * Starts a node of an in-process cluster that is expected to refuse to start, and returns the
+   * reason. The node is stopped afterward.
+   */
+  public Exception startExpectingFailure(String... overrides) {
+    requireStopped();
+    var network = Objects.requireNonNull(launch.network(), "the cluster is not in process");
+    process = null;
+    return InProcessNode.awaitFailure(files, allSettings(overrides), network, interceptors);
+  }
+
+  /** Blocks until the node is ready to serve clients, as its readiness probe reports. */
+  public void awaitReady() {
+    Await.until(
+        name + " is ready",
+        Cluster.TIMEOUT,
+        () -> {
+          failIfExited();
+          return process instanceof InProcessNode node
+              ? node.isReady()
+              : httpGet("/readyz").startsWith("200");
+        },
+        () -> log().tail(10));
+  }
+
+  /** Blocks until the node reports a state, and returns its status. */
+  @CanIgnoreReturnValue
+  public NodeStatus awaitState(NodeStatus.State state) {
+    return Await.value(
+        name + " is in the state " + state,
+        Cluster.TIMEOUT,
+        () -> {
+          failIfExited();
+          return Optional.of(status()).filter(status -> status.state() == state);
+        },
+        () -> log().tail(10));
+  }
+
+  /** Fails if the node has exited because of an error, the reason for which is in its log. */
+  void failIfExited() {
+    if (List.of("exited with 1", "exited with 2").contains(processState())) {
+      throw new AssertionError(name + " " + processState() + ":\n" + log().tail(20));
+    }
   }
 
   private RunningNode startProcess(Map<String, String> settings) {
@@ -163,12 +302,14 @@ public final class ClusterNode {
 
   /** Kills the process with SIGKILL, or has the same effect on a node in this JVM. */
   public void kill() {
+    closeClient();
     running().kill();
     paused = false;
   }
 
   /** Shuts the node down as SIGTERM does, and blocks until it has stopped. */
   public void terminate() {
+    closeClient();
     running().terminate();
     paused = false;
   }
@@ -201,6 +342,7 @@ public final class ClusterNode {
   }
 
   void reconnect() {
+    closeClient();
     direct.close();
     direct = new SingleNodeClient(address(), security.channelCredentials());
   }
@@ -307,6 +449,7 @@ public final class ClusterNode {
   }
 
   void shutDown() {
+    closeClient();
     direct.close();
     var current = process;
     if (current instanceof InProcessNode node) {
@@ -319,6 +462,11 @@ public final class ClusterNode {
   private NodeProcess ownProcess() {
     if (running() instanceof RunningNode.Separate(var own)) return own;
     throw new IllegalStateException(name + " has no process of its own in an in-process cluster");
+  }
+
+  private InProcessNode inProcess() {
+    if (running() instanceof InProcessNode node) return node;
+    throw new IllegalStateException(name + " runs in its own process");
   }
 
   private RunningNode running() {

@@ -18,7 +18,9 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,15 +36,30 @@ final class InProcessNode implements RunningNode {
   private volatile @Nullable ServerNode node;
   private volatile OptionalInt exitCode = OptionalInt.empty();
   private volatile boolean stopping;
+  private final boolean failureExpected;
+  private volatile @Nullable Exception failure;
 
   /** Starts the node without waiting for it to be ready. */
-  InProcessNode(NodeDirectory files, Map<String, String> settings, Network network) {
+  InProcessNode(
+      NodeDirectory files, Map<String, String> settings, Network network, List<?> interceptors) {
+    this(files, settings, network, interceptors, false);
+  }
+
+  private InProcessNode(
+      NodeDirectory files,
+      Map<String, String> settings,
+      Network network,
+      List<?> interceptors,
+      boolean failureExpected) {
+    this.failureExpected = failureExpected;
     var config = NodeConfig.load(files.config(), Map.of(), settings);
     var raftAddress = config.advertiseHost() + ":" + config.get(NetworkSettings.RAFT_PORT);
     this.files = files;
     this.log = new InProcessLog(files.log());
     this.endpoint = network.attach(config.nodeName(), raftAddress, log);
-    var intercepted = config.withInterceptors(endpoint.interceptors());
+    var intercepted =
+        config.withInterceptors(
+            Stream.concat(interceptors.stream(), endpoint.interceptors().stream()).toList());
     this.starter =
         Thread.ofPlatform()
             .daemon()
@@ -58,12 +75,43 @@ final class InProcessNode implements RunningNode {
       endpoint.addId(created.status().getNodeId());
       created.start();
     } catch (IOException | InterruptedException | RuntimeException e) {
+      failure = e;
       // A removed or halted node keeps running, so that it can report the reason.
-      if (!stopping && !(e instanceof StartupException startup && startup.isRetired())) {
+      if (!stopping
+          && !failureExpected
+          && !(e instanceof StartupException startup && startup.isRetired())) {
         LOG.error("cannot start: {}", e.getMessage(), e);
         close(1);
       }
     }
+  }
+
+  /** Starts a node that is expected to fail, stops it, and returns the failure. */
+  static Exception awaitFailure(
+      NodeDirectory files, Map<String, String> settings, Network network, List<?> interceptors) {
+    var node = new InProcessNode(files, settings, network, interceptors, true);
+    try {
+      Uninterruptibles.joinUninterruptibly(node.starter, Cluster.TIMEOUT);
+      var failure = node.failure;
+      if (failure == null) throw new AssertionError("the node did not refuse to start");
+      return failure;
+    } finally {
+      node.terminate();
+    }
+  }
+
+  /** Returns the node, as soon as it has been created. */
+  ServerNode server() {
+    return Await.value(
+        "the node in " + files.path() + " is created",
+        Cluster.TIMEOUT,
+        () -> Optional.ofNullable(node),
+        () -> String.valueOf(failure));
+  }
+
+  boolean isReady() {
+    var created = node;
+    return created != null && !starter.isAlive() && created.notReadyReason().isEmpty();
   }
 
   @Override

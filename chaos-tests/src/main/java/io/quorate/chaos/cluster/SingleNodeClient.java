@@ -41,6 +41,11 @@ public final class SingleNodeClient implements AutoCloseable {
     channel = Grpc.newChannelBuilder(address, credentials).build();
   }
 
+  /** Returns the channel, for other gRPC stubs. */
+  public ManagedChannel channel() {
+    return channel;
+  }
+
   public ReadResult get(String key, Consistency consistency, Duration timeout) {
     return get(key, options(consistency, timeout), timeout);
   }

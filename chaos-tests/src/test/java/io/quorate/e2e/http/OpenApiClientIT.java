@@ -36,7 +36,7 @@ class OpenApiClientIT {
   }
 
   private void callOperations(Cluster cluster) throws IOException {
-    cluster.startMirrors("m1");
+    cluster.start("m1");
     String http = "http://" + cluster.node(1).http();
     Shell.run(
         Path.of(System.getProperty("java.home"), "bin", "java").toString(),

@@ -77,7 +77,7 @@ class PrometheusIT {
             .start();
     createUser(cluster);
     try (var prometheus = new PrometheusServer(cluster)) {
-      cluster.startMirrors("m1");
+      cluster.start("m1");
       checkRecall(cluster, prometheus);
       checkMetrics(cluster);
       checkCounts(cluster, prometheus);
