@@ -24,6 +24,7 @@
 
   <modules>
     <module>integrations/bom</module>
+    <module>deploy/build</module>
     <module>proto</module>
     <module>ratis-statemachine</module>
     <module>server</module>
@@ -66,9 +67,6 @@
     <quorate.seed>1</quorate.seed>
     <!-- The time limit of a test method without its own @Timeout. -->
     <test.timeout>20 m</test.timeout>
-    <!-- Either check or apply. To reformat the sources, run: mvn -N process-sources -Dformat.mode=apply -->
-    <format.mode>check</format.mode>
-    <format.skip>false</format.skip>
     <!-- If true, no AOT cache is recorded, and programs start more slowly unless the existing caches are still valid. -->
     <quorate.aot.skip>false</quorate.aot.skip>
     <!-- Recording the cache for nodes pays off in the tests, but not for the launcher's first cluster. -->
@@ -89,8 +87,6 @@
     <errorprone.version>2.50.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <exec-maven-plugin.version>3.6.4</exec-maven-plugin.version>
-    <!-- Version 2.0.0 of google-java-format has no all-deps jar. -->
-    <gjf.version>1.36.0</gjf.version>
   </properties>
 
   <dependencyManagement>
@@ -644,58 +640,6 @@
                     <arg>-Xdoclint:${javadoc.checks}</arg>
                     <arg>-Xdoclint/package:-io.quorate.client.internal,-io.quorate.history</arg>
                   </compilerArgs>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-
-          <!-- Checks the format of all modules once, from the root. The jar is put on -cp explicitly, because includePluginDependencies
-               adds an old Guava. The formatter runs on the toolchain JDK, because it cannot parse Java 25 on Maven's JDK 17. -->
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <version>${exec-maven-plugin.version}</version>
-            <inherited>false</inherited>
-            <dependencies>
-              <dependency>
-                <groupId>com.google.googlejavaformat</groupId>
-                <artifactId>google-java-format</artifactId>
-                <version>${gjf.version}</version>
-                <classifier>all-deps</classifier>
-                <exclusions>
-                  <exclusion>
-                    <groupId>*</groupId>
-                    <artifactId>*</artifactId>
-                  </exclusion>
-                </exclusions>
-              </dependency>
-            </dependencies>
-            <executions>
-              <execution>
-                <id>format</id>
-                <phase>process-sources</phase>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <configuration>
-                  <skip>${format.skip}</skip>
-                  <executable>java</executable>
-                  <arguments>
-                    <!-- Use only C1, as for javac above: the formatter finishes before C2 pays off. -->
-                    <argument>-XX:TieredStopAtLevel=1</argument>
-                    <argument>-XX:+UseSerialGC</argument>
-                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</argument>
-                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</argument>
-                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</argument>
-                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</argument>
-                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</argument>
-                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</argument>
-                    <argument>-cp</argument>
-                    <argument>${settings.localRepository}/com/google/googlejavaformat/google-java-format/${gjf.version}/google-java-format-${gjf.version}-all-deps.jar</argument>
-                    <argument>${project.basedir}/deploy/build/Format.java</argument>
-                    <argument>${format.mode}</argument>
-                    <argument>${project.basedir}</argument>
-                  </arguments>
                 </configuration>
               </execution>
             </executions>

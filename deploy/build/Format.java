@@ -33,7 +33,8 @@ class Format {
     var err = new PrintWriter(System.err, true);
     var code = new Main(out, err, System.in).format(line.toArray(String[]::new));
     if (code != 0 && !apply) {
-      err.println("To format the files above, run: mvn -N process-sources -Dformat.mode=apply");
+      err.println(
+          "To format these files, run: mvn -pl deploy/build process-sources -Dformat.mode=apply");
     }
     System.exit(code);
   }
