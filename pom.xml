@@ -51,6 +51,8 @@
     <test.jvm.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
     <!-- The modules with a public API set this to check their Javadoc. Tags that only repeat a name may be missing. -->
     <javadoc.checks>none</javadoc.checks>
+    <!-- The program that the exec plugin runs. The plugin looks for this name in the toolchain, if Maven runs on another JDK. -->
+    <java.executable>java</java.executable>
     <skipTests>false</skipTests>
     <!-- JUnit tag expressions that select the *Test and *IT classes of a tier. The profiles below override them. -->
     <unit.tags>none()</unit.tags>
@@ -558,6 +560,16 @@
   </build>
 
   <profiles>
+    <!-- If Maven runs on JDK 25, it needs no toolchain, and compiles in its own JVM, which takes half the CPU time. -->
+    <profile>
+      <id>own-jdk</id>
+      <activation>
+        <jdk>[25,26)</jdk>
+      </activation>
+      <properties>
+        <java.executable>${java.home}/bin/java</java.executable>
+      </properties>
+    </profile>
     <!-- The regular build, which selects JDK 25 and runs the static analysis. -->
     <profile>
       <id>analysis</id>
@@ -582,9 +594,6 @@
                 </goals>
                 <configuration>
                   <version>[25,26)</version>
-                  <!-- By default, no toolchain is selected if Maven's own JDK matches, and the exec plugin then uses the java on the
-                       PATH. -->
-                  <useJdk>Never</useJdk>
                 </configuration>
               </execution>
             </executions>
@@ -604,7 +613,8 @@
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                 <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-sources/.* -Xep:DefaultLocale:${default.locale.check} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
-                <!-- javac finishes before C2 pays off. Using only C1 saves a quarter of the compile time across all modules. -->
+                <!-- The options for a separate javac process. .mvn/jvm.config has the same ones for Maven's JVM. javac finishes before
+                     C2 pays off, so using only C1 saves a quarter of the compile time. -->
                 <arg>-J-XX:TieredStopAtLevel=1</arg>
                 <arg>-J-XX:+UseSerialGC</arg>
                 <arg>-J-Xms1g</arg>
@@ -647,7 +657,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- Used by deploy/build/quick, which runs Maven on JDK 25, so that all modules share one compiler. -->
+    <!-- Used by deploy/build/quick, which runs Maven on JDK 25. -->
     <profile>
       <id>quick</id>
       <activation>

@@ -53,7 +53,7 @@
               <goal>exec</goal>
             </goals>
             <configuration>
-              <executable>java</executable>
+              <executable>${java.executable}</executable>
               <arguments>
                 <!-- Use only C1, because the formatter finishes before C2 pays off. -->
                 <argument>-XX:TieredStopAtLevel=1</argument>

@@ -60,7 +60,7 @@
         <artifactId>exec-maven-plugin</artifactId>
         <version>${exec-maven-plugin.version}</version>
         <configuration>
-          <executable>java</executable>
+          <executable>${java.executable}</executable>
           <classpathScope>compile</classpathScope>
         </configuration>
         <executions>
