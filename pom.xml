@@ -668,7 +668,6 @@
       <properties>
         <enforcer.skip>true</enforcer.skip>
         <japicmp.skip>true</japicmp.skip>
-        <maven.javadoc.skip>true</maven.javadoc.skip>
         <maven.source.skip>true</maven.source.skip>
         <maven.compiler.showWarnings>false</maven.compiler.showWarnings>
         <quorate.aot.skip>true</quorate.aot.skip>
