@@ -580,6 +580,31 @@
       </activation>
       <build>
         <plugins>
+          <!-- Says what to install if JDK 25 is missing. The next plugin would only suggest editing toolchains.xml. -->
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <version>${exec-maven-plugin.version}</version>
+            <inherited>false</inherited>
+            <executions>
+              <execution>
+                <id>require-jdk-25</id>
+                <phase>validate</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>bash</executable>
+                  <arguments>
+                    <argument>-c</argument>
+                    <argument>. deploy/build/jdk.sh; find_jdk</argument>
+                    <argument>mvn</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+
           <!-- This plugin is not marked as thread-safe, but the root module fills its cache before any other module starts.
                .mvn/jvm.config therefore hides Maven's warning. -->
           <plugin>

@@ -35,7 +35,8 @@ find_jdk() {
     try_jdk "${on_path%/bin/java}"
   fi
   if [ -z "$java" ]; then
-    for jdk in /usr/lib/jvm/* /opt/* "$HOME"/.sdkman/candidates/java/* "$HOME"/.jdks/*; do try_jdk "$jdk"; done
+    # Maven's toolchain discovery searches these directories too.
+    for jdk in /usr/lib/jvm/* /usr/java/* /opt/java/* "$HOME"/.sdkman/candidates/java/* "$HOME"/.jdks/*; do try_jdk "$jdk"; done
   fi
   if [ -z "$java" ] && [ -x /usr/libexec/java_home ]; then
     try_jdk "$(/usr/libexec/java_home -v 25 2>/dev/null || true)"
@@ -44,7 +45,7 @@ find_jdk() {
     {
       echo "$0: JDK 25 is required, but none was found."
       if [ -n "$other_jdks" ]; then printf 'These JDKs have another version:\n%s' "$other_jdks"; fi
-      echo "Searched JAVA_HOME, PATH, /usr/lib/jvm, /opt, ~/.sdkman, ~/.jdks and, on macOS, java_home."
+      echo "Searched JAVA_HOME, PATH, /usr/lib/jvm, /usr/java, /opt/java, ~/.sdkman, ~/.jdks and, on macOS, java_home."
       echo "Install JDK 25 (a package such as openjdk-25-jdk or temurin-25-jdk, or: sdk install java 25-tem), or set JAVA_HOME."
     } >&2
     exit 1
