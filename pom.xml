@@ -25,6 +25,7 @@
   <modules>
     <module>integrations/bom</module>
     <module>deploy/build</module>
+    <module>test-support</module>
     <module>proto</module>
     <module>ratis-statemachine</module>
     <module>server</module>
@@ -67,6 +68,8 @@
     <jdk17.tests.phase>none</jdk17.tests.phase>
     <!-- The seed of all randomized tests. -Dquorate.seed=random picks a new one, which the tests print. -->
     <quorate.seed>1</quorate.seed>
+    <!-- In the default tier, the slowest randomized tests use smaller counts; see TestScale. -->
+    <quorate.tier>default</quorate.tier>
     <!-- The time limit of a test method without its own @Timeout. -->
     <test.timeout>20 m</test.timeout>
     <!-- If true, no AOT cache is recorded, and programs start more slowly unless the existing caches are still valid. -->
@@ -132,6 +135,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-testkit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-test-support</artifactId>
         <version>${project.version}</version>
       </dependency>
 
@@ -549,6 +557,7 @@
           <skipTests>${unit.skip}</skipTests>
           <systemPropertyVariables>
             <quorate.seed>${quorate.seed}</quorate.seed>
+            <quorate.tier>${quorate.tier}</quorate.tier>
             <!-- Selects the port region in TestPorts. Without the leading zero, Maven would evaluate the placeholder to null before
                  Surefire replaces it. -->
             <quorate.test.fork>0${surefire.forkNumber}</quorate.test.fork>
@@ -812,6 +821,7 @@
     <profile>
       <id>integration</id>
       <properties>
+        <quorate.tier>integration</quorate.tier>
         <unit.tags>!soak</unit.tags>
         <it.tags>!(consensus | primary | storage | nemesis | explorer)</it.tags>
       </properties>
@@ -915,6 +925,7 @@
         </property>
       </activation>
       <properties>
+        <quorate.tier>integration</quorate.tier>
         <unit.tags>any() | none()</unit.tags>
       </properties>
     </profile>

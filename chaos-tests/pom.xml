@@ -25,6 +25,10 @@
       <groupId>io.quorate</groupId>
       <artifactId>quorate-harness</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-test-support</artifactId>
+    </dependency>
     <!-- The tests launch the command line, and start nodes from its runnable jar. -->
     <dependency>
       <groupId>io.quorate</groupId>
