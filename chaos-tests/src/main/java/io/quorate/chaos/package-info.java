@@ -9,8 +9,8 @@
  * <p>Tests of a single behavior are written by hand in this way. In addition, a {@link
  * io.quorate.chaos.scenario.Scenario} runs any {@link io.quorate.chaos.workload.Workload} under any
  * {@link io.quorate.chaos.nemesis.Nemesis} and passes the history to the checkers in {@code
- * io.quorate.checker}, in the style of Jepsen. {@link io.quorate.chaos.RandomFaultRunner} runs
- * random scenarios for hours.
+ * io.quorate.checker}, in the style of Jepsen. The {@link io.quorate.chaos.explorer.FaultExplorer}
+ * composes overlapping faults at random.
  *
  * <p>Where permitted, the test JVM runs in private network, mount and PID namespaces ({@code
  * lab/bin/java}), so all ports are free, no packet leaves the machine, and no process outlives the

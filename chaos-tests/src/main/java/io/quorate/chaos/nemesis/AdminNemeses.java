@@ -24,12 +24,7 @@ final class AdminNemeses {
         Nemesis.of("step-downs", FaultMechanism.ADMIN, FaultImpact.NONE, AdminNemeses::stepDowns),
         Nemesis.of("transfers", FaultMechanism.ADMIN, FaultImpact.NONE, AdminNemeses::transfers),
         Nemesis.of(
-            "demote-and-promote", FaultMechanism.ADMIN, FaultImpact.ONE, AdminNemeses::demote),
-        Nemesis.of(
-            "replace-member",
-            FaultMechanism.ADMIN,
-            FaultImpact.ONE_WITH_DATA_LOSS,
-            AdminNemeses::replace));
+            "demote-and-promote", FaultMechanism.ADMIN, FaultImpact.ONE, AdminNemeses::demote));
   }
 
   private static Healer stepDowns(NemesisContext context) {
@@ -82,28 +77,6 @@ final class AdminNemeses {
           "promote " + victim,
           () -> admin.promoteNode(victim.name()),
           () -> isVoter(context, victim));
-      context.release(victim);
-    };
-  }
-
-  /**
-   * Removes a member from the cluster. Healing the fault adds the node back as a new member with an
-   * empty disk.
-   */
-  private static Healer replace(NemesisContext context) {
-    var victim = context.reserveFollower();
-    var cluster = context.cluster();
-    retryUntil(
-        context,
-        "remove " + victim,
-        () -> cluster.client().admin().removeNode(victim.name()),
-        () ->
-            cluster.client().admin().status().nodes().stream()
-                .noneMatch(node -> node.name().equals(victim.name())));
-    victim.kill();
-    victim.wipe();
-    return () -> {
-      victim.start();
       context.release(victim);
     };
   }

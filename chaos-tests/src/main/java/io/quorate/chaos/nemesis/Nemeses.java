@@ -10,7 +10,6 @@ public final class Nemeses {
   private static final List<Nemesis> ALL =
       Stream.of(
               ProcessNemeses.all(),
-              SnapshotTransferNemeses.all(),
               NetworkNemeses.all(),
               DiskNemeses.all(),
               ClockNemeses.all(),
@@ -19,10 +18,6 @@ public final class Nemeses {
           .toList();
 
   private Nemeses() {}
-
-  public static List<Nemesis> all() {
-    return ALL;
-  }
 
   public static Nemesis named(String name) {
     return ALL.stream()

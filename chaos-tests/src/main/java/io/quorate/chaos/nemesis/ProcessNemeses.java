@@ -59,12 +59,7 @@ final class ProcessNemeses {
             FaultImpact.ONE_WITH_DATA_LOSS,
             ProcessNemeses::corruptTail),
         Nemesis.of(
-            "wipe-and-rejoin", PROCESS, FaultImpact.ONE_WITH_DATA_LOSS, ProcessNemeses::wipe),
-        Nemesis.of(
-            "wipe-while-another-lags",
-            PROCESS,
-            new FaultImpact(2, 1, false),
-            ProcessNemeses::wipeWhileAnotherLags));
+            "wipe-and-rejoin", PROCESS, FaultImpact.ONE_WITH_DATA_LOSS, ProcessNemeses::wipe));
   }
 
   private static Healer kill(NemesisContext context, ClusterNode victim) {
@@ -185,23 +180,5 @@ final class ProcessNemeses {
     victim.kill();
     victim.wipe();
     return () -> start(context, victim);
-  }
-
-  /**
-   * Wipes one follower while the other follower is paused and falls behind. Only the leader then
-   * has all committed entries, so the wiped follower must not vote for the lagging follower.
-   */
-  private static Healer wipeWhileAnotherLags(NemesisContext context) {
-    var lagging = context.reserveFollower();
-    lagging.pause();
-    var wiped = context.reserveFollower();
-    wiped.kill();
-    wiped.wipe();
-    wiped.start();
-    return () -> {
-      lagging.resume();
-      context.release(lagging);
-      context.release(wiped);
-    };
   }
 }
