@@ -32,6 +32,7 @@ import io.quorate.server.peer.PromotionClient;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.ratis.RaftServerHost;
 import io.quorate.server.replication.promotion.EpochWatcher;
+import io.quorate.server.replication.promotion.PromotionAcceptor;
 import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.rpc.Dialer;
@@ -244,8 +245,11 @@ public final class Node extends AbstractNode {
     // Close the watcher that follows promotions only after the Raft groups are closed, because its
     // thread may be blocked waiting for a group to open.
     CloseableStack watcherResources = resources.add(new CloseableStack());
+    // The same applies to a promotion step that another member has requested.
+    resources.add(() -> admin.promotionAcceptor().ifPresent(PromotionAcceptor::awaitStopped));
     resources.add(groups);
     resources.add(lifecycle);
+    resources.add(() -> admin.promotionAcceptor().ifPresent(PromotionAcceptor::stop));
     serving.track(lifecycle);
     servers.serveCluster(
         () -> {

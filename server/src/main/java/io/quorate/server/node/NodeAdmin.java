@@ -41,6 +41,7 @@ import io.quorate.server.storage.datadir.MirrorPromotionFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -261,6 +262,11 @@ final class NodeAdmin implements NodeHandlers {
       authorizer.confirm(caller, restoreCommand(request.getRepository(), request.getTargetIndex()));
     }
     return resync.handle(request, acceptor);
+  }
+
+  /** Returns the acceptor, or empty before {@link #enterLatestEpoch}. */
+  Optional<PromotionAcceptor> promotionAcceptor() {
+    return Optional.ofNullable(promotionAcceptor);
   }
 
   PromotionStepReply onPromotionRequest(PromotionStepRequest request) {

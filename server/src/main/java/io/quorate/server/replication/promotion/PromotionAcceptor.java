@@ -1,5 +1,6 @@
 package io.quorate.server.replication.promotion;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.command.ClusterCodec;
 import io.quorate.command.TermIndex;
@@ -42,10 +43,14 @@ public final class PromotionAcceptor {
    */
   private static final Duration QUERY_LOCK_TIMEOUT = Duration.ofMillis(300);
 
+  /** How long a shutdown waits for a running step. */
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
+
   private final String name;
   private final DataDirectory directory;
   private final PromotionParticipant participant;
   private final ReentrantLock step = new ReentrantLock();
+  private volatile boolean stopping;
 
   /**
    * The {@link System#nanoTime} at which this node last made progress in a promotion, by freezing
@@ -154,7 +159,12 @@ public final class PromotionAcceptor {
     } catch (RequestException refusal) {
       reply.setError(refusal.error());
     } catch (IOException | RuntimeException e) {
-      LOG.error("a promotion step failed: {}", request.getStepCase(), e);
+      if (stopping) {
+        LOG.info(
+            "the shutdown aborted the promotion step {}: {}", request.getStepCase(), e.toString());
+      } else {
+        LOG.error("a promotion step failed: {}", request.getStepCase(), e);
+      }
       reply.setError(
           RequestException.of(ErrorCode.UNAVAILABLE, Outcome.UNKNOWN, e.toString()).error());
     } finally {
@@ -175,6 +185,20 @@ public final class PromotionAcceptor {
             .setError(RequestException.unavailable(reason).error());
     directory.enteredGroup().ifPresent(group -> reply.setGroup(group.toProto()));
     return reply.build();
+  }
+
+  /** Rejects all further steps, because the node is shutting down. */
+  public void stop() {
+    stopping = true;
+  }
+
+  /** Waits for a step that began before {@link #stop}, which may still use the data directory. */
+  public void awaitStopped() {
+    if (Uninterruptibles.tryLockUninterruptibly(step, STOP_TIMEOUT)) {
+      step.unlock();
+    } else {
+      LOG.warn("a promotion step did not finish within {} s", STOP_TIMEOUT.toSeconds());
+    }
   }
 
   private boolean acquireStepLock(PromotionStepRequest request) {
@@ -214,6 +238,9 @@ public final class PromotionAcceptor {
 
   @GuardedBy("step")
   private void executeStep(PromotionStepRequest request) throws IOException {
+    if (stopping) {
+      throw RequestException.unavailable(name + " is shutting down");
+    }
     GroupSpec current = directory.enteredGroup().orElseThrow(PromotionAcceptor::notAMember);
     if (!current.groupId().equals(request.getClusterId())) {
       throw notAMember();
