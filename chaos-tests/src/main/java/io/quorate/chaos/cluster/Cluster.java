@@ -106,14 +106,15 @@ public final class Cluster implements AutoCloseable {
 
   /**
    * Adds a node without starting it. It joins the initial members, unless its settings include
-   * {@code members}, {@code replication.role} or, for a mirror, {@code mirror.upstreams}.
+   * {@code members}, {@code replication.role} or, for a mirror, {@code mirror.upstreams} or {@code
+   * mirror.repository}.
    *
    * @param settings {@code key=value} settings, which override those of the {@link ClusterBuilder}
    */
   public ClusterNode addNode(String name, String... settings) {
     var own = ClusterNode.parse(settings);
     var node = factory.create(nodes.size() + mirrors.size() + 1, name, own);
-    (own.containsKey("mirror.upstreams") ? mirrors : nodes).add(node);
+    (ClusterNode.isMirror(own) ? mirrors : nodes).add(node);
     return node;
   }
 
@@ -333,6 +334,7 @@ public final class Cluster implements AutoCloseable {
 
   /**
    * Blocks until all running nodes have applied the same entries, and compares their state digests.
+   * File-based replicas are excluded, because they do not follow the log.
    *
    * @throws AssertionError if the digests differ, or if the nodes do not catch up within a minute
    */
@@ -343,9 +345,9 @@ public final class Cluster implements AutoCloseable {
         () -> {
           var data = new HashMap<>(status());
           data.values().removeIf(status -> status.role() == NodeStatus.Role.WITNESS);
-          data.putAll(new StatusPoller(this::client, mirrors).poll());
-          var expected =
-              Stream.concat(dataNodes().stream(), mirrors.stream().filter(ClusterNode::isUp));
+          var following = mirrors.stream().filter(it -> it.isUp() && !it.isFileReplica()).toList();
+          data.putAll(new StatusPoller(this::client, following).poll());
+          var expected = Stream.concat(dataNodes().stream(), following.stream());
           return new StateDigestCheck<>(data, expected.toList()).areEqual();
         },
         this::describe);

@@ -246,7 +246,7 @@ public final class ClusterBuilder {
     Cluster.NodeFactory factory =
         (number, node, own) -> {
           var location = site.allocate(number);
-          var mirror = own.containsKey("mirror.upstreams");
+          var mirror = ClusterNode.isMirror(own);
           if (certificates) createCertificate(security, node, location, mirror);
           var joins = !mirror && !own.containsKey("replication.role");
           return node(

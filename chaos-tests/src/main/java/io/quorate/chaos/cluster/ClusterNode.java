@@ -208,6 +208,15 @@ public final class ClusterNode {
     return this;
   }
 
+  /** Returns whether these settings describe a mirror or a file-based replica. */
+  static boolean isMirror(Map<String, String> settings) {
+    return settings.containsKey("mirror.upstreams") || settings.containsKey("mirror.repository");
+  }
+
+  boolean isFileReplica() {
+    return settings.containsKey("mirror.repository");
+  }
+
   /** Returns the configuration with which the node would start now. */
   public NodeConfig effectiveConfig() {
     return NodeConfig.load(files.config(), Map.of(), allSettings());
