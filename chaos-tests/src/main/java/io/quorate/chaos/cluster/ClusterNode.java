@@ -54,6 +54,7 @@ public final class ClusterNode {
   private final Map<String, String> settings;
   private final List<Object> interceptors = new ArrayList<>();
   private @Nullable QuorateClient client;
+  private final List<QuorateClient> separateClients = new ArrayList<>();
 
   /**
    * The parameters for starting the node.
@@ -158,6 +159,15 @@ public final class ClusterNode {
   public synchronized QuorateClient client() {
     if (client == null) client = clientBuilder().build();
     return client;
+  }
+
+  /**
+   * Returns a separate client from {@link #clientBuilder}, which outlives restarts of the node and
+   * is closed with the cluster.
+   */
+  public QuorateClient newClient() {
+    separateClients.add(clientBuilder().build());
+    return separateClients.getLast();
   }
 
   private synchronized void closeClient() {
@@ -458,6 +468,7 @@ public final class ClusterNode {
   }
 
   void shutDown() {
+    separateClients.forEach(QuorateClient::close);
     closeClient();
     direct.close();
     var current = process;
