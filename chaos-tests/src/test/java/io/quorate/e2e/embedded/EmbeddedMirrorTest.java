@@ -1,4 +1,4 @@
-package io.quorate.e2e.mirror;
+package io.quorate.e2e.embedded;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
