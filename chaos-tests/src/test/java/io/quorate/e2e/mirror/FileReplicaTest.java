@@ -1,28 +1,25 @@
 package io.quorate.e2e.mirror;
 
-import static io.quorate.e2e.ReplicatedNodes.soon;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterBuilder;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.Consistency;
 import io.quorate.client.InvalidArgumentException;
 import io.quorate.client.Kv;
-import io.quorate.client.RestorePoint;
 import io.quorate.client.ScanOptions;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.e2e.TestBackups;
-import io.quorate.e2e.TestPorts;
-import io.quorate.embedded.EmbeddedNode;
-import io.quorate.embedded.EmbeddedNodeBuilder;
-import io.quorate.embedded.Quorate;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.BackupManifest;
 import io.quorate.server.backup.BackupStore;
-import io.quorate.server.backup.ProgressListener;
 import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.backup.restore.RestorePlanner;
-import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.net.URI;
@@ -35,26 +32,23 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a node that serves a copy of a backup repository. */
 @Timeout(120)
 @Tag("integration")
+@SuppressWarnings("NullAway.Init") // Each test starts its own kind of cluster.
 class FileReplicaTest {
-  private final CloseableStack resources = new CloseableStack();
-  private final HttpClient http = resources.add(HttpClient.newHttpClient());
-  private final int sourcePort = TestPorts.allocate();
-  private final int port = TestPorts.allocate();
+  @RegisterExtension final Clusters clusters = new Clusters();
+  @AutoClose private final HttpClient http = HttpClient.newHttpClient();
   @TempDir private Path directory;
-
-  @AfterEach
-  void close() {
-    resources.close();
-  }
+  private ClusterNode source;
+  private ClusterNode replica;
 
   private Path repository() {
     return directory.resolve("repository");
@@ -64,25 +58,26 @@ class FileReplicaTest {
     return directory.resolve("copy");
   }
 
-  private EmbeddedNode startSource(EmbeddedNodeBuilder builder) {
-    return resources.add(
-        builder.listen("127.0.0.1", sourcePort).set("membership.bootstrap_delay", "0s").start());
+  private static ClusterBuilder singleNode() {
+    return Cluster.named("file-replica").inProcess().nodes(1);
   }
 
-  private EmbeddedNode startReplica() {
-    return startReplica(Quorate.embedded());
+  private void startSource(ClusterBuilder builder) {
+    var cluster = clusters.start(builder);
+    source = cluster.node("n1");
+    replica = cluster.addNode("replica", "mirror.repository=" + copy());
   }
 
-  private EmbeddedNode startReplica(EmbeddedNodeBuilder builder) {
-    return resources.add(
-        builder
-            .dataDir(directory.resolve("replica"))
-            .listen("127.0.0.1", port)
-            .set("mirror.repository", copy().toString())
-            .start());
+  private void startReplica(String... settings) {
+    replica.start(settings);
+    replica.awaitReady();
   }
 
-  private BackupManifest backUp(EmbeddedNode source, String value) throws Exception {
+  private void backUpAnotherClusterIntoTheCopy() throws Exception {
+    TestBackups.create(clusters.start(singleNode()).node("n1").client(), copy());
+  }
+
+  private BackupManifest backUp(String value) throws Exception {
     source.client().kv().put("k", value);
     var backup = TestBackups.create(source.client(), repository());
     synchronize();
@@ -108,9 +103,9 @@ class FileReplicaTest {
     }
   }
 
-  private String send(int basePort, String method, String path) {
+  private String send(ClusterNode node, String method, String path) {
     var request =
-        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + (basePort + 2) + path))
+        HttpRequest.newBuilder(URI.create("http://" + node.http() + path))
             .method(method, HttpRequest.BodyPublishers.noBody());
     var response = http.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString()).join();
     return response.statusCode() + " " + response.body().replace("\": ", "\":");
@@ -121,37 +116,31 @@ class FileReplicaTest {
   }
 
   private void assertReload(String... parts) {
-    assertContains(send(port, "POST", "/reload"), parts);
+    assertContains(send(replica, "POST", "/reload"), parts);
   }
 
   private void assertServes(String value) {
-    assertContains(send(port, "GET", "/kv/get/k"), "200 ", "\"" + value + "\"");
+    assertContains(send(replica, "GET", "/kv/get/k"), "200 ", "\"" + value + "\"");
   }
 
-  private static long fullCopies(EmbeddedNode replica) {
-    return replica
-        .client()
-        .admin()
-        .localStatus(replica.address())
-        .mirror()
-        .orElseThrow()
-        .fullSyncs();
+  private long fullCopies() {
+    return replica.status().mirror().orElseThrow().fullSyncs();
   }
 
   @Test
   void switchesToNewerBackupsWithoutFailingReads() throws Exception {
-    var source = startSource(Quorate.embedded());
+    startSource(singleNode());
     IntStream.range(0, 100)
         .mapToObj(i -> source.client().kv().async().put("scan/" + i, "x".repeat(100_000)))
         .toList()
         .forEach(CompletableFuture::join);
-    var first = backUp(source, "one");
-    var replica = startReplica();
+    var first = backUp("one");
+    startReplica();
     assertServes("one");
     assertReload("200 ", "\"changed\":false", first.id(), "\"index\":" + first.index());
-    assertEquals(1, fullCopies(replica));
-    assertContains(send(sourcePort, "POST", "/reload"), "409 ", "not a file-based replica");
-    assertContains(send(port, "GET", "/kv/get/k?consistency=linearizable"), "400 ", "eventual");
+    assertEquals(1, fullCopies());
+    assertContains(send(source, "POST", "/reload"), "409 ", "not a file-based replica");
+    assertContains(send(replica, "GET", "/kv/get/k?consistency=linearizable"), "400 ", "eventual");
     var refused =
         assertThrows(InvalidArgumentException.class, () -> replica.client().kv().get("k"));
     assertContains(String.valueOf(refused.getMessage()), "consistency(Consistency.EVENTUAL)");
@@ -166,14 +155,14 @@ class FileReplicaTest {
     var reader =
         CompletableFuture.runAsync(
             () -> {
-              while (!done.get()) assertContains(send(port, "GET", "/kv/get/k"), "200 ");
+              while (!done.get()) assertContains(send(replica, "GET", "/kv/get/k"), "200 ");
             });
     try (var scan = reads.scan(ScanOptions.prefix("scan/").withPageBytes(100_000))) {
       var records = scan.iterator();
       records.next();
       source.client().kv().deletePrefix("scan/");
       for (String value : List.of("two", "three")) {
-        var backup = backUp(source, value);
+        var backup = backUp(value);
         var files = files(copy());
         assertReload("200 ", "\"changed\":true", "\"latest\":true", backup.id());
         assertServes(value);
@@ -186,18 +175,18 @@ class FileReplicaTest {
       done.set(true);
     }
     reader.join();
-    var generations = directory.resolve("replica/mirror/state").toFile();
-    soon()
+    var generations = replica.data().resolve("mirror/state").toFile();
+    await()
         .until(() -> generations.list((_, name) -> name.startsWith("gen-")), it -> it.length == 1);
   }
 
   @Test
   void aHalfCopiedDamagedOrOlderRepositoryHarmsNothing() throws Exception {
-    var source = startSource(Quorate.embedded());
-    backUp(source, "one");
-    var replica = startReplica();
-    var second = backUp(source, "two");
-    var third = backUp(source, "three");
+    startSource(singleNode());
+    backUp("one");
+    startReplica();
+    var second = backUp("two");
+    var third = backUp("three");
     var newFile = third.files().stream().filter(it -> !second.files().contains(it)).findFirst();
     Path object = copy().resolve("objects").resolve(newFile.orElseThrow().sha256());
 
@@ -213,25 +202,24 @@ class FileReplicaTest {
     assertReload("409 ", "is older than", "keeps serving index " + third.index());
     DurableFiles.deleteTree(copy());
     assertReload("409 ", "there is no backup");
-    replica.close();
+    replica.terminate();
     startReplica();
     assertServes("three");
 
-    try (var other = Quorate.embedded().start()) {
-      TestBackups.create(other.client(), copy());
-    }
+    backUpAnotherClusterIntoTheCopy();
     assertReload("409 ", "belongs to the cluster with ID");
     assertServes("three");
   }
 
   @Test
   void aFullDiskStopsReloadsButNotReads() throws Exception {
-    var source = startSource(Quorate.embedded());
-    backUp(source, "one");
-    startReplica().close();
-    backUp(source, "two");
+    startSource(singleNode());
+    backUp("one");
+    startReplica();
+    replica.terminate();
+    backUp("two");
 
-    startReplica(Quorate.embedded().set("disk.min_free_bytes", "1024TiB"));
+    startReplica("disk.min_free_bytes=1024TiB");
 
     assertReload("409 ", "the disk is full", "keeps serving");
     assertServes("one");
@@ -239,16 +227,14 @@ class FileReplicaTest {
 
   @Test
   void followsAnInPlaceRestoreBeforeTheNextBackup() throws Exception {
-    var source = startSource(Quorate.embedded());
-    var good = backUp(source, "good");
-    backUp(source, "bad");
+    startSource(singleNode());
+    var good = backUp("good");
+    backUp("bad");
     startReplica();
     assertServes("bad");
 
-    var point = new RestorePoint(repository().toString(), good.id(), good.term(), good.index());
-    var restored = source.client().admin().restore(point, _ -> {});
-    new RestoreJob(BackupStore.open(repository().toString(), null, ProgressListener.NONE), good)
-        .recordInPlace(restored.epoch());
+    var restored = source.client().admin().restore(TestBackups.point(repository(), good), _ -> {});
+    new RestoreJob(TestBackups.open(repository()), good).recordInPlace(restored.epoch());
     synchronize();
 
     assertReload("200 ", "\"changed\":true", good.id(), "has discarded writes");
@@ -258,18 +244,13 @@ class FileReplicaTest {
 
   @Test
   void appliesOnlyTheNewSegmentsOfAnArchive() throws Exception {
-    var source =
-        startSource(
-            Quorate.embedded()
-                .set("backup.repository", repository().toString())
-                .set("backup.archive", "true")
-                .set("backup.archive_interval", "100ms"));
-    archive(source, "one");
-    var replica = startReplica();
+    startSource(TestBackups.archivingCluster("file-replica", repository()));
+    archive("one");
+    startReplica();
     assertServes("one");
-    archive(source, "two");
+    archive("two");
     var older = files(copy().resolve("log"));
-    archive(source, "three");
+    archive("three");
     for (Path segment : files(copy().resolve("log"))) {
       if (!older.contains(segment)) Files.write(segment, new byte[] {1});
     }
@@ -278,24 +259,22 @@ class FileReplicaTest {
     synchronize();
     assertReload("200 ", "\"changed\":true", "\"latest\":true");
     assertServes("three");
-    assertEquals(1, fullCopies(replica));
+    assertEquals(1, fullCopies());
 
-    archive(source, "four");
-    try (var other = Quorate.embedded().start()) {
-      TestBackups.create(other.client(), copy());
-    }
-    var clusterId = BackupStore.shortId(source.clusterStatus().groupId());
+    archive("four");
+    backUpAnotherClusterIntoTheCopy();
+    var clusterId = BackupStore.shortId(source.client().admin().status().groupId());
     assertReload("409 ", "mirror.cluster_id: " + clusterId);
-    replica.close();
-    startReplica(Quorate.embedded().set("mirror.cluster_id", clusterId));
+    replica.terminate();
+    startReplica("mirror.cluster_id=" + clusterId);
     assertReload("200 ", "\"latest\":true");
     assertServes("four");
   }
 
-  private void archive(EmbeddedNode source, String value) throws IOException {
+  private void archive(String value) throws IOException {
     long index = source.client().kv().put("k", value).write().token().index();
-    var store = BackupStore.open(repository().toString(), null, ProgressListener.NONE);
-    soon()
+    var store = TestBackups.open(repository());
+    await()
         .ignoreExceptionsInstanceOf(RequestException.class)
         .until(() -> RestorePlanner.of(store).latest().target().index() >= index);
     synchronize();

@@ -1,32 +1,26 @@
 package io.quorate.e2e.mirror;
 
-import static io.quorate.e2e.ReplicatedNodes.soon;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterBuilder;
 import io.quorate.client.Consistency;
 import io.quorate.client.DataLoss;
+import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WrongClusterException;
-import io.quorate.e2e.InProcessInvariants;
 import io.quorate.e2e.TestBackups;
-import io.quorate.e2e.TestPorts;
-import io.quorate.embedded.EmbeddedNode;
-import io.quorate.embedded.EmbeddedNodeBuilder;
-import io.quorate.embedded.Quorate;
-import io.quorate.server.backup.BackupStore;
-import io.quorate.server.backup.ProgressListener;
-import io.quorate.server.backup.restore.BackupFinder;
-import io.quorate.server.concurrent.CloseableStack;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -38,29 +32,10 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("integration")
 class MirrorPromotionTest {
-  private final CloseableStack resources = new CloseableStack();
-  private final int mirrorPort = TestPorts.allocate();
-  private final String address = "127.0.0.1:" + mirrorPort;
-  @RegisterExtension final InProcessInvariants invariants = new InProcessInvariants();
-  @TempDir private Path directory;
+  @RegisterExtension final Clusters clusters = new Clusters();
 
-  @AfterEach
-  void close() {
-    resources.close();
-  }
-
-  private EmbeddedNode start(String name, EmbeddedNodeBuilder builder) {
-    return resources.add(invariants.start(builder.name(name), directory.resolve(name)));
-  }
-
-  private EmbeddedNode startMirror(EmbeddedNode upstream) {
-    return start(
-        "m1", Quorate.embedded().mirrorOf(upstream.address()).listen("127.0.0.1", mirrorPort));
-  }
-
-  private QuorateClient connect() {
-    return resources.add(
-        QuorateClient.builder().endpoints(address).timeout(Duration.ofSeconds(30)).build());
+  private static ClusterBuilder nodeAndMirror() {
+    return Cluster.named("mirror-promotion").inProcess().nodes(1).mirror("m1", "n1");
   }
 
   private static void assertRefused(String expected, Executable call) {
@@ -73,10 +48,13 @@ class MirrorPromotionTest {
   }
 
   @Test
-  void aRestartedMirrorBecomesANewClusterWhileTheSourceIsDown() throws Exception {
-    var source = start("n1", Quorate.embedded());
-    var mirror = startMirror(source);
-    var repository = directory.resolve("backups");
+  void aRestartedMirrorBecomesANewClusterWhileTheSourceIsDown(@TempDir Path repository)
+      throws Exception {
+    var cluster = clusters.start(nodeAndMirror());
+    cluster.start("m1");
+    var source = cluster.node("n1");
+    var mirror = cluster.node("m1");
+    var address = mirror.address();
     TestBackups.create(source.client(), repository);
     var beforeWrite = Instant.now().truncatedTo(ChronoUnit.MILLIS);
     var token = source.client().kv().put("k", "old").write().token();
@@ -87,11 +65,12 @@ class MirrorPromotionTest {
     assertRefused("still has a leader", () -> admin.promoteMirror(address, DataLoss.ACCEPT));
     var sourceId = admin.status().groupId();
 
-    source.close();
+    cluster.stop("n1");
     var stoppedAt = Instant.now();
-    mirror.close();
-    mirror = startMirror(source);
-    var oldClient = connect();
+    cluster.stop("m1");
+    mirror.start();
+    mirror.awaitState(NodeStatus.State.ISOLATED);
+    var oldClient = mirror.newClient();
     oldClient.kv().withConsistency(Consistency.EVENTUAL).get("k");
     var plan = oldClient.admin().planMirrorPromotion(address);
     assertFalse(plan.sourceAvailable());
@@ -104,7 +83,7 @@ class MirrorPromotionTest {
     var result = oldClient.admin().promoteMirror(address, DataLoss.ACCEPT);
     assertEquals(plan.index(), result.index());
     assertNotEquals(sourceId, result.clusterId().orElseThrow());
-    var client = connect();
+    var client = mirror.newClient();
     assertEquals("old", get(client, "k"));
     client.kv().put("k", "new");
     assertEquals(result, oldClient.admin().promoteMirror(address, DataLoss.ACCEPT));
@@ -116,36 +95,39 @@ class MirrorPromotionTest {
         () -> client.kv().withConsistency(Consistency.atLeast(token)).get("k"));
 
     // The data directory takes precedence over the mirror settings.
-    mirror.close();
-    startMirror(source);
+    cluster.stop("m1");
+    cluster.start("m1");
     assertEquals("new", get(client, "k"));
     assertEquals(result, client.admin().planMirrorPromotion(address));
 
     var backup = TestBackups.create(client, repository);
-    assertEquals(
-        backup,
-        new BackupFinder(BackupStore.open(repository.toString(), null, ProgressListener.NONE))
-            .newest());
-    assertEquals("new", get(start("n2", Quorate.embedded().join(address)).client(), "k"));
+    assertEquals(backup, TestBackups.newest(repository));
+    var joining = cluster.addNode("n2", "members=m1=" + address);
+    cluster.start("n2");
+    assertEquals("new", get(joining.client(), "k"));
+    // The final checks need a client that is not bound to the original cluster.
+    cluster.recreateClient();
   }
 
   @Test
   void otherMirrorsStayWithTheOriginalClusterAfterAForcedPromotion() {
-    var source = start("n1", Quorate.embedded().primary().set("replication.mode", "async"));
-    startMirror(source);
-    var leaf = start("m2", Quorate.embedded().mirrorOf(address));
-    source.client().admin().forcePromoteMirror(address);
+    var cluster = clusters.start(nodeAndMirror().primary("async").mirror("m2", "m1"));
+    cluster.start("m1");
+    cluster.start("m2");
+    var source = cluster.node("n1");
+    var leaf = cluster.node("m2");
+    source.client().admin().forcePromoteMirror(cluster.node("m1").address());
+    cluster.checkSafetyOnly();
 
-    var promoted = connect();
+    var promoted = cluster.node("m1").client();
     promoted.kv().put("k", "promoted");
     source.client().kv().put("k", "original");
     var local = leaf.client().kv().withConsistency(Consistency.EVENTUAL);
-    soon()
+    await()
         .until(() -> local.get("k").value().map(it -> it.utf8().equals("original")).orElse(false));
-    soon()
+    await()
         .until(
-            () ->
-                leaf.client().admin().localStatus(leaf.address()).mirror().orElseThrow().upstream(),
+            () -> leaf.status().mirror().orElseThrow().upstream(),
             upstream -> upstream.orElseThrow().name().equals("n1"));
     assertEquals("promoted", get(promoted, "k"));
   }
