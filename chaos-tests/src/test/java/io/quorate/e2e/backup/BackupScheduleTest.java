@@ -5,10 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
-import io.quorate.embedded.Quorate;
-import io.quorate.server.backup.BackupStore;
-import io.quorate.server.backup.ProgressListener;
-import io.quorate.server.backup.restore.BackupFinder;
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterBuilder;
+import io.quorate.e2e.TestBackups;
+import io.quorate.server.config.ConfigException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -17,14 +18,18 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("integration")
 class BackupScheduleTest {
+  @RegisterExtension final Clusters clusters = new Clusters();
+  private final ClusterBuilder builder = Cluster.named("backup-schedule").inProcess().nodes(1);
+
   @Test
   void rejectsAPingUrlWithoutAScheme() {
-    var builder = Quorate.embedded().set("backup.ping_url", "hc-ping.com/check");
-    var failure = assertThrows(RuntimeException.class, () -> builder.start().close());
+    var node = clusters.create(builder.set("backup.ping_url", "hc-ping.com/check")).node("n1");
+    var failure = assertThrows(ConfigException.class, node::start);
     assertTrue(String.valueOf(failure.getMessage()).contains("https://"), failure::toString);
   }
 
@@ -43,24 +48,18 @@ class BackupScheduleTest {
     monitor.start();
     // Create the lock file that an earlier manual backup would have left in the backup repository.
     Files.createFile(repository.resolve("LOCK"));
-    try (var node =
-        Quorate.embedded()
-            .set("backup.repository", repository.toString())
-            .set("backup.interval", "1m")
-            .set("backup.ping_url", "http://127.0.0.1:" + monitor.getAddress().getPort())
-            .start()) {
-      assertEquals(true, notified.await(60, TimeUnit.SECONDS));
-      var status = node.client().admin().status().backup().orElseThrow();
-      assertEquals(
-          new BackupFinder(BackupStore.open(repository.toString(), null, ProgressListener.NONE))
-              .newest()
-              .id(),
-          status.latestId().orElseThrow());
-      assertTrue(status.age().isPresent());
-    } finally {
-      monitor.stop(0);
-    }
-    var backups = BackupStore.open(repository.toString(), null, ProgressListener.NONE);
-    backups.verify(new BackupFinder(backups).newest());
+    builder
+        .set("backup.repository", repository.toString())
+        .set("backup.interval", "1m")
+        .set("backup.ping_url", "http://127.0.0.1:" + monitor.getAddress().getPort());
+    var cluster = clusters.start(builder);
+    cluster.onClose(() -> monitor.stop(0));
+
+    assertTrue(notified.await(60, TimeUnit.SECONDS));
+    var status = cluster.client().admin().status().backup().orElseThrow();
+    assertEquals(TestBackups.newest(repository).id(), status.latestId().orElseThrow());
+    assertTrue(status.age().isPresent());
+    cluster.stop("n1");
+    TestBackups.open(repository).verify(TestBackups.newest(repository));
   }
 }

@@ -5,6 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterBuilder;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.Consistency;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.PageExpiredException;
@@ -18,14 +22,8 @@ import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WriteLostException;
 import io.quorate.command.TermIndex;
-import io.quorate.e2e.InProcessInvariants;
 import io.quorate.e2e.TestBackups;
-import io.quorate.embedded.EmbeddedNode;
-import io.quorate.embedded.EmbeddedNodeBuilder;
-import io.quorate.embedded.Quorate;
 import io.quorate.server.backup.BackupManifest;
-import io.quorate.server.backup.BackupStore;
-import io.quorate.server.backup.ProgressListener;
 import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.node.group.EpochMigration;
 import io.quorate.server.raft.EpochHistory;
@@ -39,7 +37,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,7 +47,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -63,45 +59,37 @@ import org.junit.jupiter.api.io.TempDir;
 class InPlaceRestoreTest {
   private static final WriteConcern ALL = WriteConcern.parse("all:applied");
 
-  private final List<EmbeddedNode> nodes = new ArrayList<>();
-  @RegisterExtension final InProcessInvariants invariants = new InProcessInvariants();
+  @RegisterExtension final Clusters clusters = new Clusters();
   @TempDir private Path tempDir;
 
-  private EmbeddedNode start(String name, EmbeddedNodeBuilder builder) {
-    var node = invariants.start(builder.name(name), tempDir.resolve(name));
-    nodes.add(node);
-    return node;
+  private static ClusterBuilder builder() {
+    return Cluster.named("in-place-restore").inProcess();
   }
 
-  @AfterEach
-  void close() {
-    nodes.parallelStream().forEach(EmbeddedNode::close);
+  /** Lets two nodes join the first one, which avoids waiting for an election. */
+  private Cluster startThreeVoters() {
+    var cluster = clusters.start(builder().nodes(1).laterNodes(2));
+    cluster.start("n2", "n3");
+    awaitThreeVoters(cluster);
+    return cluster;
   }
 
-  private void startThreeVoters() {
-    var first = start("n1", Quorate.embedded());
-    start("n2", Quorate.embedded().join(first.address()));
-    start("n3", Quorate.embedded().join(first.address()));
-    awaitThreeVoters();
-  }
-
-  private void awaitThreeVoters() {
+  private static void awaitThreeVoters(Cluster cluster) {
     await()
-        .atMost(Duration.ofMinutes(1))
         .ignoreExceptionsInstanceOf(QuorateException.class)
-        .until(() -> nodes.getFirst().client().admin().status().health().failureTolerance() == 1);
+        .until(() -> cluster.client().admin().status().health().failureTolerance() == 1);
   }
 
   @Test
   void restoresAConsensusCluster() throws Exception {
-    startThreeVoters();
-    restoreAndVerify();
-    awaitThreeVoters();
+    var cluster = startThreeVoters();
+    restoreAndVerify(cluster);
+    awaitThreeVoters(cluster);
   }
 
   @Test
   void aRestoreOfIndexZeroIsNotMistakenForAPromotion() {
-    var admin = start("n1", Quorate.embedded()).client().admin();
+    var admin = clusters.start(builder().nodes(1)).node("n1").client().admin();
 
     assertEquals(0, admin.planRestore(new RestorePoint(repository().toString(), "first", 1, 0)));
     assertThrows(IllegalArgumentException.class, () -> new RestorePoint("backups", "first", 0, 0));
@@ -109,57 +97,54 @@ class InPlaceRestoreTest {
 
   @Test
   void restoresAPrimaryAndItsReplicas() throws Exception {
-    startAPrimaryAndReplicas();
-    restoreAndVerify();
+    restoreAndVerify(startAPrimaryAndReplicas());
   }
 
-  private void startAPrimaryAndReplicas() {
-    var primary = start("n1", Quorate.embedded().primary());
-    start("n2", Quorate.embedded().replicaOf(primary.address()));
-    start("n3", Quorate.embedded().replicaOf(primary.address()));
-    await().until(() -> primary.client().replication().status().connectedReplicas() == 2);
+  private Cluster startAPrimaryAndReplicas() {
+    var cluster = clusters.start(builder().primary("semi-sync"));
+    await().until(() -> cluster.client().replication().status().connectedReplicas() == 2);
+    return cluster;
   }
 
-  private void restoreAndVerify() throws Exception {
-    try (var client = clientOf(nodes);
-        var other = clientOf(nodes)) {
-      client.kv().withWriteConcern(ALL).put("key", "old");
-      var backup = backup(client);
-      for (var i = 0; i < 100; i++) {
-        client.kv().put("later/" + i, "lost");
-      }
-      var token = client.kv().withWriteConcern(ALL).put("key", "new").write().token();
-      assertEquals("new", other.kv().get("key").valueString().orElseThrow());
-      var scan = ScanOptions.prefix("later/").withPageBytes(100);
-      var page = other.kv().scanPage(scan).next().orElseThrow();
-      assertDamagedBackupIsRejected(client, backup);
-      var later = backup(client);
-
-      restore(client, backup);
-      assertThrows(WriteLostException.class, () -> client.kv().put("next", "1"));
-      client.kv().withWriteConcern(ALL).put("next", "2");
-      assertThrows(RolledBackException.class, () -> other.kv().get("key"));
-      for (var reader : List.of(client, other)) {
-        assertEquals("old", reader.kv().get("key").valueString().orElseThrow());
-        assertEquals(Optional.empty(), reader.kv().get("later/7").value());
-        assertEquals("2", reader.kv().get("next").valueString().orElseThrow());
-      }
-      assertThrows(PageExpiredException.class, () -> other.kv().scanPage(scan, page));
-      assertThrows(WriteLostException.class, () -> other.kv().withToken(token).get("key"));
-      awaitHealthy(client);
-
-      assertEquals(backup.index(), client.admin().planRestore(point(later)));
-      // Restore a newer backup, which contains writes that the first restore discarded.
-      restore(client, later);
-      await()
-          .ignoreExceptionsInstanceOf(WriteLostException.class)
-          .untilAsserted(
-              () -> assertEquals("new", client.kv().get("key").valueString().orElseThrow()));
-      assertEquals("lost", client.kv().get("later/7").valueString().orElseThrow());
-      assertEquals(Optional.empty(), client.kv().get("next").value());
-      client.kv().withWriteConcern(ALL).put("next", "3");
-      awaitHealthy(client);
+  private void restoreAndVerify(Cluster cluster) throws Exception {
+    var client = cluster.node("n1").client();
+    var other = cluster.node("n1").newClient();
+    client.kv().withWriteConcern(ALL).put("key", "old");
+    var backup = backup(client);
+    for (var i = 0; i < 100; i++) {
+      client.kv().put("later/" + i, "lost");
     }
+    var token = client.kv().withWriteConcern(ALL).put("key", "new").write().token();
+    assertEquals("new", other.kv().get("key").valueString().orElseThrow());
+    var scan = ScanOptions.prefix("later/").withPageBytes(100);
+    var page = other.kv().scanPage(scan).next().orElseThrow();
+    assertDamagedBackupIsRejected(client, backup);
+    var later = backup(client);
+
+    restore(client, backup);
+    assertThrows(WriteLostException.class, () -> client.kv().put("next", "1"));
+    client.kv().withWriteConcern(ALL).put("next", "2");
+    assertThrows(RolledBackException.class, () -> other.kv().get("key"));
+    for (var reader : List.of(client, other)) {
+      assertEquals("old", reader.kv().get("key").valueString().orElseThrow());
+      assertEquals(Optional.empty(), reader.kv().get("later/7").value());
+      assertEquals("2", reader.kv().get("next").valueString().orElseThrow());
+    }
+    assertThrows(PageExpiredException.class, () -> other.kv().scanPage(scan, page));
+    assertThrows(WriteLostException.class, () -> other.kv().withToken(token).get("key"));
+    awaitHealthy(client);
+
+    assertEquals(backup.index(), client.admin().planRestore(point(later)));
+    // Restore a newer backup, which contains writes that the first restore discarded.
+    restore(client, later);
+    await()
+        .ignoreExceptionsInstanceOf(WriteLostException.class)
+        .untilAsserted(
+            () -> assertEquals("new", client.kv().get("key").valueString().orElseThrow()));
+    assertEquals("lost", client.kv().get("later/7").valueString().orElseThrow());
+    assertEquals(Optional.empty(), client.kv().get("next").value());
+    client.kv().withWriteConcern(ALL).put("next", "3");
+    awaitHealthy(client);
   }
 
   private void assertDamagedBackupIsRejected(QuorateClient client, BackupManifest backup)
@@ -183,19 +168,18 @@ class InPlaceRestoreTest {
 
   @Test
   void restoreCompletesWhenTheLeaderDies() throws Exception {
-    startThreeVoters();
-    stopLeaderDuringRestore(copies -> {});
+    stopLeaderDuringRestore(startThreeVoters(), copies -> {});
   }
 
   @Test
   void restoreCompletesWhenTheLeaderDiesAndAFollowerLostItsCopy() throws Exception {
-    startThreeVoters();
+    var cluster = startThreeVoters();
+    var follower = cluster.followers().getFirst();
     stopLeaderDuringRestore(
+        cluster,
         copies -> {
           if (copies.values().stream().allMatch(copy -> copy.state() == ResyncStatus.State.DONE)) {
-            var follower =
-                nodes.stream().filter(node -> !node.isLeader()).findFirst().orElseThrow();
-            deleteCopy(tempDir.resolve(follower.name()));
+            deleteCopy(follower.data());
           }
         });
   }
@@ -212,87 +196,80 @@ class InPlaceRestoreTest {
 
   @Test
   void restoreCompletesWhenThePrimaryDies() throws Exception {
-    startAPrimaryAndReplicas();
-    stopLeaderDuringRestore(copies -> {});
+    stopLeaderDuringRestore(startAPrimaryAndReplicas(), copies -> {});
   }
 
-  private void stopLeaderDuringRestore(Consumer<Map<String, ResyncStatus>> progress)
-      throws Exception {
-    var leader = nodes.stream().filter(EmbeddedNode::isLeader).findFirst().orElseThrow();
-    var others = nodes.stream().filter(node -> !node.equals(leader)).toList();
-    try (var client = clientOf(others)) {
-      var backup = backupBeforeTheLastWrite(client);
-      var snapshots = tempDir.resolve(leader.name()).resolve("snapshots");
-      DurableFiles.deleteTree(snapshots);
-      // Create a file where the node would create its snapshot directory, so that the node cannot
-      // send snapshots to other nodes.
-      Files.createFile(snapshots);
-      var restored =
-          CompletableFuture.runAsync(() -> client.admin().restore(point(backup), progress));
-      await()
-          .pollInterval(Duration.ofMillis(1))
-          .until(() -> restored.isDone() || hasEnteredRestoredEpoch(leader));
-      leader.close();
-      restored.join();
-      awaitOldValue(client);
-      client.kv().put("next", "2");
-    }
+  private void stopLeaderDuringRestore(
+      Cluster cluster, Consumer<Map<String, ResyncStatus>> progress) throws Exception {
+    var leader = cluster.leader();
+    var client = cluster.followers().getFirst().client();
+    var backup = backupBeforeTheLastWrite(client);
+    var snapshots = leader.data().resolve("snapshots");
+    DurableFiles.deleteTree(snapshots);
+    // Create a file where the node would create its snapshot directory, so that the node cannot
+    // send snapshots to other nodes.
+    Files.createFile(snapshots);
+    var restored =
+        CompletableFuture.runAsync(() -> client.admin().restore(point(backup), progress));
+    await()
+        .pollInterval(Duration.ofMillis(1))
+        .until(() -> restored.isDone() || hasEnteredRestoredEpoch(leader));
+    leader.terminate();
+    restored.join();
+    awaitOldValue(client);
+    client.kv().put("next", "2");
   }
 
-  private boolean hasEnteredRestoredEpoch(EmbeddedNode node) throws Exception {
-    return Files.readString(tempDir.resolve(node.name()).resolve("node.json"))
+  private static boolean hasEnteredRestoredEpoch(ClusterNode node) throws Exception {
+    return Files.readString(node.data().resolve("node.json"))
         .replace(" ", "")
         .contains("\"restored\":true");
   }
 
   @Test
   void nodeThatMissedTheRestoreCatchesUp() throws Exception {
-    startThreeVoters();
-    var offline = nodes.stream().filter(node -> !node.isLeader()).findFirst().orElseThrow();
-    var others = nodes.stream().filter(node -> !node.equals(offline)).toList();
-    var name = offline.name();
-    try (var client = clientOf(others)) {
-      var backup = backupBeforeTheLastWrite(client);
-      offline.close();
-      nodes.remove(offline);
-      restore(client, backup);
-      awaitOldValue(client);
-      client.kv().put("next", "2");
-      start(name, Quorate.embedded().join(others.getFirst().address()));
-      awaitHealthy(client);
-      assertTrue(
-          client.replication().rollbacks().stream().anyMatch(lost -> lost.node().equals(name)),
-          "the returning node's discarded writes should be in a rollback file");
-      // Stop another node, so that the cluster has a quorum only if the restarted node takes part.
-      others.getFirst().close();
-      awaitOldValue(client);
-      assertEquals("2", client.kv().get("next").valueString().orElseThrow());
-    }
+    var cluster = startThreeVoters();
+    var leader = cluster.leader();
+    var name = cluster.followers().getFirst().name();
+    var client = leader.newClient();
+    var backup = backupBeforeTheLastWrite(client);
+    cluster.stop(name);
+    restore(client, backup);
+    awaitOldValue(client);
+    client.kv().put("next", "2");
+    cluster.start(name);
+    awaitHealthy(client);
+    assertTrue(
+        client.replication().rollbacks().stream().anyMatch(lost -> lost.node().equals(name)),
+        "the returning node's discarded writes should be in a rollback file");
+    // Stop another node, so that the cluster has a quorum only if the restarted node takes part.
+    cluster.stop(leader.name());
+    awaitOldValue(client);
+    assertEquals("2", client.kv().get("next").valueString().orElseThrow());
   }
 
   @Test
   void restoreKeepsMembershipChangesMadeAfterTheBackup() throws Exception {
-    startThreeVoters();
-    var removed = start("n4", Quorate.embedded().join(nodes.getFirst().address()));
-    try (var client = clientOf(nodes.subList(0, 3))) {
-      awaitVoters(client, "n1", "n2", "n3", "n4");
-      var backup = backupBeforeTheLastWrite(client);
-      // Stop n4 before it is removed, so that its data directory still lists it as a member.
-      removed.close();
-      nodes.remove(removed);
-      client.admin().forceRemoveNode("n4");
-      start("n5", Quorate.embedded().join(nodes.getFirst().address()));
-      awaitVoters(client, "n1", "n2", "n3", "n5");
-      restore(client, backup);
-      awaitOldValue(client);
-      awaitVoters(client, "n1", "n2", "n3", "n5");
-      client.kv().withWriteConcern(ALL).put("next", "2");
+    var cluster = startThreeVoters();
+    var removed = cluster.addNode("n4");
+    cluster.start("n4");
+    var client = cluster.node("n1").client();
+    awaitVoters(client, "n1", "n2", "n3", "n4");
+    var backup = backupBeforeTheLastWrite(client);
+    // Stop n4 before it is removed, so that its data directory still lists it as a member.
+    cluster.stop("n4");
+    client.admin().forceRemoveNode("n4");
+    cluster.addNode("n5");
+    cluster.start("n5");
+    awaitVoters(client, "n1", "n2", "n3", "n5");
+    restore(client, backup);
+    awaitOldValue(client);
+    awaitVoters(client, "n1", "n2", "n3", "n5");
+    client.kv().withWriteConcern(ALL).put("next", "2");
 
-      var again = Quorate.embedded().join(nodes.getFirst().address());
-      var failure = assertThrows(RuntimeException.class, () -> start("n4", again));
-      assertTrue(String.valueOf(failure.getMessage()).contains("removed"), failure::toString);
-      awaitVoters(client, "n1", "n2", "n3", "n5");
-    }
+    var failure = removed.startExpectingFailure();
+    assertTrue(String.valueOf(failure.getMessage()).contains("removed"), failure::toString);
+    awaitVoters(client, "n1", "n2", "n3", "n5");
   }
 
   /**
@@ -300,7 +277,6 @@ class InPlaceRestoreTest {
    */
   private static void awaitVoters(QuorateClient client, String... names) {
     await()
-        .atMost(Duration.ofMinutes(1))
         .ignoreExceptionsInstanceOf(QuorateException.class)
         .untilAsserted(
             () ->
@@ -325,39 +301,33 @@ class InPlaceRestoreTest {
    */
   @Test
   void doesNotReplayTheLogOntoABackupFromAnotherTimeline() throws Exception {
-    startThreeVoters();
-    var offline = nodes.stream().filter(node -> !node.isLeader()).findFirst().orElseThrow();
-    var others = nodes.stream().filter(node -> !node.equals(offline)).toList();
-    try (var client = clientOf(others)) {
-      var first = backupBeforeTheLastWrite(client);
-      var second = backup(client);
-      restore(client, first);
-      awaitOldValue(client);
-      for (var i = 0; i < 20; i++) {
-        client.kv().withWriteConcern(ALL).put("next", "" + i);
-      }
-      offline.close();
-      nodes.remove(offline);
-      stopWithTheStateOf(second, offline.name());
-      client.replication().setAutoFailover(false);
-      // Toggling automatic failover increments the cluster's epoch number. Advance the epoch
-      // beyond the one that the simulated restore gave to the stopped node.
-      client.replication().setAutoFailover(true);
-      var restarted = start(offline.name(), Quorate.embedded().join(others.getFirst().address()));
-      awaitHealthy(client);
-      try (var restartedClient = clientOf(List.of(restarted))) {
-        var eventual = restartedClient.kv().withConsistency(Consistency.EVENTUAL);
-        assertEquals("19", eventual.get("next").valueString().orElseThrow());
-        assertEquals("old", eventual.get("key").valueString().orElseThrow());
-      }
+    var cluster = startThreeVoters();
+    var offline = cluster.followers().getFirst();
+    var client = cluster.leader().client();
+    var first = backupBeforeTheLastWrite(client);
+    var second = backup(client);
+    restore(client, first);
+    awaitOldValue(client);
+    for (var i = 0; i < 20; i++) {
+      client.kv().withWriteConcern(ALL).put("next", "" + i);
     }
+    cluster.stop(offline.name());
+    stopWithTheStateOf(second, offline);
+    client.replication().setAutoFailover(false);
+    // Toggling automatic failover increments the cluster's epoch number. Advance the epoch
+    // beyond the one that the simulated restore gave to the stopped node.
+    client.replication().setAutoFailover(true);
+    cluster.start(offline.name());
+    awaitHealthy(client);
+    var eventual = offline.client().kv().withConsistency(Consistency.EVENTUAL);
+    assertEquals("19", eventual.get("next").valueString().orElseThrow());
+    assertEquals("old", eventual.get("key").valueString().orElseThrow());
   }
 
-  private void stopWithTheStateOf(BackupManifest backup, String name) throws IOException {
+  private void stopWithTheStateOf(BackupManifest backup, ClusterNode node) throws IOException {
     var copy = tempDir.resolve("copy");
-    new RestoreJob(BackupStore.open(repository().toString(), null, ProgressListener.NONE), backup)
-        .copyTo(copy, 0);
-    try (var directory = DataDirectory.open(tempDir.resolve(name), backup.cluster(), name)) {
+    new RestoreJob(TestBackups.open(repository()), backup).copyTo(copy, 0);
+    try (var directory = DataDirectory.open(node.data(), backup.cluster(), node.name())) {
       var last = directory.enteredGroup().orElseThrow();
       var end = new TermIndex(backup.term(), backup.index());
       var history =
@@ -388,7 +358,6 @@ class InPlaceRestoreTest {
 
   private static void awaitOldValue(QuorateClient client) {
     await()
-        .atMost(Duration.ofMinutes(1))
         .ignoreExceptionsInstanceOf(QuorateException.class)
         .untilAsserted(
             () -> assertEquals("old", client.kv().get("key").valueString().orElseThrow()));
@@ -405,7 +374,6 @@ class InPlaceRestoreTest {
 
   private void awaitHealthy(QuorateClient client) {
     await()
-        .atMost(Duration.ofMinutes(1))
         .ignoreExceptionsInstanceOf(QuorateException.class)
         .until(
             () ->
@@ -421,17 +389,10 @@ class InPlaceRestoreTest {
   }
 
   private RestorePoint point(BackupManifest backup) {
-    return new RestorePoint(repository().toString(), backup.id(), backup.term(), backup.index());
+    return TestBackups.point(repository(), backup);
   }
 
   private BackupManifest backup(QuorateClient client) throws Exception {
     return TestBackups.create(client, repository());
-  }
-
-  private static QuorateClient clientOf(List<EmbeddedNode> nodes) {
-    return QuorateClient.builder()
-        .endpoints(nodes.stream().map(EmbeddedNode::address).toArray(String[]::new))
-        .timeout(Duration.ofMinutes(1))
-        .build();
   }
 }

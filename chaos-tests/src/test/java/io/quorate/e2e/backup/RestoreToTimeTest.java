@@ -4,21 +4,19 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.TestSeed;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.command.Bytes;
-import io.quorate.e2e.InProcessInvariants;
-import io.quorate.embedded.EmbeddedNode;
-import io.quorate.embedded.EmbeddedNodeBuilder;
-import io.quorate.embedded.Quorate;
+import io.quorate.e2e.TestBackups;
 import io.quorate.engine.Engine;
 import io.quorate.engine.StateView;
 import io.quorate.proto.v1.GetDocuments;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.BackupStore;
-import io.quorate.server.backup.ProgressListener;
 import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.backup.restore.RestorePlan;
 import io.quorate.server.backup.restore.RestorePlanner;
@@ -33,14 +31,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.core.ConditionFactory;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -60,64 +56,39 @@ class RestoreToTimeTest {
           .ignoreExceptionsMatching(
               e -> e instanceof QuorateException || e instanceof RequestException);
 
-  private final List<EmbeddedNode> nodes = new ArrayList<>();
   private final Queue<Write> history = new ConcurrentLinkedQueue<>();
   private final AtomicInteger ids = new AtomicInteger();
-  @RegisterExtension final InProcessInvariants invariants = new InProcessInvariants();
+  @RegisterExtension final Clusters clusters = new Clusters();
   @TempDir private Path temp;
 
   /** A put of a key if the ID is even, and otherwise of a document whose vector is the ID. */
   private record Write(int id, long invokedMs, long acknowledgedMs, long index) {}
 
-  @AfterEach
-  void close() {
-    nodes.parallelStream().forEach(EmbeddedNode::close);
-  }
-
   @Test
   void aRestoreIsThePrefixOfTheHistoryUpToItsTime() throws Exception {
-    var seed = Long.getLong("seed", System.nanoTime());
-    System.out.println("seed " + seed);
-    var first = start("n1", Quorate.embedded());
-    start("n2", Quorate.embedded().join(first.address()));
-    start("n3", Quorate.embedded().join(first.address()));
-    var store = BackupStore.open(repository(), null, ProgressListener.NONE);
-    try (var client =
-        QuorateClient.builder()
-            .endpoints(nodes.stream().map(EmbeddedNode::address).toArray(String[]::new))
-            .timeout(Duration.ofMinutes(1))
-            .build()) {
-      AWAIT.until(() -> client.admin().status().health().failureTolerance() == 1);
-      AWAIT.until(() -> !RestorePlanner.of(store).ranges().isEmpty());
-      client.collection("c").create(CollectionOptions.vectors(1, DistanceMetric.EUCLIDEAN));
-      writeAcrossALeaderChange(client);
-    }
+    var random = TestSeed.random("restore-to-time");
+    var repository = temp.resolve("repository");
+    var cluster =
+        clusters.start(
+            TestBackups.archivingCluster("restore-to-time", repository)
+                .laterNodes(2)
+                .set("backup.archive_interval", "200ms"));
+    cluster.start("n2", "n3");
+    TestBackups.awaitBaseBackup(repository);
+    var client = cluster.node("n1").client();
+    client.collection("c").create(CollectionOptions.vectors(1, DistanceMetric.EUCLIDEAN));
+    AWAIT.until(() -> client.admin().status().health().failureTolerance() == 1);
+    writeAcrossALeaderChange(client);
+    var store = TestBackups.open(repository);
     var fromMs = history.stream().mapToLong(Write::invokedMs).min().orElseThrow();
     var toMs = history.stream().mapToLong(Write::invokedMs).max().orElseThrow();
     AWAIT.until(() -> RestorePlanner.of(store).atTime(Instant.ofEpochMilli(toMs)).entries() > 0);
-    close();
+    cluster.stop("n1", "n2", "n3");
 
     var planner = RestorePlanner.of(store);
-    for (var timeMs : new Random(seed).longs(RESTORES, fromMs, toMs).toArray()) {
+    for (var timeMs : random.longs(RESTORES, fromMs, toMs).toArray()) {
       check(store, planner.atTime(Instant.ofEpochMilli(timeMs)), timeMs);
     }
-  }
-
-  private EmbeddedNode start(String name, EmbeddedNodeBuilder builder) {
-    var node =
-        invariants.start(
-            builder
-                .name(name)
-                .set("backup.repository", repository())
-                .set("backup.archive", "true")
-                .set("backup.archive_interval", "200ms"),
-            temp.resolve(name));
-    nodes.add(node);
-    return node;
-  }
-
-  private String repository() {
-    return temp.resolve("repository").toString();
   }
 
   private void writeAcrossALeaderChange(QuorateClient client) throws Exception {
