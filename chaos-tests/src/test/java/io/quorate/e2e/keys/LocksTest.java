@@ -1,6 +1,6 @@
 package io.quorate.e2e.keys;
 
-import static io.quorate.e2e.ReplicatedNodes.soon;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -9,6 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.SharedCluster;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterBuilder;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.CancelledException;
 import io.quorate.client.ConcernNotMetException;
 import io.quorate.client.DiskFullException;
@@ -22,15 +27,11 @@ import io.quorate.client.Op;
 import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
-import io.quorate.client.RestorePoint;
 import io.quorate.client.ScanOptions;
 import io.quorate.client.TooLargeException;
 import io.quorate.client.Transaction;
 import io.quorate.client.WriteConcern;
-import io.quorate.e2e.ReplicatedNodes;
 import io.quorate.e2e.TestBackups;
-import io.quorate.embedded.EmbeddedNode;
-import io.quorate.embedded.Quorate;
 import io.quorate.proto.v1.AcquireLockReply;
 import io.quorate.proto.v1.AcquireLockRequest;
 import io.quorate.proto.v1.Concern;
@@ -38,7 +39,6 @@ import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.LockGrpc;
 import io.quorate.proto.v1.ReleaseLockRequest;
 import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.rpc.NodeChannels;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -55,11 +55,10 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests locks and elections through the Java client and the gRPC service. */
@@ -67,23 +66,19 @@ import org.junit.jupiter.api.io.TempDir;
 class LocksTest {
   private static final Duration LONG = Duration.ofMinutes(10);
 
-  private static EmbeddedNode node;
-  private static NodeChannels channels;
-  private static QuorateClient client;
-  private static Locks locks;
+  @RegisterExtension static final SharedCluster SHARED = new SharedCluster(singleNode());
 
-  @BeforeAll
-  static void start() {
-    node = Quorate.embedded().start();
-    channels = new NodeChannels();
-    client = node.client();
-    locks = client.locks().withTtl(LONG);
+  @RegisterExtension final Clusters clusters = new Clusters();
+  private final ClusterNode node = SHARED.get().node("n1");
+  private final QuorateClient client = node.client();
+  private final Locks locks = client.locks().withTtl(LONG);
+
+  private static ClusterBuilder singleNode() {
+    return Cluster.named("locks").inProcess().nodes(1);
   }
 
-  @AfterAll
-  static void stop() {
-    channels.close();
-    node.close();
+  private static ClusterBuilder primaryAndReplica() {
+    return Cluster.named("locks").inProcess().nodes(2).primary("async");
   }
 
   @Test
@@ -210,7 +205,7 @@ class LocksTest {
 
     assertTrue(release("repeat", holder));
     assertFalse(acquire("repeat", lease(), 0).getAcquired(), "must not overtake an absent waiter");
-    soon().until(() -> acquire("repeat", waiter, 0).getAcquired());
+    await().until(() -> acquire("repeat", waiter, 0).getAcquired());
     assertFalse(release("repeat", holder));
     assertEquals(waiter, locks.holder("repeat").orElseThrow().leaseId());
   }
@@ -244,69 +239,60 @@ class LocksTest {
   }
 
   @Test
-  void aLockIsGrantedAndKeptOnlyWithAMajority(@TempDir Path directory) {
-    try (var nodes = new ReplicatedNodes(directory, "async", 2)) {
-      nodes.startAll();
-      // The holder must be notified even if the application has blocked its callback executor.
-      var blocked = new LinkedBlockingQueue<Runnable>();
-      try (var primary = nodes.client("n1").callbackExecutor(blocked::add).build()) {
-        var lost = loss(primary.locks().withTtl(Duration.ofSeconds(2)).acquire("held"));
-        long lease = primary.leases().grant(LONG).id();
-        nodes.stop("n2");
-        // The first request creates the holder key on the primary, and the second one finds it.
-        var service = LockGrpc.newBlockingStub(channels.to(nodes.address("n1")));
-        var request = AcquireLockRequest.newBuilder().setName("new").setLeaseId(lease).build();
-        var first = inBackground(() -> failure(() -> service.acquire(request)));
-        soon().until(() -> primary.locks().holder("new").isPresent());
-        assertEquals(failure(() -> service.acquire(request)), first.join());
-        assertEquals(LockLoss.Reason.EXPIRED, lost.join().reason());
-      }
+  void aLockIsGrantedAndKeptOnlyWithAMajority() {
+    var cluster = clusters.start(primaryAndReplica());
+    // The holder must be notified even if the application has blocked its callback executor.
+    var blocked = new LinkedBlockingQueue<Runnable>();
+    try (var primary = cluster.node("n1").clientBuilder().callbackExecutor(blocked::add).build()) {
+      var lost = loss(primary.locks().withTtl(Duration.ofSeconds(2)).acquire("held"));
+      long lease = primary.leases().grant(LONG).id();
+      cluster.stop("n2");
+      // The first request creates the holder key on the primary, and the second one finds it.
+      var service = LockGrpc.newBlockingStub(cluster.node("n1").direct().channel());
+      var request = AcquireLockRequest.newBuilder().setName("new").setLeaseId(lease).build();
+      var first = inBackground(() -> failure(() -> service.acquire(request)));
+      await().until(() -> primary.locks().holder("new").isPresent());
+      assertEquals(failure(() -> service.acquire(request)), first.join());
+      assertEquals(LockLoss.Reason.EXPIRED, lost.join().reason());
     }
   }
 
   @Test
-  void onlyALeaseThatHoldsOrAwaitsALockIsRenewedWithAMajority(@TempDir Path directory)
-      throws Exception {
-    try (var nodes = new ReplicatedNodes(directory, "async", 2)) {
-      nodes.set("replication.forward_writes", "true");
-      nodes.startAll();
-      try (var primary = nodes.client("n1").build()) {
-        long holder = primary.leases().grant(LONG).id();
-        long waiter = primary.leases().grant(LONG).id();
-        long former = primary.leases().grant(LONG).id();
-        String address = nodes.address("n1");
-        assertTrue(acquire(address, "other", former, 0).getAcquired());
-        assertTrue(acquire(address, "job", holder, 0).getAcquired());
-        assertFalse(acquire(address, "job", waiter, 1).getAcquired());
-        var _ = primary.kv().delete("other/.lock");
-        primary.kv().put("plain", "v", PutOptions.defaults().withLease(former));
+  void onlyALeaseThatHoldsOrAwaitsALockIsRenewedWithAMajority() throws Exception {
+    var cluster = clusters.start(primaryAndReplica().set("replication.forward_writes", "true"));
+    var n1 = cluster.node("n1");
+    var primary = n1.client();
+    long holder = primary.leases().grant(LONG).id();
+    long waiter = primary.leases().grant(LONG).id();
+    long former = primary.leases().grant(LONG).id();
+    assertTrue(acquire(n1, "other", former, 0).getAcquired());
+    assertTrue(acquire(n1, "job", holder, 0).getAcquired());
+    assertFalse(acquire(n1, "job", waiter, 1).getAcquired());
+    var _ = primary.kv().delete("other/.lock");
+    primary.kv().put("plain", "v", PutOptions.defaults().withLease(former));
 
-        var forwarded = WriteRequest.newBuilder();
-        forwarded.getConcernBuilder().setKind(Concern.Kind.LOCAL);
-        forwarded.getOperationBuilder().getLeaseKeepAliveBuilder().setLeaseId(holder);
-        var replica = KvGrpc.newBlockingStub(channels.to(nodes.address("n2")));
-        assertEquals(
-            Concern.Kind.MAJORITY, replica.write(forwarded.build()).getConcern().getKind());
+    var forwarded = WriteRequest.newBuilder();
+    forwarded.getConcernBuilder().setKind(Concern.Kind.LOCAL);
+    forwarded.getOperationBuilder().getLeaseKeepAliveBuilder().setLeaseId(holder);
+    var replica = KvGrpc.newBlockingStub(cluster.node("n2").direct().channel());
+    assertEquals(Concern.Kind.MAJORITY, replica.write(forwarded.build()).getConcern().getKind());
 
-        nodes.stop("n2");
-        String http = nodes.httpAddress("n1");
-        for (long lease : List.of(holder, waiter)) {
-          // The last request is a deduplicated retry.
-          for (var concern : List.of("", "&concern=local", "&concern=1", "&concern=1")) {
-            var response = renew(http, lease, "timeout_ms=300" + concern);
-            assertTrue(response.contains("CONCERN_NOT_MET"), response);
-          }
-        }
-        var response = renew(http, former, "");
-        assertTrue(response.contains("remaining_ms"), response);
-
-        var local = primary.kv().withWriteConcern(WriteConcern.PRIMARY);
-        var claim = Transaction.when().then(Op.put("direct/.lock", "", former));
-        assertThrows(
-            ConcernNotMetException.class,
-            () -> local.withTimeout(Duration.ofSeconds(1)).transaction(claim));
+    cluster.stop("n2");
+    for (long lease : List.of(holder, waiter)) {
+      // The last request is a deduplicated retry.
+      for (var concern : List.of("", "&concern=local", "&concern=1", "&concern=1")) {
+        var response = renew(n1.http(), lease, "timeout_ms=300" + concern);
+        assertTrue(response.contains("CONCERN_NOT_MET"), response);
       }
     }
+    var response = renew(n1.http(), former, "");
+    assertTrue(response.contains("remaining_ms"), response);
+
+    var local = primary.kv().withWriteConcern(WriteConcern.PRIMARY);
+    var claim = Transaction.when().then(Op.put("direct/.lock", "", former));
+    assertThrows(
+        ConcernNotMetException.class,
+        () -> local.withTimeout(Duration.ofSeconds(1)).transaction(claim));
   }
 
   @Test
@@ -332,62 +318,54 @@ class LocksTest {
 
   @Test
   @Tag("integration")
-  void waitersKeepTheirPlacesOnAFullDisk(@TempDir Path directory) {
-    try (var nodes = new ReplicatedNodes(directory, "async", 1)) {
-      nodes.start("n1");
-      try (var other = nodes.client("n1").build()) {
-        var address = nodes.address("n1");
-        var holder = other.locks().withTtl(LONG).acquire("full");
-        long lease = other.leases().grant(LONG).id();
-        long place = acquire(address, "full", lease, 1).getQueuedRevision();
-        var last = inBackground(() -> other.locks().withTtl(LONG).acquire("full"));
-        var waiters = ScanOptions.prefix("full/.waiters/");
-        soon().until(() -> other.kv().scanPage(waiters).kvs().size() == 2);
+  void waitersKeepTheirPlacesOnAFullDisk() {
+    var cluster = clusters.start(singleNode().primary("async"));
+    var n1 = cluster.node("n1");
+    var other = n1.newClient();
+    var holder = other.locks().withTtl(LONG).acquire("full");
+    long lease = other.leases().grant(LONG).id();
+    long place = acquire(n1, "full", lease, 1).getQueuedRevision();
+    var last = inBackground(() -> other.locks().withTtl(LONG).acquire("full"));
+    var waiters = ScanOptions.prefix("full/.waiters/");
+    await().until(() -> other.kv().scanPage(waiters).kvs().size() == 2);
 
-        nodes.stop("n1");
-        nodes.set("disk.min_free_bytes", "1024TiB");
-        nodes.start("n1");
-        soon()
-            .untilAsserted(
-                () -> assertThrows(DiskFullException.class, () -> other.kv().put("k", "v")));
-        // The second request finds this node's copy of the queue.
-        for (int i = 0; i < 2; i++) {
-          assertEquals(place, acquire(address, "full", lease, 1).getQueuedRevision());
-        }
-        assertThrows(DiskFullException.class, () -> other.locks().acquire("full"));
-
-        holder.close();
-        soon().ignoreExceptions().until(() -> acquire(address, "full", lease, 100).getAcquired());
-        assertFalse(last.isDone());
-        var _ = other.leases().revoke(lease);
-        last.join().close();
-      }
+    cluster.stop("n1");
+    cluster.set("disk.min_free_bytes", "1024TiB");
+    cluster.start("n1");
+    await()
+        .untilAsserted(() -> assertThrows(DiskFullException.class, () -> other.kv().put("k", "v")));
+    // The second request finds this node's copy of the queue.
+    for (int i = 0; i < 2; i++) {
+      assertEquals(place, acquire(n1, "full", lease, 1).getQueuedRevision());
     }
+    assertThrows(DiskFullException.class, () -> other.locks().acquire("full"));
+
+    holder.close();
+    await().ignoreExceptions().until(() -> acquire(n1, "full", lease, 100).getAcquired());
+    assertFalse(last.isDone());
+    var _ = other.leases().revoke(lease);
+    last.join().close();
+    cluster.checkSafetyOnly();
   }
 
   @Test
   @Tag("integration")
-  void aRequestThatIsRepeatedAfterARestoreGetsANewToken(@TempDir Path directory) throws Exception {
-    try (var restored = Quorate.embedded().name("n1").dataDir(directory.resolve("n1")).start();
-        var admin = QuorateClient.builder().endpoints(restored.address()).timeout(LONG).build()) {
-      var address = restored.address();
-      long lease = admin.leases().grant(LONG).id();
-      assertTrue(acquire(address, "job", lease, 0).getAcquired());
-      var repository = directory.resolve("backups");
-      var backup = TestBackups.create(admin, repository);
-      var _ = admin.leases().revoke(lease);
-      var lost = acquire(address, "job", admin.leases().grant(LONG).id(), 0).getHolder();
+  void aRequestThatIsRepeatedAfterARestoreGetsANewToken(@TempDir Path repository) throws Exception {
+    var n1 = clusters.start(singleNode()).node("n1");
+    var admin = n1.client();
+    long lease = admin.leases().grant(LONG).id();
+    assertTrue(acquire(n1, "job", lease, 0).getAcquired());
+    var backup = TestBackups.create(admin, repository);
+    var _ = admin.leases().revoke(lease);
+    var lost = acquire(n1, "job", admin.leases().grant(LONG).id(), 0).getHolder();
 
-      var point =
-          new RestorePoint(repository.toString(), backup.id(), backup.term(), backup.index());
-      assertTrue(admin.admin().restore(point, _ -> {}).done());
-      var repeated =
-          soon()
-              .ignoreExceptions()
-              .until(() -> acquire(address, "job", lease, 0), AcquireLockReply::getAcquired);
-      assertTrue(repeated.getHolder().getCreateRevision() > lost.getCreateRevision());
-      assertEquals(repeated.getHolder(), acquire(address, "job", lease, 0).getHolder());
-    }
+    assertTrue(admin.admin().restore(TestBackups.point(repository, backup), _ -> {}).done());
+    var repeated =
+        await()
+            .ignoreExceptions()
+            .until(() -> acquire(n1, "job", lease, 0), AcquireLockReply::getAcquired);
+    assertTrue(repeated.getHolder().getCreateRevision() > lost.getCreateRevision());
+    assertEquals(repeated.getHolder(), acquire(n1, "job", lease, 0).getHolder());
   }
 
   /** Renews a lease over HTTP, with an idempotency key that depends only on the arguments. */
@@ -405,20 +383,20 @@ class LocksTest {
     return client.leases().grant(LONG).id();
   }
 
-  private static AcquireLockReply acquire(String name, long lease, int waitMs) {
-    return acquire(node.address(), name, lease, waitMs);
+  private AcquireLockReply acquire(String name, long lease, int waitMs) {
+    return acquire(node, name, lease, waitMs);
   }
 
-  private static AcquireLockReply acquire(String address, String name, long lease, int waitMs) {
+  private static AcquireLockReply acquire(ClusterNode target, String name, long lease, int waitMs) {
     var request = AcquireLockRequest.newBuilder().setName(name).setLeaseId(lease).setWaitMs(waitMs);
-    return LockGrpc.newBlockingStub(channels.to(address))
+    return LockGrpc.newBlockingStub(target.direct().channel())
         .withWaitForReady()
         .acquire(request.build());
   }
 
-  private static boolean release(String name, long lease) {
+  private boolean release(String name, long lease) {
     var request = ReleaseLockRequest.newBuilder().setName(name).setLeaseId(lease).build();
-    return LockGrpc.newBlockingStub(channels.to(node.address())).release(request).getReleased();
+    return LockGrpc.newBlockingStub(node.direct().channel()).release(request).getReleased();
   }
 
   private static Status.Code failure(Supplier<?> call) {
@@ -430,7 +408,7 @@ class LocksTest {
   }
 
   private List<KeyValue> awaitWaiters(String name, int count) {
-    return soon().until(() -> keys(name + "/.waiters/"), found -> found.size() == count);
+    return await().until(() -> keys(name + "/.waiters/"), found -> found.size() == count);
   }
 
   private static CompletableFuture<LockLoss> loss(DistributedLock lock) {

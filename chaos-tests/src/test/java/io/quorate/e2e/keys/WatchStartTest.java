@@ -1,12 +1,16 @@
 package io.quorate.e2e.keys;
 
-import static io.quorate.e2e.ReplicatedNodes.soon;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.quorate.chaos.SharedCluster;
+import io.quorate.chaos.TestSeed;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.Compare;
 import io.quorate.client.ConsistencyToken;
@@ -20,16 +24,12 @@ import io.quorate.client.Watch;
 import io.quorate.client.WatchBuilder;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WriteInfo;
-import io.quorate.e2e.ReplicatedNodes;
-import io.quorate.embedded.EmbeddedNode;
-import io.quorate.embedded.Quorate;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -43,12 +43,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Starts watches after writes that share their log entries with those of 16 concurrent writers. The
@@ -64,43 +65,40 @@ class WatchStartTest {
   private static final int EVENTS_PER_WATCH = 5;
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final ObjectMapper JSON = new ObjectMapper();
-  private static final HttpClient HTTP = HttpClient.newHttpClient();
+
+  @RegisterExtension
+  static final SharedCluster SHARED =
+      new SharedCluster(
+          Cluster.named("watch-start").inProcess().primary("async").mirror("m1", "n1"));
 
   /** An acknowledged write, and the value that the key had right after it. */
   private record Write(String value, WriteInfo info) {}
 
-  private static final List<Write> writes = Collections.synchronizedList(new ArrayList<>());
-  private static ReplicatedNodes nodes;
-  private static EmbeddedNode mirror;
-  private static QuorateClient client;
-  private static Watch reference;
-  private static CompletableFuture<Void> writers;
-  private static volatile boolean writing = true;
+  private final List<Write> writes = Collections.synchronizedList(new ArrayList<>());
+  private final Cluster cluster = SHARED.get();
+  private final ClusterNode mirror = cluster.node("m1");
+  private final QuorateClient client = cluster.node("n1").client();
+  @AutoClose private final HttpClient http = HttpClient.newHttpClient();
+  @AutoClose private Watch reference;
+  private CompletableFuture<Void> writers;
+  private volatile boolean writing = true;
 
-  @BeforeAll
-  static void start(@TempDir Path directory) {
-    nodes = new ReplicatedNodes(directory, "async", 3);
-    nodes.startAll();
-    client = nodes.client("n1").build();
-    client.replication().setAutoFailover(true);
-    mirror = Quorate.embedded().name("m1").mirrorOf(nodes.address("n1")).start();
+  @BeforeEach
+  void startWriters() {
+    if (!mirror.isRunning()) {
+      client.replication().setAutoFailover(true);
+      cluster.start("m1");
+    }
     reference = client.kv().watch(KEY).open();
     client.kv().put(KEY, "first");
-    writers = inParallel(WRITERS, WatchStartTest::write);
-    soon().until(() -> writes.size() > 200);
+    writers = inParallel(WRITERS, this::write);
+    await().until(() -> writes.size() > 200);
   }
 
-  @AfterAll
-  static void stop() {
+  @AfterEach
+  void stopWriters() {
     writing = false;
-    try {
-      writers.join();
-    } finally {
-      HTTP.close();
-      client.close();
-      mirror.close();
-      nodes.close();
-    }
+    writers.join();
   }
 
   private static CompletableFuture<Void> inParallel(int threads, IntConsumer task) {
@@ -111,7 +109,7 @@ class WatchStartTest {
             .toArray(CompletableFuture[]::new));
   }
 
-  private static void write(int writer) {
+  private void write(int writer) {
     Kv kv = client.kv();
     Kv committed = kv.withWriteConcern(WriteConcern.COMMITTED);
     for (int i = 0; writing; i++) {
@@ -135,15 +133,12 @@ class WatchStartTest {
 
   @Test
   void aWatchAfterAWriteMissesAndRepeatsNothingOnAnyNode() {
-    long seed = Long.getLong("quorate.seed", 1);
-    System.out.println("seed " + seed);
-    var random = new Random(seed);
+    var random = new Random(TestSeed.random("watch-start").nextLong());
     var order = new ArrayList<String>();
     var positions = new HashMap<String, Integer>();
-    for (String address : List.of(nodes.address("n1"), nodes.address("n2"), mirror.address())) {
+    for (var node : List.of(cluster.node("n1"), cluster.node("n2"), mirror)) {
       Map<Write, List<String>> received = new ConcurrentHashMap<>();
-      var builder = QuorateClient.builder().endpoints(address).discover(false).timeout(TIMEOUT);
-      try (var local = builder.build()) {
+      try (var local = node.clientBuilder().discover(false).build()) {
         WatchBuilder watch = local.kv().watch(KEY);
         inParallel(OPENERS, _ -> openWatches(watch, random, received)).join();
       }
@@ -157,8 +152,7 @@ class WatchStartTest {
       received.forEach(
           (write, values) -> {
             int next = Objects.requireNonNull(positions.get(write.value)) + 1;
-            assertEquals(
-                order.subList(next, next + EVENTS_PER_WATCH), values, address + " " + write);
+            assertEquals(order.subList(next, next + EVENTS_PER_WATCH), values, node + " " + write);
           });
       assertTrue(
           received.keySet().stream().anyMatch(write -> write.info.token().operation() != 0),
@@ -166,8 +160,7 @@ class WatchStartTest {
     }
   }
 
-  private static void openWatches(
-      WatchBuilder builder, Random random, Map<Write, List<String>> received) {
+  private void openWatches(WatchBuilder builder, Random random, Map<Write, List<String>> received) {
     while (received.size() < WATCHES_PER_NODE) {
       Write write = writes.get(writes.size() - 1 - random.nextInt(200));
       if (received.putIfAbsent(write, List.of()) != null) {
@@ -223,12 +216,12 @@ class WatchStartTest {
     }
   }
 
-  private static HttpRequest.Builder request(String path) {
-    return HttpRequest.newBuilder(URI.create("http://" + nodes.httpAddress("n1") + path));
+  private HttpRequest.Builder request(String path) {
+    return HttpRequest.newBuilder(URI.create("http://" + cluster.node("n1").http() + path));
   }
 
   /** Sends a body that has single instead of double quotes. */
-  private static JsonNode call(String method, String path, String body, String idempotencyKey)
+  private JsonNode call(String method, String path, String body, String idempotencyKey)
       throws IOException, InterruptedException {
     var request =
         request(path)
@@ -237,14 +230,14 @@ class WatchStartTest {
     if (!path.startsWith("/v1/locks")) {
       request.header("Idempotency-Key", idempotencyKey);
     }
-    var response = HTTP.send(request.build(), BodyHandlers.ofString());
+    var response = http.send(request.build(), BodyHandlers.ofString());
     assertEquals(200, response.statusCode(), response.body());
     return JSON.readTree(response.body());
   }
 
   /** Returns the revision of the first put that a watch on all keys receives over HTTP. */
-  private static long firstRevision(String start) throws IOException, InterruptedException {
-    var response = HTTP.send(request("/v1/watch?prefix=&" + start).build(), BodyHandlers.ofLines());
+  private long firstRevision(String start) throws IOException, InterruptedException {
+    var response = http.send(request("/v1/watch?prefix=&" + start).build(), BodyHandlers.ofLines());
     try (Stream<String> lines = response.body()) {
       assertEquals(200, response.statusCode());
       String data =

@@ -1,18 +1,20 @@
 package io.quorate.e2e.keys;
 
-import static io.quorate.e2e.ReplicatedNodes.soon;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.CursorExpiredException;
 import io.quorate.client.DataLoss;
 import io.quorate.client.DistributedLock;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ReadPreference;
 import io.quorate.client.ReplayStatus;
-import io.quorate.client.RestorePoint;
 import io.quorate.client.ResyncStatus;
 import io.quorate.client.RolledBackException;
 import io.quorate.client.RolledBackRecord;
@@ -21,30 +23,17 @@ import io.quorate.client.Watch;
 import io.quorate.client.WatchEvent;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WrongClusterException;
-import io.quorate.e2e.InProcessInvariants;
-import io.quorate.e2e.TestPorts;
-import io.quorate.embedded.EmbeddedNode;
-import io.quorate.embedded.EmbeddedNodeBuilder;
-import io.quorate.embedded.Quorate;
+import io.quorate.e2e.TestBackups;
 import io.quorate.proto.v1.AcquireLockReply;
 import io.quorate.proto.v1.AcquireLockRequest;
 import io.quorate.proto.v1.LockGrpc;
-import io.quorate.server.backup.BackupStore;
-import io.quorate.server.backup.ProgressListener;
 import io.quorate.server.backup.restore.RestoreJob;
-import io.quorate.server.backup.restore.RestorePlan;
-import io.quorate.server.backup.restore.RestorePlanner;
-import io.quorate.server.concurrent.CloseableStack;
-import io.quorate.server.config.NodeConfig;
-import io.quorate.server.rpc.NodeChannels;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -60,20 +49,14 @@ class WatchesAndLocksTest {
   /** A time to live that outlasts a test, so that no lock is lost to the local clock. */
   private static final Duration LONG = Duration.ofMinutes(10);
 
-  private final CloseableStack resources = new CloseableStack();
-  @RegisterExtension final InProcessInvariants invariants = new InProcessInvariants();
-  @TempDir private Path directory;
-
-  @AfterEach
-  void close() {
-    resources.close();
-  }
+  @RegisterExtension final Clusters clusters = new Clusters();
+  @TempDir private Path repository;
 
   @Test
-  void aRestoreInPlaceToAPointInTimeAndItsReplay() throws IOException {
+  void aRestoreInPlaceToAPointInTimeAndItsReplay() {
     var node = startArchiving();
-    var before = connect(node);
-    var watch = resources.add(before.kv().watchPrefix("k/").open());
+    var before = node.newClient();
+    var watch = before.kv().watchPrefix("k/").open();
     var released = acquire(before, "released");
     before.kv().put("k/1", "kept");
     long point = before.kv().put("k/2", "kept").write().token().index();
@@ -82,14 +65,12 @@ class WatchesAndLocksTest {
     var discarded = acquire(before, "discarded");
     var events = List.of(next(watch), next(watch), next(watch));
 
-    var plan = planTo(point);
-    var target = plan.target();
-    var restore = new RestorePoint(repository(), plan.backup().id(), target.term(), target.index());
+    var restore = TestBackups.point(repository, TestBackups.awaitArchived(repository, point));
     assertTrue(node.client().admin().restore(restore, _ -> {}).done());
     assertThrows(RolledBackException.class, () -> next(watch));
-    soon().until(() -> !discarded.isHeld());
+    await().until(() -> !discarded.isHeld());
 
-    var after = connect(node);
+    var after = node.newClient();
     assertThrows(
         RolledBackException.class,
         after.kv().watch("k/3").startAtRevision(events.getLast().revision() + 1)::open);
@@ -112,19 +93,21 @@ class WatchesAndLocksTest {
   @Test
   void aRestoreIntoANewCluster() throws IOException {
     var node = startArchiving();
-    var before = connect(node);
-    var watch = resources.add(before.kv().watchPrefix("k/").open());
+    var before = node.newClient();
+    var watch = before.kv().watchPrefix("k/").open();
     var first = before.locks().withTtl(Duration.ofSeconds(2)).acquire("lock");
     var kept = before.kv().put("k/1", "kept");
     first.close();
     long lostToken = acquire(before, "lock").fencingToken();
     String cursor = next(watch).cursor();
-    var plan = planTo(kept.write().token().index());
-    node.close();
+    var plan = TestBackups.awaitArchived(repository, kept.write().token().index());
+    node.terminate();
 
-    var settings = Map.of("node.name", "new", "node.data_dir", directory.resolve("new").toString());
-    new RestoreJob(store(), plan).into(List.of(NodeConfig.load(null, Map.of(), settings)));
-    var after = connect(start("new", Quorate.embedded()));
+    var restored = clusters.create(Cluster.named("restored").inProcess().nodes(1));
+    new RestoreJob(TestBackups.open(repository), plan)
+        .into(List.of(restored.node("n1").effectiveConfig()));
+    restored.start("n1");
+    var after = restored.node("n1").client();
     assertThrows(WrongClusterException.class, after.kv().watch("k/1").resumeAfter(cursor)::open);
     assertThrows(
         RolledBackException.class, after.kv().watch("k/1").startAtRevision(lostToken + 1)::open);
@@ -147,30 +130,23 @@ class WatchesAndLocksTest {
 
   @Test
   void aFullSyncOfTheNodeThatServesThem() {
-    var leader = start("n1", Quorate.embedded());
-    var follower = start("n2", Quorate.embedded().join(leader.address()));
-    start("n3", Quorate.embedded().join(leader.address()));
-    var client = connect(leader);
-    soon().until(() -> client.admin().status().health().failureTolerance() == 1);
-    var local =
-        resources.add(
-            QuorateClient.builder()
-                .endpoints(follower.address())
-                .discover(false)
-                .timeout(TIMEOUT)
-                .build());
-    var watch =
-        resources.add(
-            local.kv().withReadPreference(ReadPreference.NEAREST).watchPrefix("k/").open());
+    var cluster = clusters.start(Cluster.named("full-sync").inProcess().nodes(1).laterNodes(2));
+    cluster.start("n2", "n3");
+    var client = cluster.node("n1").client();
+    await().until(() -> client.admin().status().health().failureTolerance() == 1);
+    var follower = cluster.node("n2");
+    var local = follower.clientBuilder().discover(false).build();
+    cluster.onClose(local::close);
+    var watch = local.kv().withReadPreference(ReadPreference.NEAREST).watchPrefix("k/").open();
     var holder = acquire(client, "lock");
-    var stub = LockGrpc.newBlockingStub(resources.add(new NodeChannels()).to(follower.address()));
+    var stub = LockGrpc.newBlockingStub(follower.direct().channel());
     long lease = client.leases().grant(LONG).id();
     var request =
         AcquireLockRequest.newBuilder().setName("lock").setLeaseId(lease).setWaitMs(60_000).build();
     var first =
         CompletableFuture.supplyAsync(
             () ->
-                soon()
+                await()
                     .ignoreExceptions()
                     .until(() -> stub.acquire(request), AcquireLockReply::getAcquired),
             Thread::startVirtualThread);
@@ -181,7 +157,7 @@ class WatchesAndLocksTest {
 
     var revisions = new ArrayList<Long>();
     var _ = client.admin().startResync("n2");
-    soon()
+    await()
         .until(
             () -> {
               revisions.add(client.kv().put("k/1", "v").revision());
@@ -200,77 +176,46 @@ class WatchesAndLocksTest {
 
   @Test
   void aWitnessMakesTheMajorityUntilARecoveryDiscardsIt() {
-    var n1 = start("n1", Quorate.embedded());
-    int port = TestPorts.allocate();
-    var second = Quorate.embedded().set("members", "n1=" + n1.address()).listen("127.0.0.1", port);
-    var n2 = start("n2", second);
-    var witness = start("w", Quorate.embedded().witnessOf(n1.address()));
-    soon().until(() -> n1.clusterStatus().health().failureTolerance() == 1);
-    var before = connect(witness);
-    var watch = resources.add(before.kv().watchPrefix("k/").open());
+    var cluster = clusters.start(Cluster.named("witness").inProcess().nodes(1));
+    var n2 = cluster.addNode("n2");
+    var witness =
+        cluster.addNode(
+            "w",
+            "replication.role=witness",
+            "replication.primary_address=" + cluster.node("n1").address());
+    cluster.start("n2");
+    cluster.start("w");
+    await().until(() -> cluster.client().admin().status().health().failureTolerance() == 1);
+    var before = witness.newClient();
+    var watch = before.kv().watchPrefix("k/").open();
     var kept = acquire(before, "kept");
     before.kv().withWriteConcern(WriteConcern.parse("all:applied")).put("k/1", "kept");
-    n2.close();
+    cluster.stop("n2");
     before.kv().put("k/2", "lost");
     var discarded = acquire(before, "discarded");
     String cursor = next(watch).cursor();
     assertEquals("k/2", key(next(watch)));
-    witness.close();
-    n1.close();
+    cluster.stop("w", "n1");
 
-    // The startup of n2 blocks until the cluster is recovered.
-    var starting =
-        CompletableFuture.supplyAsync(() -> start("n2", second), Thread::startVirtualThread);
-    var after =
-        resources.add(
-            QuorateClient.builder().endpoints("127.0.0.1:" + port).timeout(TIMEOUT).build());
-    soon().ignoreExceptions().until(() -> after.admin().recover(DataLoss.ACCEPT).done());
-    var _ = starting.join();
+    n2.start();
+    var after = n2.client();
+    await().ignoreExceptions().until(() -> after.admin().recover(DataLoss.ACCEPT).done());
+    n2.awaitReady();
     assertThrows(RolledBackException.class, () -> next(watch));
     after.kv().put("k/3", "new");
     try (var resumed = after.kv().watchPrefix("k/").resumeAfter(cursor).open()) {
       assertEquals("k/3", key(next(resumed)));
     }
-    soon().until(() -> !discarded.isHeld());
+    await().until(() -> !discarded.isHeld());
     assertTrue(acquire(after, "discarded").fencingToken() > discarded.fencingToken());
     assertTrue(after.locks().tryAcquire("kept").isEmpty());
     assertTrue(kept.isHeld());
   }
 
-  private EmbeddedNode startArchiving() {
-    var node =
-        start(
-            "n1",
-            Quorate.embedded()
-                .set("backup.repository", repository())
-                .set("backup.archive", "true")
-                .set("backup.archive_interval", "100ms"));
-    // With the base backup first, a restore has to replay the test's writes from the archive.
-    soon().ignoreExceptions().until(() -> !RestorePlanner.of(store()).ranges().isEmpty());
-    return node;
-  }
-
-  private EmbeddedNode start(String name, EmbeddedNodeBuilder builder) {
-    return resources.add(invariants.start(builder.name(name), directory.resolve(name)));
-  }
-
-  private QuorateClient connect(EmbeddedNode node) {
-    return resources.add(
-        QuorateClient.builder().endpoints(node.address()).timeout(TIMEOUT).build());
-  }
-
-  private String repository() {
-    return directory.resolve("backups").toString();
-  }
-
-  private BackupStore store() throws IOException {
-    return BackupStore.open(repository(), null, ProgressListener.NONE);
-  }
-
-  private RestorePlan planTo(long index) {
-    return soon()
-        .ignoreExceptions()
-        .until(() -> RestorePlanner.of(store()).atIndex(index), plan -> plan.entries() > 0);
+  private ClusterNode startArchiving() {
+    var cluster = clusters.start(TestBackups.archivingCluster("archiving", repository));
+    TestBackups.awaitBaseBackup(repository);
+    return cluster.node("n1");
   }
 
   private static DistributedLock acquire(QuorateClient client, String name) {
@@ -278,7 +223,7 @@ class WatchesAndLocksTest {
   }
 
   private static void awaitWaiters(QuorateClient client, int count) {
-    soon()
+    await()
         .until(
             () -> client.kv().scanPage(ScanOptions.prefix("lock/.waiters/")).kvs().size() == count);
   }
