@@ -99,7 +99,7 @@ public final class BackgroundTask implements AutoCloseable {
 
   /** Runs the task after the delay, or earlier. Never blocks. */
   public void wakeIn(Duration delay) {
-    wakeBy(Deadline.after(delay));
+    wakeBy(Deadline.after(delay, ticker == null ? Deadline.SYSTEM_CLOCK : ticker.clock()));
   }
 
   /**

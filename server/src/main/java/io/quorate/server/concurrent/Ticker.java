@@ -4,6 +4,7 @@ import io.quorate.server.api.Deadline;
 import java.time.Duration;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 
 /**
  * The thread that runs a node's short background tasks. On an idle node, waking a thread costs more
@@ -13,7 +14,26 @@ import java.util.function.BooleanSupplier;
  */
 public final class Ticker implements AutoCloseable {
   private final ScheduledExecutorService executor = BackgroundTask.newExecutor("quorate-ticker");
-  private final long originNanos = System.nanoTime();
+  private final LongSupplier clock;
+  private final long originNanos;
+
+  public Ticker() {
+    this(Deadline.SYSTEM_CLOCK);
+  }
+
+  /**
+   * Creates a ticker whose tasks measure time with the given clock, in nanoseconds. The thread
+   * still sleeps in real time, so a task keeps running even if a test has stopped the clock.
+   */
+  public Ticker(LongSupplier clock) {
+    this.clock = clock;
+    this.originNanos = clock.getAsLong();
+  }
+
+  /** Returns the clock for the deadlines of this ticker's tasks. */
+  public LongSupplier clock() {
+    return clock;
+  }
 
   /** Creates a task that runs on this thread. Nothing is scheduled yet. */
   public BackgroundTask newTask(BackgroundTask.Work work) {
@@ -39,8 +59,8 @@ public final class Ticker implements AutoCloseable {
   }
 
   Deadline nextMultipleOf(Duration interval) {
-    long now = System.nanoTime();
-    return new Deadline(now + interval.toNanos() - (now - originNanos) % interval.toNanos());
+    long now = clock.getAsLong();
+    return new Deadline(now + interval.toNanos() - (now - originNanos) % interval.toNanos(), clock);
   }
 
   /** Stops the thread. To wait for a running task, close that task. */
