@@ -25,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -74,6 +75,7 @@ final class PeerConnection {
   private final PeerConnectionListener listener;
   private final Executor sender;
   private final Consumer<Deadline> sweepBy;
+  private final LongSupplier clock;
   private final Duration reconnectDelay;
   private final Logger log;
 
@@ -95,8 +97,8 @@ final class PeerConnection {
    */
   private String wrongPeerReason = "";
 
-  private long nextDialAt = System.nanoTime();
-  private long nextIdleDialAt = nextDialAt;
+  private long nextDialAt;
+  private long nextIdleDialAt;
   private long backoff = BACKOFF_MIN;
   private boolean closed;
 
@@ -117,6 +119,7 @@ final class PeerConnection {
       PeerConnectionListener listener,
       Executor sender,
       Consumer<Deadline> sweepBy,
+      LongSupplier clock,
       Duration reconnectDelay,
       Logger log) {
     this.peer = peer;
@@ -127,6 +130,9 @@ final class PeerConnection {
     this.listener = listener;
     this.sender = sender;
     this.sweepBy = sweepBy;
+    this.clock = clock;
+    this.nextDialAt = clock.getAsLong();
+    this.nextIdleDialAt = nextDialAt;
     this.reconnectDelay = reconnectDelay;
     this.log = log;
     this.context =
@@ -228,11 +234,11 @@ final class PeerConnection {
               sweepBy.accept(request.deadline);
             }
           }
-          Stream current = System.nanoTime() - nextIdleDialAt >= 0 ? ensureStream() : stream;
+          Stream current = clock.getAsLong() - nextIdleDialAt >= 0 ? ensureStream() : stream;
           if (current != null) {
             checkAlive(current);
           } else {
-            sweepBy.accept(new Deadline(nextIdleDialAt));
+            sweepBy.accept(new Deadline(nextIdleDialAt, clock));
           }
         });
   }
@@ -278,7 +284,7 @@ final class PeerConnection {
   }
 
   private @Nullable Stream ensureStream() {
-    if (stream == null && !closed && System.nanoTime() - nextDialAt >= 0) {
+    if (stream == null && !closed && clock.getAsLong() - nextDialAt >= 0) {
       Stream opening = new Stream(dialer.dial(address));
       stream = opening;
       opening.requests =
@@ -330,7 +336,7 @@ final class PeerConnection {
   }
 
   private void checkAlive(Stream current) {
-    long now = System.nanoTime();
+    long now = clock.getAsLong();
     if (!current.handshakeDone) {
       if (now - current.openedAt > HELLO_TIMEOUT) {
         discard(
@@ -351,7 +357,7 @@ final class PeerConnection {
     if (pending.isEmpty() || idleNanos < PROBE_AFTER_NANOS) {
       current.probed = false;
       if (!pending.isEmpty()) {
-        sweepBy.accept(new Deadline(lastReceivedAt + PROBE_AFTER_NANOS));
+        sweepBy.accept(new Deadline(lastReceivedAt + PROBE_AFTER_NANOS, clock));
       }
     } else if (!current.probed) {
       current.probed = true;
@@ -360,7 +366,7 @@ final class PeerConnection {
     } else if (now - current.probedAt > PROBE_TIMEOUT_NANOS) {
       discard(current, "no response for " + TimeUnit.NANOSECONDS.toMillis(idleNanos) + " ms");
     } else {
-      sweepBy.accept(new Deadline(current.probedAt + PROBE_TIMEOUT_NANOS));
+      sweepBy.accept(new Deadline(current.probedAt + PROBE_TIMEOUT_NANOS, clock));
     }
   }
 
@@ -391,9 +397,9 @@ final class PeerConnection {
       listener.onPeerDown(peer);
     }
     nextDialAt =
-        System.nanoTime() + backoff / 2 + ThreadLocalRandom.current().nextLong(backoff / 2);
+        clock.getAsLong() + backoff / 2 + ThreadLocalRandom.current().nextLong(backoff / 2);
     nextIdleDialAt = broken.handshakeDone ? nextDialAt : nextDialAt + reconnectDelay.toNanos();
-    sweepBy.accept(new Deadline(nextIdleDialAt));
+    sweepBy.accept(new Deadline(nextIdleDialAt, clock));
     backoff = Math.min(BACKOFF_MAX, backoff * 2);
     broken.channel.shutdownNow();
     if (broken.handshakeDone && !closed) {
@@ -434,7 +440,7 @@ final class PeerConnection {
   /** One gRPC stream to the peer, and the observer of its responses. */
   private final class Stream implements StreamObserver<PeerFrame> {
     final ManagedChannel channel;
-    final long openedAt = System.nanoTime();
+    final long openedAt = clock.getAsLong();
 
     // The field is never null when it is used, because it is assigned right after construction.
     @SuppressWarnings("NullAway.Init")
@@ -451,7 +457,7 @@ final class PeerConnection {
 
     @Override
     public void onNext(PeerFrame frame) {
-      lastReceivedAt = System.nanoTime();
+      lastReceivedAt = clock.getAsLong();
       var rejection = frames.rejection(frame.getProtocol(), frame.getGroupId());
       if (rejection.isPresent()) {
         context.execute(

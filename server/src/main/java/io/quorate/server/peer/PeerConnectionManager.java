@@ -21,6 +21,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -40,6 +41,7 @@ public final class PeerConnectionManager
 
   private final Consensus consensus;
   private final Dialer dialer;
+  private final LongSupplier clock;
   private final Duration reconnectDelay;
   private final Logger log;
   private final PeerFrameHeaderCodec frames;
@@ -82,6 +84,7 @@ public final class PeerConnectionManager
     this.reconnectDelay = reconnectDelay;
     this.consensus = consensus;
     this.dialer = dialer;
+    this.clock = ticker.clock();
     this.frames = PeerFrameHeaderCodec.of(consensus.groupId());
     this.sweepTask = ticker.newTask(this::sweep);
     sweepTask.every(SWEEP_INTERVAL).wakeIn(MIN_SWEEP_INTERVAL);
@@ -151,6 +154,7 @@ public final class PeerConnectionManager
                         this,
                         sender,
                         this::sweepBy,
+                        clock,
                         reconnectDelay,
                         log));
     if (connection != null && connection != current) {
@@ -173,10 +177,11 @@ public final class PeerConnectionManager
   }
 
   private void sweepBy(Deadline deadline) {
-    sweepTask.wakeBy(deadline.orLater(Deadline.after(MIN_SWEEP_INTERVAL)));
+    sweepTask.wakeBy(deadline.orLater(Deadline.after(MIN_SWEEP_INTERVAL, clock)));
   }
 
-  private void sweep() {
+  /** Follows the membership, and handles the timeouts of all connections. */
+  void sweep() {
     syncWithMembership();
     connections.values().forEach(PeerConnection::sweep);
   }

@@ -30,9 +30,9 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.PutResult;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.concurrent.ManualClock;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Membership;
@@ -49,7 +49,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -73,7 +72,8 @@ class PeerConnectionManagerTest {
   private final FakeGroup local = new FakeGroup("a", "a", "b").becomeFollower("b", 7);
   private final FakeGroup remote = new FakeGroup("b", "a", "b").becomeLeader(7);
   private final TestPeerServer server = new TestPeerServer(remote);
-  private final Ticker ticker = new Ticker();
+  private final ManualClock clock = new ManualClock();
+  private final Ticker ticker = new Ticker(clock);
   private final PeerConnectionManager connections =
       new PeerConnectionManager(
           local, Dialer.plaintext(), ticker, LoggerFactory.getLogger(PeerConnectionManager.class));
@@ -97,7 +97,7 @@ class PeerConnectionManagerTest {
   }
 
   private CompletableFuture<PeerFrame> send(PeerFrame request) {
-    return connections.request("b", request, Deadline.after(Duration.ofSeconds(20)));
+    return connections.request("b", request, clock.after(Duration.ofSeconds(20)));
   }
 
   private static Throwable failure(CompletableFuture<?> future) {
@@ -298,7 +298,7 @@ class PeerConnectionManagerTest {
         };
     try (PeerConnectionManager manager =
         new PeerConnectionManager(local, dialer, ticker, NOPLogger.NOP_LOGGER)) {
-      manager.request("b", TERM, Deadline.after(Duration.ofSeconds(20))).join();
+      manager.request("b", TERM, clock.after(Duration.ofSeconds(20))).join();
     }
     assertNotSame(Thread.currentThread(), dialingThread.join());
   }
@@ -314,7 +314,7 @@ class PeerConnectionManagerTest {
   @Test
   void aRequestToAnUnknownPeerIsReportedAsNotSent() {
     assertFalse(
-        connectionFailure(connections.request("z", TERM, Deadline.after(Duration.ofSeconds(1))))
+        connectionFailure(connections.request("z", TERM, clock.after(Duration.ofSeconds(1))))
             .sent());
   }
 
@@ -322,49 +322,49 @@ class PeerConnectionManagerTest {
   void aBrokenStreamFailsItsRequestsImmediately() {
     var response = send(WRITE);
     await().until(() -> server.writes.size() == 1);
-    long stopped = System.nanoTime();
     server.stop();
     assertTrue(connectionFailure(response).sent());
-    assertTrue(System.nanoTime() - stopped < Duration.ofSeconds(2).toNanos());
   }
 
   @Test
   void reconnectsWithin300MsOfAServerRestart() {
     send(TERM).join();
     server.stop();
+    await().until(() -> !connections.isUp("b"));
     // Keep sending requests that fail until the reconnect backoff has reached its maximum.
-    AtomicInteger failed = new AtomicInteger();
-    await()
-        .pollInterval(Duration.ofMillis(20))
-        .until(() -> !connectionFailure(send(TERM)).sent() && failed.incrementAndGet() == 30);
+    for (int i = 0; i < 10; i++) {
+      clock.advance(Duration.ofSeconds(1));
+      assertFalse(connectionFailure(send(TERM)).sent());
+    }
+
     server.restart();
-    await()
-        .pollDelay(Duration.ZERO)
-        .pollInterval(Duration.ofMillis(5))
-        .atMost(Duration.ofMillis(300))
-        .until(this::peerResponds);
+    clock.advance(Duration.ofMillis(300));
+
+    assertTrue(send(TERM).join().hasTerm());
   }
 
   @Test
   void anIdleConnectionReconnectsAfterTheConfiguredDelay() {
     server.stop();
     Duration delay = Duration.ofSeconds(1);
-    long startNanos = System.nanoTime();
-    try (var idle =
-        new PeerConnectionManager(local, Dialer.plaintext(), ticker, delay, NOPLogger.NOP_LOGGER)) {
-      var request = idle.request("b", TERM, Deadline.after(Duration.ofSeconds(20)));
+    var dials = new AtomicInteger();
+    Dialer dialer =
+        address -> {
+          dials.incrementAndGet();
+          return Dialer.plaintext().dial(address);
+        };
+    try (var idle = new PeerConnectionManager(local, dialer, ticker, delay, NOPLogger.NOP_LOGGER)) {
+      var request = idle.request("b", TERM, clock.after(Duration.ofSeconds(20)));
       assertFalse(connectionFailure(request).sent());
       server.restart();
-      await().until(() -> idle.isUp("b"));
-      assertTrue(System.nanoTime() - startNanos >= delay.toNanos(), "reconnected too early");
-    }
-  }
 
-  private boolean peerResponds() {
-    try {
-      return send(TERM).get(200, TimeUnit.MILLISECONDS).hasTerm();
-    } catch (Exception e) {
-      return false;
+      clock.advance(delay);
+      idle.sweep();
+      assertEquals(1, dials.get(), "reconnected too early");
+
+      // The delay is added to the backoff.
+      clock.advance(Duration.ofMillis(20));
+      await().until(() -> idle.isUp("b"));
     }
   }
 
@@ -372,7 +372,7 @@ class PeerConnectionManagerTest {
   void doesNotSendToADifferentNodeAtTheAddress() {
     setPeerAddress("c", server.address());
     PeerConnectionException failure =
-        connectionFailure(connections.request("c", WRITE, Deadline.after(Duration.ofSeconds(5))));
+        connectionFailure(connections.request("c", WRITE, clock.after(Duration.ofSeconds(5))));
     assertFalse(failure.sent());
     assertTrue(server.writes.isEmpty());
   }
@@ -387,8 +387,10 @@ class PeerConnectionManagerTest {
   @Test
   void aTimedOutRequestIsReportedAsSent() {
     send(TERM).join();
-    PeerConnectionException failure =
-        connectionFailure(connections.request("b", WRITE, Deadline.after(Duration.ofMillis(50))));
+    var response = connections.request("b", WRITE, clock.after(Duration.ofMillis(50)));
+    await().until(() -> server.writes.size() == 1);
+    clock.advance(Duration.ofMillis(50));
+    PeerConnectionException failure = connectionFailure(response);
     assertTrue(failure.sent());
     assertTrue(failure.timedOut());
     assertEquals(7, send(TERM).join().getTerm().getTerm(), "the connection should still work");
@@ -399,7 +401,12 @@ class PeerConnectionManagerTest {
     try (ServerSocket unresponsive = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
       setPeerAddress(
           "b", unresponsive.getInetAddress().getHostAddress() + ":" + unresponsive.getLocalPort());
-      PeerConnectionException failure = connectionFailure(send(WRITE));
+      var response = send(WRITE);
+      PeerConnectionException failure;
+      try (var _ = unresponsive.accept()) {
+        clock.advance(Duration.ofSeconds(4));
+        failure = connectionFailure(response);
+      }
       assertFalse(failure.sent());
       assertFalse(failure.timedOut(), "the request should fail well before its deadline");
     }

@@ -1,5 +1,6 @@
 package io.quorate.server.peer;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -13,7 +14,7 @@ import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PeerHello;
 import io.quorate.proto.internal.v1.TermRequest;
-import io.quorate.server.api.Deadline;
+import io.quorate.server.concurrent.ManualClock;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.rpc.Dialer;
@@ -23,7 +24,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -42,7 +42,8 @@ class UnresponsivePeerTest {
       PeerFrame.newBuilder().setTermRequest(TermRequest.newBuilder().setTerm(7)).build();
 
   private final FakeGroup local = new FakeGroup("a", "a", "b").becomeFollower("b", 7);
-  private final Ticker ticker = new Ticker();
+  private final ManualClock clock = new ManualClock();
+  private final Ticker ticker = new Ticker(clock);
   private final PeerConnectionManager connections =
       new PeerConnectionManager(
           local, Dialer.plaintext(), ticker, LoggerFactory.getLogger(PeerConnectionManager.class));
@@ -104,9 +105,20 @@ class UnresponsivePeerTest {
   }
 
   private PeerConnectionException sendAndExpectFailure(Duration timeout) {
-    var response = connections.request("b", TERM, Deadline.after(timeout));
-    ExecutionException failure =
-        assertThrows(ExecutionException.class, () -> response.get(30, TimeUnit.SECONDS));
+    var response = connections.request("b", TERM, clock.after(timeout));
+    await().until(() -> connections.isUp("b"));
+    // The steps are small, so that the peer has many polls in which to respond to a probe.
+    await()
+        .pollInterval(Duration.ofMillis(10))
+        .until(
+            () -> {
+              if (!response.isDone()) {
+                clock.advance(Duration.ofMillis(25));
+                connections.sweep();
+              }
+              return response.isDone();
+            });
+    ExecutionException failure = assertThrows(ExecutionException.class, response::get);
     return assertInstanceOf(PeerConnectionException.class, failure.getCause());
   }
 

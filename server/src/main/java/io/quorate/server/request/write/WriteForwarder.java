@@ -108,7 +108,7 @@ public final class WriteForwarder implements WriteApi {
                     "too many writes are being forwarded to the leader; the limit is "
                         + (tooMany ? MAX_WRITES + " writes" : (MAX_BYTES >> 20) + " MiB"))));
       } else {
-        Deadline deadline = Deadline.ofRequest(request.getTimeoutMs()).orEarlier(call.deadline());
+        Deadline deadline = call.deadline().atMost(Deadline.requestTimeout(request.getTimeoutMs()));
         ForwardedWrite write = new ForwardedWrite(request, caller, deadline, replyExecutor);
         batch.add(write);
         replies.add(
@@ -340,7 +340,7 @@ public final class WriteForwarder implements WriteApi {
       this.caller = caller;
       this.deadline = deadline;
       this.replyExecutor = replyExecutor;
-      this.retryDeadline = deadline.orEarlier(Deadline.after(RETRY_TIMEOUT));
+      this.retryDeadline = deadline.atMost(RETRY_TIMEOUT);
     }
 
     boolean hasIdentity() {

@@ -26,6 +26,7 @@ import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.ColdReads;
+import io.quorate.server.concurrent.ManualClock;
 import io.quorate.server.peer.FakeGroup;
 import io.quorate.server.peer.FakePeerTransport;
 import io.quorate.server.raft.LeaderChangeNotifier;
@@ -288,9 +289,15 @@ class WriteForwarderTest {
   @Test
   void waitsAtMostTwoSecondsForALeader() {
     group.becomeFollower("", 5);
-    long startNanos = System.nanoTime();
-    assertEquals(ErrorCode.UNAVAILABLE, error(forward(7)).getCode());
-    assertTrue(System.nanoTime() - startNanos < Duration.ofSeconds(6).toNanos());
+    var clock = new ManualClock();
+    var call = new RequestContext(clock.after(Duration.ofMinutes(1)), Caller.SELF);
+    var write = WriteRequest.newBuilder().setTimeoutMs(60_000).build();
+    var reply = forwarder.writeAll(List.of(write), call, Runnable::run).getFirst();
+    assertFalse(reply.isDone());
+
+    clock.advance(Duration.ofSeconds(2));
+
+    assertEquals(ErrorCode.UNAVAILABLE, error(reply).getCode());
   }
 
   @Test
