@@ -42,7 +42,9 @@ public record ReadPipeline(ReadService reader, WatchManager watches) {
                 AsyncCalls.VIRTUAL_THREADS,
                 System::nanoTime));
     WatchManager watches =
-        resources.add(new WatchManager(reader, state, name, config, WatchManager.Tuning.DEFAULT));
+        resources.add(
+            new WatchManager(
+                reader, state, name, config, WatchManager.Tuning.DEFAULT, System::nanoTime));
     if (config.get(MonitoringSettings.MEASURE_RECALL)) {
       indexes.measureRecall();
       metrics.recall(indexes::recallEstimates);

@@ -64,13 +64,23 @@ public final class WatchManager implements WatchApi, AutoCloseable {
 
   // Only the dispatcher's thread uses these fields.
   private CompletableFuture<?> leaderCheck = CompletableFuture.completedFuture(null);
-  private Deadline nextLeaderCheck = Deadline.after(Duration.ZERO);
+  private Deadline nextLeaderCheck;
 
-  /** Creates the manager and starts its thread. */
+  /**
+   * Creates the manager and starts its thread.
+   *
+   * @param clock the clock for progress marks and leader checks, in nanoseconds
+   */
   public WatchManager(
-      ReadService reads, StateAccess state, String nodeName, NodeConfig config, Tuning tuning) {
+      ReadService reads,
+      StateAccess state,
+      String nodeName,
+      NodeConfig config,
+      Tuning tuning,
+      LongSupplier clock) {
     this.source = new WatchSource(state, reads);
     this.leaderTimeout = tuning.leaderTimeout;
+    this.nextLeaderCheck = Deadline.after(Duration.ZERO, clock);
     this.perConnection =
         new ClientLimiter(
             "open watches",
@@ -88,7 +98,8 @@ public final class WatchManager implements WatchApi, AutoCloseable {
             "watch.max_per_node");
     this.dispatcher = new WatchDispatcher(source, tuning.bufferBytes, this::tick, loader::clear);
     this.shared =
-        new Watcher.Shared(nodeName, source, dispatcher, loader, stats, tuning.snapshotPinTime);
+        new Watcher.Shared(
+            nodeName, source, dispatcher, loader, stats, tuning.snapshotPinTime, clock);
   }
 
   @Override
@@ -155,8 +166,7 @@ public final class WatchManager implements WatchApi, AutoCloseable {
 
   private CompletableFuture<Resolved> resolve(
       WatchStart start, long group, ReadOptions options, RequestContext context) {
-    RequestContext bounded =
-        context.withDeadline(context.deadline().orEarlier(Deadline.after(leaderTimeout)));
+    RequestContext bounded = context.withDeadline(context.deadline().atMost(leaderTimeout));
     CompletableFuture<?> reached =
         switch (start) {
           case WatchStart.Now _ -> CompletableFuture.completedFuture(null);
@@ -248,11 +258,11 @@ public final class WatchManager implements WatchApi, AutoCloseable {
   }
 
   private void tick(List<Watcher> watchers) {
-    long now = System.nanoTime();
+    long now = shared.clock().getAsLong();
     watchers.forEach(watcher -> watcher.tick(now));
     loader.removeExpired();
     if (leaderCheck.isDone() && nextLeaderCheck.isPast()) {
-      nextLeaderCheck = Deadline.after(LEADER_CHECK_INTERVAL);
+      nextLeaderCheck = Deadline.after(LEADER_CHECK_INTERVAL, shared.clock());
       checkLeader(watchers.stream().filter(Watcher::needsLeader).toList());
     }
   }

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** One open watch, whose only state is its cursor. Thread-safe; never blocks. */
@@ -26,7 +27,8 @@ final class Watcher implements WatchStream {
       WatchDispatcher dispatcher,
       PageLoader loader,
       WatchStats stats,
-      Duration snapshotPinTime) {}
+      Duration snapshotPinTime,
+      LongSupplier clock) {}
 
   private final Shared shared;
   private final Feed feed;
@@ -38,7 +40,7 @@ final class Watcher implements WatchStream {
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile Runnable listener = () -> {};
   private volatile boolean loading;
-  private volatile long lastResponseNanos = System.nanoTime();
+  private volatile long lastResponseNanos;
 
   /** The position of the last response or later. Written only by {@link #next}. */
   private volatile WatchCursor cursor;
@@ -59,6 +61,7 @@ final class Watcher implements WatchStream {
     this.cursor = cursor;
     this.needsLeader = needsLeader;
     this.onClose = onClose;
+    this.lastResponseNanos = shared.clock.getAsLong();
     this.snapshot =
         new SnapshotReader(
             feed.target, () -> shared.source.view(generation), shared.snapshotPinTime);
@@ -114,7 +117,7 @@ final class Watcher implements WatchStream {
       cursor = page.end();
       response = page.response();
     }
-    long now = System.nanoTime();
+    long now = shared.clock.getAsLong();
     if (response == null && now - lastResponseNanos >= PROGRESS_NANOS) {
       response = Page.finish(WatchResponse.newBuilder(), cursor);
     }

@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -133,6 +134,7 @@ final class RecallMonitor implements AutoCloseable {
 
   private final LocalState state;
   private final Timing timing;
+  private final LongSupplier clock;
   private final Consumer<CorruptStateException> onCorruption;
   private final BackgroundTask task;
 
@@ -145,11 +147,17 @@ final class RecallMonitor implements AutoCloseable {
   private boolean isActive;
 
   @GuardedBy("this")
-  private Deadline pauseEnd = Deadline.after(Duration.ZERO);
+  private Deadline pauseEnd;
 
-  RecallMonitor(LocalState state, Timing timing, Consumer<CorruptStateException> onCorruption) {
+  RecallMonitor(
+      LocalState state,
+      Timing timing,
+      LongSupplier clock,
+      Consumer<CorruptStateException> onCorruption) {
     this.state = state;
     this.timing = timing;
+    this.clock = clock;
+    this.pauseEnd = Deadline.after(Duration.ZERO, clock);
     this.onCorruption = onCorruption;
     this.task = new BackgroundTask("quorate-recall", this::run);
   }
@@ -173,7 +181,7 @@ final class RecallMonitor implements AutoCloseable {
     // Run even if there was no room, because a run removes obsolete collections.
     if (!isActive) {
       isActive = true;
-      task.wakeBy(pauseEnd.orLater(Deadline.after(timing.minPause)));
+      task.wakeBy(pauseEnd.orLater(Deadline.after(timing.minPause, clock)));
     }
   }
 
@@ -198,7 +206,7 @@ final class RecallMonitor implements AutoCloseable {
   }
 
   private void run() {
-    long start = System.nanoTime();
+    long start = clock.getAsLong();
     try {
       removeObsolete();
       Turn turn = nextTurn();
@@ -206,7 +214,7 @@ final class RecallMonitor implements AutoCloseable {
         scanOneSlice(turn);
       }
     } finally {
-      pause(Duration.ofNanos(System.nanoTime() - start));
+      pause(Duration.ofNanos(clock.getAsLong() - start));
     }
   }
 
@@ -237,9 +245,10 @@ final class RecallMonitor implements AutoCloseable {
 
   private void scanOneSlice(Turn turn) {
     // The view is opened only now, so that it is at least as new as every sample.
-    if (test(turn.key, view -> view.advance(turn.scan, Deadline.after(timing.slice)::isPast))) {
+    if (test(
+        turn.key, view -> view.advance(turn.scan, Deadline.after(timing.slice, clock)::isPast))) {
       synchronized (this) {
-        turn.tracker.finishScan(turn.scan.recalls(), Deadline.after(timing.maxAge));
+        turn.tracker.finishScan(turn.scan.recalls(), Deadline.after(timing.maxAge, clock));
       }
     }
   }
@@ -267,7 +276,7 @@ final class RecallMonitor implements AutoCloseable {
   }
 
   private synchronized void pause(Duration elapsed) {
-    pauseEnd = Deadline.after(timing.pauseAfter(elapsed));
+    pauseEnd = Deadline.after(timing.pauseAfter(elapsed), clock);
     isActive = trackers.values().stream().anyMatch(Tracker::hasWork);
     if (isActive) {
       task.wakeBy(pauseEnd);

@@ -78,7 +78,8 @@ public final class SearchIndexes implements AutoCloseable {
             state,
             diskIsFull,
             onCorruption);
-    this.recall = new RecallMonitor(state, RecallMonitor.Timing.DEFAULT, onCorruption);
+    this.recall =
+        new RecallMonitor(state, RecallMonitor.Timing.DEFAULT, System::nanoTime, onCorruption);
   }
 
   /** Starts to measure the recall of a sample of the approximate searches. */

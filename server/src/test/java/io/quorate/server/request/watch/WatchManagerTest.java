@@ -103,6 +103,12 @@ class WatchManagerTest {
     return assertInstanceOf(RequestException.class, cause).error().getCode();
   }
 
+  /** Returns the progress mark that an idle watch sends after a second. */
+  private static WatchResponse nextMark(WatchedState node, TestWatch watch) {
+    node.clock.advance(Duration.ofSeconds(1));
+    return watch.next();
+  }
+
   private static void putMany(WatchedState node, String prefix, int from, int to) {
     node.apply(IntStream.range(from, to).mapToObj(i -> putOf(prefix + (10_000 + i), "v")).toList());
   }
@@ -184,9 +190,9 @@ class WatchManagerTest {
       putMany(node, "b/", i, i + 100);
       revision = other.events(100).getLast().getRevision();
     }
-    WatchResponse mark = idle.next();
+    WatchResponse mark = nextMark(node, idle);
     while (mark.getRevision() != revision) {
-      mark = idle.next();
+      mark = nextMark(node, idle);
     }
     node.put("a/1", "x");
     watch(node, PREFIX + at(mark.getCursor())).expect("PUT a/1=x;");
@@ -211,7 +217,7 @@ class WatchManagerTest {
       assertEquals(watch.first.getRevision(), resumed.first.getRevision(), "still incomplete");
       assertEquals(events.subList(i + 1, 1_000), resumed.events(999 - i));
     }
-    assertEquals(events.getLast().getRevision(), watch.next().getRevision());
+    assertEquals(events.getLast().getRevision(), nextMark(node, watch).getRevision());
   }
 
   @Test
@@ -413,12 +419,13 @@ class WatchManagerTest {
     assertEquals(base, later.first.getRevision());
 
     node.write("lease_grant { ttl_ms: 5000 }");
-    assertEquals(base, later.next().getRevision());
-    assertEquals(base, earlier.next().getRevision());
+    assertEquals(base, nextMark(node, later).getRevision());
+    await().until(() -> nextMark(node, earlier).getRevision() == base);
+    assertEquals(base, nextMark(node, later).getRevision());
 
     node.term += TermHistory.TERMS_PER_EPOCH;
     node.apply(new Command.Noop());
-    await().until(() -> earlier.next().getRevision() == node.engine.revision());
+    await().until(() -> nextMark(node, earlier).getRevision() == node.engine.revision());
   }
 
   private static void fillDisks(WatchedState node) {
@@ -706,6 +713,7 @@ class WatchManagerTest {
     TestWatch linearizable = watch(node, PREFIX);
     TestWatch eventual = watch(node, PREFIX + "options { consistency: EVENTUAL }");
     node.hasLeader = false;
+    node.clock.advance(Duration.ofSeconds(3));
     assertEquals(ErrorCode.UNAVAILABLE, linearizable.failure().getCode());
     String resume = PREFIX + at(linearizable.first.getCursor());
     assertEquals(ErrorCode.UNAVAILABLE, rejection(node, resume));

@@ -21,6 +21,7 @@ import io.quorate.server.api.GroupIdCodec;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WatchApi.WatchStream;
+import io.quorate.server.concurrent.ManualClock;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.request.read.ConfirmedReadIndex;
 import io.quorate.server.request.read.CursorLimits;
@@ -40,6 +41,7 @@ public final class WatchedState implements AutoCloseable {
   public static final String GROUP = "7b0e1f0a-57a5-4c5e-9d6b-2f3a4b5c6d7e";
 
   public final WatchManager watches;
+  final ManualClock clock = new ManualClock();
   final Engine engine;
   final LocalState state = new LocalState(Runnable::run);
   volatile String groupId = GROUP;
@@ -67,8 +69,8 @@ public final class WatchedState implements AutoCloseable {
             new CursorLimits(1, Duration.ofMinutes(1)),
             _ -> {},
             AsyncCalls.VIRTUAL_THREADS,
-            System::nanoTime);
-    watches = new WatchManager(reads, state, "n1", config, tuning);
+            clock);
+    watches = new WatchManager(reads, state, "n1", config, tuning, clock);
   }
 
   /** Applies one entry, and returns the token of its position. */
@@ -152,10 +154,11 @@ public final class WatchedState implements AutoCloseable {
 
     @Override
     public CompletableFuture<ConfirmedReadIndex> readIndex(Consistency level, Deadline deadline) {
+      long now = clock.getAsLong();
       var applied = (level == Consistency.LINEARIZABLE ? leader.state : state).applied();
       return hasLeader
           ? CompletableFuture.completedFuture(
-              new ConfirmedReadIndex(applied.term(), applied.index(), System.nanoTime(), false))
+              new ConfirmedReadIndex(applied.term(), applied.index(), now, false))
           : CompletableFuture.failedFuture(RequestException.unavailable("no leader"));
     }
   }

@@ -27,6 +27,7 @@ import io.quorate.proto.v1.RecallEstimate;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.proto.v1.Value;
 import io.quorate.server.TestOperations;
+import io.quorate.server.concurrent.ManualClock;
 import io.quorate.server.storage.index.RecallMonitor.Timing;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.store.Hash128;
@@ -56,6 +57,7 @@ class RecallMonitorTest {
 
   private final Engine engine;
   private final LocalState state = new LocalState(Runnable::run);
+  private final ManualClock clock = new ManualClock();
   private final Random random = new Random(1);
   private final List<RecallTarget> targets = new ArrayList<>();
   private final List<RecallSample> samples = new ArrayList<>();
@@ -129,10 +131,14 @@ class RecallMonitorTest {
       searchUntil(monitor, this::isKept, it -> it.getSamples() == RecallMonitor.WINDOW);
       assertEquals(0.5, Objects.requireNonNull(monitor.estimates().get("c")).getValue(), 0.25);
       searchUntil(monitor, hash -> true, it -> it.getValue() == 1);
-    }
-    try (var monitor = monitor(new Timing(FAST.slice(), Duration.ZERO, Duration.ofSeconds(1)))) {
-      searchUntil(monitor, hash -> true, it -> true);
-      await().atMost(TIMEOUT).until(() -> monitor.estimates().isEmpty());
+
+      await()
+          .atMost(TIMEOUT)
+          .until(
+              () -> {
+                clock.advance(FAST.maxAge());
+                return monitor.estimates().isEmpty();
+              });
     }
   }
 
@@ -190,6 +196,7 @@ class RecallMonitorTest {
     return new RecallMonitor(
         state,
         timing,
+        clock,
         damage -> {
           throw damage;
         });
@@ -223,7 +230,9 @@ class RecallMonitorTest {
         .pollInterval(Duration.ofMillis(5))
         .until(
             () -> {
-              search(request("c"), offerTo(monitor), indexed);
+              for (var i = 0; i < 5; i++) {
+                search(request("c"), offerTo(monitor), indexed);
+              }
               return monitor.estimates().values().stream().anyMatch(condition);
             });
   }
