@@ -21,6 +21,7 @@ import io.quorate.proto.v1.ListCollections;
 import io.quorate.proto.v1.QueryDocuments;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.WorkBudget;
+import io.quorate.testing.TestScale;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +42,9 @@ class IndexBuildTest extends EngineFixture {
   @Test
   void indexedResultsEqualUnindexedResults(@TempDir Path root) {
     int[] run = {0};
-    Seeds.check(2, random -> compareUnderWrites(random, root.resolve("run" + run[0]++)));
+    Seeds.check(
+        TestScale.of(1, 2, 2),
+        random -> compareUnderWrites(random, root.resolve("run" + run[0]++)));
   }
 
   private void compareUnderWrites(Random random, Path state) {
@@ -50,7 +53,7 @@ class IndexBuildTest extends EngineFixture {
     create("c");
     int restartsWhileBuilding = 0;
     int readsOfBuiltIndexes = 0;
-    for (int step = 0; step < 400; step++) {
+    for (int step = 0; step < TestScale.of(200, 400, 400); step++) {
       var commands = new ArrayList<Command>();
       for (int i = random.nextInt(6); i >= 0; i--) {
         String path = PATHS.get(random.nextInt(PATHS.size()));

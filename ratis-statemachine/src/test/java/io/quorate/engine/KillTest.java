@@ -7,6 +7,7 @@ import io.quorate.Seeds;
 import io.quorate.command.Entry;
 import io.quorate.store.StateReplacedException;
 import io.quorate.store.StoreOptions;
+import io.quorate.testing.TestScale;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -21,7 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
  * log replay reaches the same digest.
  */
 class KillTest {
-  private static final int ENTRIES = 1_000;
+  private static final int ENTRIES = TestScale.of(300, 1_000, 1_000);
+  private static final int KILLS = TestScale.of(1, 3, 3);
 
   /**
    * Runs the child process. It applies the entries generated from a seed, starting after the stored
@@ -40,7 +42,7 @@ class KillTest {
       System.out.println("open " + applied);
       var flusher = Thread.ofPlatform().daemon().unstarted(() -> flushUntilClosed(engine));
       flusher.start();
-      for (int index = 1; index <= ENTRIES; index++) {
+      for (int index = 1; index <= Integer.parseInt(args[2]); index++) {
         Entry entry = entries.next();
         // The entry generator needs the result of every earlier entry, including those applied
         // before the restart. A second engine replays all entries to supply these results.
@@ -79,7 +81,7 @@ class KillTest {
           Path state = directory.resolve("state");
           String seed = Long.toString(random.nextLong(1_000_000));
           long durable = -1;
-          for (int kills = 0; kills < 3; kills++) {
+          for (int kills = 0; kills < KILLS; kills++) {
             Process process = start(state, seed);
             try (var out = process.inputReader(StandardCharsets.UTF_8)) {
               String opened = out.readLine();
@@ -136,7 +138,8 @@ class KillTest {
             System.getProperty("java.class.path"),
             KillTest.class.getName(),
             state.toString(),
-            seed)
+            seed,
+            Integer.toString(ENTRIES))
         .redirectError(ProcessBuilder.Redirect.INHERIT)
         .start();
   }

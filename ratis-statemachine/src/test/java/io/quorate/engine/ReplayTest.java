@@ -10,6 +10,7 @@ import io.quorate.command.Entry;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.TermIndex;
 import io.quorate.store.StoreOptions;
+import io.quorate.testing.TestScale;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ReplayTest {
   private static final int ENTRIES = 250;
+  private static final int RUNS = TestScale.of(1, 3, 3);
 
   @TempDir Path directory;
   private int engines;
@@ -27,7 +29,7 @@ class ReplayTest {
   @Test
   void digestIsIndependentOfFlushesAndRestarts() {
     Seeds.check(
-        3,
+        RUNS,
         random -> {
           List<Entry> log = log(random);
           DigestRoot expected = digestWithoutRestarts(log);
@@ -58,7 +60,7 @@ class ReplayTest {
   @Test
   void replayRestoresWritesLostInACrash() {
     Seeds.check(
-        3,
+        RUNS,
         random -> {
           List<Entry> log = log(random);
           DigestRoot expected = digestWithoutRestarts(log);

@@ -9,6 +9,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.restore.BackupFinder;
 import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.config.NodeConfig;
+import io.quorate.testing.TestScale;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * of backups.
  */
 class BackupHistoryTest {
-  private static final int HISTORIES = Boolean.getBoolean("quorate.full") ? 40 : 2;
+  private static final int HISTORIES = TestScale.of(1, 2, 40);
   private static final int STEPS = 30;
 
   /** The number of encryption keys to choose from, including key 0, which means no encryption. */

@@ -8,6 +8,7 @@ import io.quorate.proto.v1.ClientFrame;
 import io.quorate.proto.v1.ServerFrame;
 import io.quorate.server.api.Caller;
 import io.quorate.server.rpc.GrpcErrorMapper;
+import io.quorate.testing.TestScale;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.Test;
  * processing task.
  */
 class KvStreamRaceTest {
-  private static final int FRAMES = 200_000;
+  private static final int FRAMES = TestScale.of(20_000, 200_000, 200_000);
 
   private final Transport transport = new Transport();
   private final FakeTopology topology = new FakeTopology();

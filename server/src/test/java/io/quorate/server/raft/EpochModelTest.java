@@ -4,8 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.server.raft.ModelSearch.Counterexample;
+import io.quorate.testing.TestScale;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -14,7 +16,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Model-checks {@link QuorumRules} against all interleavings of events within small bounds. */
 class EpochModelTest {
-  private static final String SMALL = "io.quorate.server.raft.ModelScenario#small";
   private static final String LARGE = "io.quorate.server.raft.ModelScenario#large";
 
   @ParameterizedTest
@@ -24,8 +25,13 @@ class EpochModelTest {
     assertEquals(Optional.of(bug.invariant), found.map(Counterexample::invariant), found::toString);
   }
 
+  /** Leaves out the groups of three and four members in the default tier. */
+  static Stream<ModelScenario> small() {
+    return ModelScenario.small().stream().filter(it -> it.members() <= TestScale.of(2, 4, 4));
+  }
+
   @ParameterizedTest
-  @MethodSource(SMALL)
+  @MethodSource("small")
   void satisfiesTheInvariants(ModelScenario scenario) {
     assertTrue(
         search(scenario) < 500_000, "the scenario has too many states to run in every build");
@@ -58,10 +64,10 @@ class EpochModelTest {
     System.out.println("seed " + seed + " (repeat with -Dquorate.seed=" + seed + ")");
     SplittableRandom random = new SplittableRandom(seed);
     long steps = 0;
-    for (int round = 0; round < (Boolean.getBoolean("quorate.full") ? 100 : 1); round++) {
+    for (int round = 0; round < TestScale.of(1, 100); round++) {
       for (ModelScenario scenario : ModelScenario.forRandomWalks()) {
         ModelSearch search = new ModelSearch(scenario, InjectedBug.NONE);
-        for (int walk = 0; walk < 100; walk++) {
+        for (int walk = 0; walk < TestScale.of(25, 100, 100); walk++) {
           steps += search.walk(random);
         }
       }

@@ -6,6 +6,7 @@ import io.quorate.proto.internal.v1.HelloReply;
 import io.quorate.proto.internal.v1.Identity;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.raft.GroupSpec;
+import io.quorate.testing.TestScale;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
  */
 class BootstrapModelTest {
   private static final int STEPS = 400;
+  private static final int RUNS = TestScale.of(60, 500, 500);
 
   /**
    * A message in flight. It can be delivered at any later step, to whichever process is running at
@@ -245,12 +247,12 @@ class BootstrapModelTest {
   void neverProducesTwoLiveClusters(RepetitionInfo repetition) {
     long seed = Long.getLong("quorate.seed", System.nanoTime());
     System.out.println("-Dquorate.seed=" + seed);
-    long first = seed + 500L * repetition.getCurrentRepetition();
-    for (int run = 0; run < 500; run++) {
+    long first = seed + (long) RUNS * repetition.getCurrentRepetition();
+    for (int run = 0; run < RUNS; run++) {
       simulate(first + run, 3 + 2 * (run % 2), run % 4 * 3);
     }
     assertTrue(
-        runsWithLiveCluster > 100,
+        runsWithLiveCluster > RUNS / 5,
         "too few runs ended with a live cluster for the test to be meaningful: "
             + runsWithLiveCluster
             + "; seed "
