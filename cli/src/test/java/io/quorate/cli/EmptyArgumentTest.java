@@ -3,6 +3,7 @@ package io.quorate.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.quorate.cli.FakeCluster.CliResult;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -45,7 +46,9 @@ class EmptyArgumentTest {
   }
 
   private static long keys() {
-    return cluster.run("kv", "scan").out().lines().filter(line -> !line.startsWith("x\t")).count();
+    return cluster.store().range(ByteString.EMPTY, ByteString.EMPTY).stream()
+        .filter(record -> !record.getKey().toStringUtf8().equals("x"))
+        .count();
   }
 
   /**
