@@ -146,16 +146,24 @@ public final class EpochTransition {
     if (history.initialSet().primary().equals(division.self())) {
       return true;
     }
+    return watermarkGate.isIdle()
+        && canFollow(history, division.origin(), isLearner(), state.applied(), log.end());
+  }
+
+  /**
+   * Returns whether a sealed member can follow the first primary of a new epoch without a rollback.
+   *
+   * @param origin the member's current epoch
+   * @param applied the position of the member's last applied entry
+   * @param end the position of the last entry in the member's log
+   */
+  static boolean canFollow(
+      EpochHistory next, GroupSpec origin, boolean learner, TermIndex applied, TermIndex end) {
     // A learner's unapplied log entries may be truncated if the promotion was not forced, because
     // clients never saw those entries.
-    boolean mayTruncate = isLearner() && !history.initialSet().forced();
-    TermIndex reached = mayTruncate ? state.applied() : log.end();
-    return watermarkGate.isIdle()
-        && state.applied().index() >= (isLearner() ? 0 : reached.index())
-        && history
-            .forkPoint(division.origin())
-            .filter(split -> reached.compareTo(split) <= 0)
-            .isPresent();
+    TermIndex reached = learner && !next.initialSet().forced() ? applied : end;
+    return applied.index() >= (learner ? 0 : reached.index())
+        && next.forkPoint(origin).filter(split -> reached.compareTo(split) <= 0).isPresent();
   }
 
   private boolean isLearner() {
