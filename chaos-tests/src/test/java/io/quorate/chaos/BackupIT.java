@@ -2,6 +2,7 @@ package io.quorate.chaos;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.quorate.chaos.cluster.CliRunner;
@@ -40,9 +41,6 @@ class BackupIT {
   @Timeout(value = 60, unit = TimeUnit.MINUTES)
   void restoresAllDataAfterLosingEveryNode() throws Exception {
     Cluster.named("backup")
-        // Throttle the copy, so that the test can kill the source node in the middle of a backup.
-        // The full-scale run has more data and needs a higher rate.
-        .set("snapshot.rate_bytes_per_second", TestScale.of(4, 128) + "MiB")
         // Limit the size of the change log (the stored history of recent writes), which would
         // otherwise double the size of each backup.
         .set("change_log.bytes", "16MiB")
@@ -89,6 +87,11 @@ class BackupIT {
    */
   private static void killDuringBackup(
       CliRunner quorate, Cluster cluster, Path repository, ClusterNode source) throws Exception {
+    // At this rate, the copy cannot finish before the kill.
+    source.kill();
+    source.start("snapshot.rate_bytes_per_second=1B");
+    cluster.awaitAllServing(START_TIMEOUT);
+
     var out = cluster.directory().resolve("interrupted").toFile();
     var backup = quorate.start(out, out, create(cluster, repository, source));
     Await.until(
@@ -96,7 +99,9 @@ class BackupIT {
         Cluster.TIMEOUT,
         () -> isBeingBackedUp(source) || !backup.isAlive(),
         cluster::describe);
+    assertTrue(backup.isAlive(), "the backup ended early: " + Files.readString(out.toPath()));
     source.kill();
+    assertTrue(isBeingBackedUp(source), "the backup released its snapshot before the kill");
     source.start();
     TestLog.line("killed %s; the backup command exited with status %d", source, backup.waitFor());
     cluster.awaitAllServing(START_TIMEOUT);
