@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -274,6 +275,17 @@ public final class ClusterNode {
     var network = Objects.requireNonNull(launch.network(), "the cluster is not in process");
     process = null;
     return InProcessNode.awaitFailure(files, allSettings(overrides), network, interceptors);
+  }
+
+  /**
+   * Starts a node of an in-process cluster with other code, such as another release in its own
+   * class loader. The launcher must use this node's name, port and data directory. The cluster
+   * checks the node like any other, but cannot intercept its messages or stop it without a clean
+   * shutdown.
+   */
+  public void startWith(Callable<AutoCloseable> launcher) throws Exception {
+    requireStopped();
+    process = new ForeignNode(files.log(), launcher);
   }
 
   /** Blocks until the node is ready to serve clients, as its readiness probe reports. */
