@@ -1,26 +1,27 @@
 package io.quorate.e2e.replication;
 
-import static io.quorate.e2e.ReplicatedNodes.soon;
+import static io.quorate.e2e.replication.Replicas.awaitInSync;
+import static io.quorate.e2e.replication.Replicas.scanAll;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.DataLoss;
-import io.quorate.client.KeyValue;
-import io.quorate.client.ScanOptions;
+import io.quorate.client.NodeStatus;
 import io.quorate.client.WriteConcern;
-import io.quorate.e2e.ReplicatedNodes;
 import io.quorate.server.api.StartupException;
-import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Tests that a starting node detects a split brain, in which two primaries have accepted different
@@ -30,75 +31,61 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 @Tag("integration")
 class DivergedHistoryTest {
-  @TempDir private Path tempDir;
+  @RegisterExtension final Clusters clusters = new Clusters();
 
   @Test
   void divergedNodeFailsToStartAndItsHistoryCanBeKept() throws IOException {
-    try (var nodes = new ReplicatedNodes(tempDir, "async", 3)) {
-      nodes.startAll();
-      List.of("n3", "n2", "n1").forEach(nodes::stop);
-      forcePromotionAndWrite(nodes, "n2");
-      nodes.stop("n2");
-      forcePromotionAndWrite(nodes, "n3");
-      var firstError = assertThrows(StartupException.class, () -> nodes.start("n2")).toString();
-      assertTrue(
-          firstError.contains("two diverged histories") && firstError.contains("n3 is in epoch 2"),
-          firstError);
-      nodes.stop("n3");
-      var secondError = assertThrows(StartupException.class, () -> nodes.start("n2")).toString();
-      assertTrue(
-          secondError.contains("two diverged histories") && secondError.contains("HALTED"),
-          secondError);
-      for (var name : nodes.names()) {
-        Files.deleteIfExists(tempDir.resolve(name).resolve("HALTED"));
-      }
-
-      nodes.start("n3");
-      try (var client = nodes.client("n3").build()) {
-        // The restarted n3 waits for a replica to confirm that it is still the primary. No replica
-        // is running, so force the promotion instead.
-        client.replication().promote("n3", DataLoss.ACCEPT);
-      }
-      assertEquals(List.of("by/n3"), keys(nodes, "n3"));
-      nodes.stop("n3");
-      DurableFiles.deleteTree(tempDir.resolve("n1"));
-      DurableFiles.deleteTree(tempDir.resolve("n3"));
-      nodes.start("n2");
-      try (var client = nodes.client("n2").build()) {
-        client.replication().promote("n2", DataLoss.ACCEPT);
-      }
-      nodes.set("membership.allow_bootstrap", "false");
-      List.of("n1", "n3").forEach(nodes::start);
-      nodes.awaitHealthy("n2");
-      try (var client = nodes.client("n2").build()) {
-        soon()
-            .ignoreExceptions()
-            .untilAsserted(
-                () ->
-                    client
-                        .kv()
-                        .withWriteConcern(WriteConcern.parse("all:applied"))
-                        .put("end", "1"));
-      }
-      assertEquals(List.of("by/n2", "end"), keys(nodes, "n3"));
+    var cluster = clusters.start(Cluster.named("diverged-history").inProcess().primary("async"));
+    cluster.allowErrors("two diverged histories");
+    var n2 = cluster.node("n2");
+    var n3 = cluster.node("n3");
+    awaitInSync(cluster, "n1");
+    cluster.stop("n3", "n2", "n1");
+    forcePromotionAndWrite(n2);
+    cluster.stop("n2");
+    forcePromotionAndWrite(n3);
+    n2.start();
+    var firstError = await().until(n2.server()::retiredReason, Optional::isPresent).orElseThrow();
+    assertTrue(
+        firstError.contains("two diverged histories") && firstError.contains("n3 is in epoch 2"),
+        firstError);
+    cluster.stop("n2", "n3");
+    var secondError =
+        assertInstanceOf(StartupException.class, n2.startExpectingFailure()).toString();
+    assertTrue(
+        secondError.contains("two diverged histories") && secondError.contains("HALTED"),
+        secondError);
+    for (var node : cluster.nodes()) {
+      Files.deleteIfExists(node.data().resolve("HALTED"));
     }
+
+    restartPrimaryAlone(n3);
+    assertEquals(Set.of("by/n3"), scanAll(n3.client()).keySet());
+    cluster.stop("n3");
+    cluster.node("n1").wipe();
+    n3.wipe();
+    restartPrimaryAlone(n2);
+    cluster.set("membership.allow_bootstrap", "false");
+    cluster.start("n1", "n3");
+    awaitInSync(cluster, "n2");
+    var kv = n2.client().kv().withWriteConcern(WriteConcern.parse("all:applied"));
+    await().ignoreExceptions().untilAsserted(() -> kv.put("end", "1"));
+    assertEquals(Set.of("by/n2", "end"), scanAll(n3.client()).keySet());
   }
 
-  private static void forcePromotionAndWrite(ReplicatedNodes nodes, String name) {
-    var starting = CompletableFuture.runAsync(() -> nodes.start(name));
-    try (var client = nodes.client(name).build()) {
-      soon().ignoreExceptions().until(() -> !client.replication().planPromotion(name).done());
-      client.replication().promote(name, DataLoss.ACCEPT);
-      starting.join();
-      client.kv().put("by/" + name, "1");
-    }
+  private static void forcePromotionAndWrite(ClusterNode node) {
+    node.start();
+    var replication = node.client().replication();
+    await().ignoreExceptions().until(() -> !replication.planPromotion(node.name()).done());
+    replication.promote(node.name(), DataLoss.ACCEPT);
+    node.awaitReady();
+    node.client().kv().put("by/" + node.name(), "1");
   }
 
-  private static List<String> keys(ReplicatedNodes nodes, String name) {
-    try (var client = nodes.client(name).build()) {
-      return client.kv().scanPage(ScanOptions.all()).kvs().stream()
-          .map(KeyValue::keyString)
-          .toList();
-    }
+  /** Forces a promotion, because no replica is running to confirm that the node is the primary. */
+  private static void restartPrimaryAlone(ClusterNode node) {
+    node.start();
+    node.awaitState(NodeStatus.State.UNCONFIRMED);
+    node.client().replication().promote(node.name(), DataLoss.ACCEPT);
   }
 }

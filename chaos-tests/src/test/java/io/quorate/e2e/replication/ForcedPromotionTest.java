@@ -1,12 +1,17 @@
 package io.quorate.e2e.replication;
 
-import static io.quorate.e2e.ReplicatedNodes.soon;
+import static io.quorate.e2e.replication.Replicas.awaitInSync;
+import static io.quorate.e2e.replication.Replicas.seal;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.DataLoss;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateClient;
@@ -16,14 +21,9 @@ import io.quorate.client.Rollback;
 import io.quorate.client.ScanOptions;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
-import io.quorate.e2e.ReplicatedNodes;
-import io.quorate.proto.internal.v1.PromotionStepRequest;
-import io.quorate.server.peer.PromotionClient;
-import io.quorate.server.rpc.NodeChannels;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -31,7 +31,6 @@ import java.util.List;
 import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -42,7 +41,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Repeatedly stops the primary under load while it has writes that the next primary lacks. Each
@@ -61,13 +60,12 @@ class ForcedPromotionTest {
 
   private static final long SEED = Long.getLong("quorate.seed", System.nanoTime());
   private static final int WRITERS = 4;
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Pattern LOST_ENTRY_COUNT =
       Pattern.compile("writes in (at least )?(\\d+) log entr");
   private static final ObjectMapper JSON = new ObjectMapper();
 
+  @RegisterExtension final Clusters clusters = new Clusters();
   private final Random random = new Random(SEED);
-  @TempDir private Path tempDir;
   private String primary = "n1";
 
   /**
@@ -97,118 +95,94 @@ class ForcedPromotionTest {
 
   private void run(String mode, int rounds) throws IOException {
     System.out.println("-Dquorate.seed=" + SEED);
-    try (var nodes = new ReplicatedNodes(tempDir, mode, 3);
-        var channels = new NodeChannels()) {
-      nodes.startAll();
-      var promotionClient = new PromotionClient(channels);
-      for (int round = 1, forced = 0; forced < rounds; round++) {
-        var startNanos = System.nanoTime();
-        var replicas = new ArrayList<>(nodes.names());
-        replicas.remove(primary);
-        Collections.shuffle(replicas, random);
-        var async = mode.equals("async");
-        var bothReplicasStayUp = async ? random.nextBoolean() : round % 3 == 1;
-        var stoppedNodes =
-            bothReplicasStayUp ? List.of(primary) : List.of(replicas.getLast(), primary);
-        var replicasToSeal = async ? replicas.reversed() : List.of(replicas.getFirst());
+    var cluster = clusters.start(Cluster.named("forced-promotion").inProcess().primary(mode));
+    awaitInSync(cluster, primary);
+    for (int round = 1, forced = 0; forced < rounds; round++) {
+      var startNanos = System.nanoTime();
+      var replicas = new ArrayList<>(List.of("n1", "n2", "n3"));
+      replicas.remove(primary);
+      Collections.shuffle(replicas, random);
+      var async = mode.equals("async");
+      var bothReplicasStayUp = async ? random.nextBoolean() : round % 3 == 1;
+      var stoppedNodes =
+          bothReplicasStayUp ? new String[] {primary} : new String[] {replicas.getLast(), primary};
+      var replicasToSeal = async ? replicas.reversed() : List.of(replicas.getFirst());
 
-        var load = new Load(nodes, "r" + round + "/");
-        for (var replica : replicasToSeal) {
-          load.awaitAcknowledged(1 + random.nextInt(40));
-          seal(promotionClient, nodes.address(replica), replica);
-        }
-        load.awaitAcknowledged(WRITERS + 1 + random.nextInt(60));
-        stoppedNodes.forEach(nodes::stop);
-        load.stop();
-        var isForced = async || !bothReplicasStayUp;
-        var summary = promoteAndCheck(nodes, replicas.getFirst(), isForced, stoppedNodes, load);
-        forced += isForced ? 1 : 0;
-        System.out.printf(
-            "%s, round %d, forced %d, %d ms: %s%n",
-            mode, round, forced, (System.nanoTime() - startNanos) / 1_000_000, summary);
+      var load = new Load(cluster.node(primary), "r" + round + "/");
+      for (var replica : replicasToSeal) {
+        load.awaitAcknowledged(1 + random.nextInt(40));
+        seal(cluster.node(replica));
       }
+      load.awaitAcknowledged(WRITERS + 1 + random.nextInt(60));
+      cluster.stop(stoppedNodes);
+      load.stop();
+      var isForced = async || !bothReplicasStayUp;
+      var summary = promoteAndCheck(cluster, replicas.getFirst(), isForced, stoppedNodes, load);
+      forced += isForced ? 1 : 0;
+      System.out.printf(
+          "%s, round %d, forced %d, %d ms: %s%n",
+          mode, round, forced, (System.nanoTime() - startNanos) / 1_000_000, summary);
     }
-  }
-
-  private void seal(PromotionClient promotionClient, String address, String name) {
-    var request = PromotionStepRequest.newBuilder();
-    request.getQueryBuilder().setBrief(true);
-    var group = promotionClient.send(address, request.build(), TIMEOUT).join().getGroup();
-    request.setClusterId(group.getGroupId());
-    request
-        .getSealBuilder()
-        .getBallotBuilder()
-        .setEpoch(group.getEpoch() + 1)
-        .setId(UUID.randomUUID().toString());
-    assertTrue(promotionClient.send(address, request.build(), TIMEOUT).join().getSealed(), name);
   }
 
   private String promoteAndCheck(
-      ReplicatedNodes nodes, String next, boolean forced, List<String> stoppedNodes, Load load)
+      Cluster cluster, String next, boolean forced, String[] stoppedNodes, Load load)
       throws IOException {
-    try (var client = nodes.client(next).timeout(TIMEOUT).build()) {
-      var replication = client.replication();
-      var statement = replication.planPromotion(next).message();
-      if (forced) {
-        assertThrows(UnsafeOperationException.class, () -> replication.promote(next), statement);
-      }
-      assertEquals(
-          next, replication.promote(next, forced ? DataLoss.ACCEPT : DataLoss.REJECT).to());
-      var former = primary;
-      primary = next;
-      var kept = keys(client);
-      var missing =
-          load.acknowledged.stream()
-              .filter(each -> !each.isReflectedIn(kept))
-              .collect(Collectors.toSet());
-      assertLossReportIsAccurate(statement, missing.size());
-      assertEquals(forced, !statement.contains("No acknowledged writes"), statement);
-
-      stoppedNodes.stream()
-          .map(
-              name ->
-                  CompletableFuture.runAsync(() -> nodes.start(name), Thread.ofPlatform()::start))
-          .toList()
-          .forEach(CompletableFuture::join);
-      nodes.awaitHealthy(next);
-      var rollbacks = replication.rollbacks().stream().filter(each -> !each.replayed()).toList();
-      var formerPrimaryWrites = Set.<Write>of();
-      for (var rollback : rollbacks) {
-        var writes = writes(rollback);
-        for (var write : writes) {
-          assertFalse(
-              write.isReflectedIn(kept), () -> write + " is in a rollback file but was not lost");
-          assertTrue(
-              missing.contains(write) || load.unknown.contains(write),
-              () ->
-                  write
-                      + " is in a rollback file but was neither acknowledged nor of unknown"
-                      + " outcome");
-        }
-        formerPrimaryWrites = rollback.node().equals(former) ? writes : formerPrimaryWrites;
-        for (var skipped : replication.replay(rollback)) {
-          assertTrue(
-              skipped.status() == ReplayStatus.SETTLED
-                  || (!forced && skipped.status() == ReplayStatus.UNCOMMITTED),
-              skipped::toString);
-        }
-      }
-      assertEquals(
-          List.of(),
-          missing.stream().filter(Predicate.not(formerPrimaryWrites::contains)).toList(),
-          "lost writes missing from the rollback file");
-      client.kv().withWriteConcern(WriteConcern.parse("all")).put("round", "over");
-      var replayed = keys(client);
-      load.acknowledged.forEach(
-          write -> assertTrue(write.isReflectedIn(replayed), write::toString));
-      return "%d acknowledged, %d of them lost, %d unknown, %d in the rollback file; %s"
-          .formatted(
-              load.acknowledged.size(),
-              missing.size(),
-              load.unknown.size(),
-              formerPrimaryWrites.size(),
-              statement);
+    var client = cluster.node(next).client();
+    var replication = client.replication();
+    var statement = replication.planPromotion(next).message();
+    if (forced) {
+      assertThrows(UnsafeOperationException.class, () -> replication.promote(next), statement);
     }
+    assertEquals(next, replication.promote(next, forced ? DataLoss.ACCEPT : DataLoss.REJECT).to());
+    var former = primary;
+    primary = next;
+    var kept = keys(client);
+    var missing =
+        load.acknowledged.stream()
+            .filter(each -> !each.isReflectedIn(kept))
+            .collect(Collectors.toSet());
+    assertLossReportIsAccurate(statement, missing.size());
+    assertEquals(forced, !statement.contains("No acknowledged writes"), statement);
+
+    cluster.start(stoppedNodes);
+    awaitInSync(cluster, next);
+    var rollbacks = replication.rollbacks().stream().filter(each -> !each.replayed()).toList();
+    var formerPrimaryWrites = Set.<Write>of();
+    for (var rollback : rollbacks) {
+      var writes = writes(rollback);
+      for (var write : writes) {
+        assertFalse(
+            write.isReflectedIn(kept), () -> write + " is in a rollback file but was not lost");
+        assertTrue(
+            missing.contains(write) || load.unknown.contains(write),
+            () ->
+                write
+                    + " is in a rollback file but was neither acknowledged nor of unknown"
+                    + " outcome");
+      }
+      formerPrimaryWrites = rollback.node().equals(former) ? writes : formerPrimaryWrites;
+      for (var skipped : replication.replay(rollback)) {
+        assertTrue(
+            skipped.status() == ReplayStatus.SETTLED
+                || (!forced && skipped.status() == ReplayStatus.UNCOMMITTED),
+            skipped::toString);
+      }
+    }
+    assertEquals(
+        List.of(),
+        missing.stream().filter(Predicate.not(formerPrimaryWrites::contains)).toList(),
+        "lost writes missing from the rollback file");
+    client.kv().withWriteConcern(WriteConcern.parse("all")).put("round", "over");
+    var replayed = keys(client);
+    load.acknowledged.forEach(write -> assertTrue(write.isReflectedIn(replayed), write::toString));
+    return "%d acknowledged, %d of them lost, %d unknown, %d in the rollback file; %s"
+        .formatted(
+            load.acknowledged.size(),
+            missing.size(),
+            load.unknown.size(),
+            formerPrimaryWrites.size(),
+            statement);
   }
 
   private static void assertLossReportIsAccurate(String statement, int lost) {
@@ -241,7 +215,7 @@ class ForcedPromotionTest {
   }
 
   /** Runs concurrent writers, each with its own client, and records the outcome of every write. */
-  private final class Load {
+  private static final class Load {
     final Set<Write> acknowledged = ConcurrentHashMap.newKeySet();
     final Set<Write> unknown = ConcurrentHashMap.newKeySet();
     private final Queue<String> deletableKeys;
@@ -249,11 +223,8 @@ class ForcedPromotionTest {
     private final List<CompletableFuture<Void>> writers = new ArrayList<>();
     private volatile boolean stopped;
 
-    Load(ReplicatedNodes nodes, String prefix) {
-      clients =
-          IntStream.range(0, WRITERS)
-              .mapToObj(_ -> nodes.client(primary).timeout(TIMEOUT).build())
-              .toList();
+    Load(ClusterNode primary, String prefix) {
+      clients = IntStream.range(0, WRITERS).mapToObj(_ -> primary.clientBuilder().build()).toList();
       deletableKeys = new ConcurrentLinkedQueue<>(keys(clients.getFirst()));
       for (var client : clients) {
         var writerPrefix = prefix + writers.size() + "/";
@@ -284,7 +255,7 @@ class ForcedPromotionTest {
 
     void awaitAcknowledged(int more) {
       var goal = acknowledged.size() + more;
-      soon().until(() -> acknowledged.size() >= goal);
+      await().until(() -> acknowledged.size() >= goal);
     }
 
     /**

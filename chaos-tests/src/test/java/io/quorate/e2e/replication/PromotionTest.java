@@ -1,5 +1,8 @@
 package io.quorate.e2e.replication;
 
+import static io.quorate.e2e.replication.Replicas.addPrimary;
+import static io.quorate.e2e.replication.Replicas.addReplica;
+import static io.quorate.e2e.replication.Replicas.startPrimaryAnd;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -8,12 +11,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.Bytes;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DataLoss;
 import io.quorate.client.Document;
 import io.quorate.client.Kv;
 import io.quorate.client.NodeStatus;
+import io.quorate.client.PromotionResult;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReplicationMode;
@@ -21,15 +28,9 @@ import io.quorate.client.RolledBackKey;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WriteLostException;
-import io.quorate.e2e.InProcessInvariants;
-import io.quorate.e2e.TestPorts;
-import io.quorate.embedded.EmbeddedNode;
-import io.quorate.embedded.EmbeddedNodeBuilder;
-import io.quorate.embedded.Quorate;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.storage.datadir.DataDirectory;
-import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,56 +41,34 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests promoting a replica to primary, both as a planned switchover and after a failure. */
 @Timeout(60)
 @Tag("integration")
 class PromotionTest {
-  private final List<EmbeddedNode> nodes = new ArrayList<>();
-  @RegisterExtension final InProcessInvariants invariants = new InProcessInvariants();
-  @TempDir private Path tempDir;
+  @RegisterExtension final Clusters clusters = new Clusters();
+  private final Cluster cluster = clusters.create(Cluster.named("promotion").inProcess().nodes(0));
+  private final ClusterNode n1 = addPrimary(cluster);
+  private final ClusterNode n2 = addReplica(cluster, "n2", n1);
+  private final ClusterNode n3 = addReplica(cluster, "n3", n1);
 
-  private EmbeddedNode start(String name, EmbeddedNodeBuilder builder) {
-    var node = invariants.start(builder.name(name).set("preset", "lan"), tempDir.resolve(name));
-    nodes.add(node);
-    return node;
+  /** Starts the primary and the named replicas, and waits until all have stored a write. */
+  private void start(String mode, String... replicas) {
+    n1.set("replication.mode", mode);
+    startPrimaryAnd(cluster, replicas);
+    n1.client().kv().withWriteConcern(WriteConcern.parse("all")).put("begin", "1");
   }
 
-  private EmbeddedNode primary(String mode) {
-    return start("n1", Quorate.embedded().primary().set("replication.mode", mode));
+  private static PromotionResult promote(ClusterNode node) {
+    return node.client().replication().promote(node.name());
   }
 
-  private EmbeddedNode replica(String name, EmbeddedNode primary) {
-    return start(name, Quorate.embedded().replicaOf(primary.address()));
-  }
-
-  /**
-   * Waits until {@code count} replicas are connected and have stored a write. The primary does not
-   * enforce the replication mode's write quorum until its first replica has joined.
-   */
-  private void awaitReplicas(int count) {
-    var client = nodes.getFirst().client();
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .until(() -> client.replication().status().connectedReplicas() == count);
-    client.kv().withWriteConcern(WriteConcern.parse("all")).put("begin", "1");
-  }
-
-  private QuorateClient clientOfAll() {
-    return QuorateClient.builder()
-        .endpoints(nodes.stream().map(EmbeddedNode::address).toArray(String[]::new))
-        .build();
-  }
-
-  @AfterEach
-  void close() {
-    nodes.parallelStream().forEach(EmbeddedNode::close);
+  private static boolean isLeader(ClusterNode node) {
+    return node.status().raft().leaderReady();
   }
 
   private static void assertHasKeys(Kv kv, int count) {
@@ -100,17 +79,15 @@ class PromotionTest {
 
   @Test
   void nodesStopPromptlyAfterPromotions() {
-    var n1 = primary("semi-sync");
-    var n2 = replica("n2", n1);
-    replica("n3", n1);
-    awaitReplicas(2);
+    cluster.set("election.transfer_timeout", "1s");
+    start("semi-sync", "n2", "n3");
     for (var next : List.of(n2, n1, n2)) {
-      assertTrue(next.promoteToPrimary().done());
+      assertTrue(promote(next).done());
     }
     n1.client().replication().setAutoFailover(true);
-    for (var node : nodes) {
+    for (var node : cluster.nodes()) {
       var startNanos = System.nanoTime();
-      node.close();
+      node.terminate();
       var elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
       assertTrue(elapsed.compareTo(Duration.ofMillis(2500)) < 0, elapsed::toString);
     }
@@ -118,10 +95,7 @@ class PromotionTest {
 
   @Test
   void aDrainedReplicaIsPromotedOnlyAsTheLastResort() {
-    var n1 = primary("async");
-    var n2 = replica("n2", n1);
-    var n3 = replica("n3", n1);
-    awaitReplicas(2);
+    start("async", "n2", "n3");
     var admin = n2.client().admin();
     var replication = n2.client().replication();
     var _ = admin.drainNode("n3");
@@ -129,151 +103,127 @@ class PromotionTest {
     var _ = admin.undrainNode("n3");
     var _ = admin.drainNode("n2");
     assertEquals("n3", replication.planPromotion().to());
-    var refused = assertThrows(UnsafeOperationException.class, n2::promoteToPrimary);
+    var refused = assertThrows(UnsafeOperationException.class, () -> promote(n2));
     assertTrue(String.valueOf(refused.getMessage()).contains("drained"), refused::toString);
 
-    n3.close();
-    n1.close();
+    cluster.stop("n3", "n1");
     assertEquals("n2", replication.planPromotion().to());
+    cluster.checkSafetyOnly();
   }
 
   @Test
   void switchoverLosesNoWritesAndClientsContinue() throws Exception {
-    var n1 = primary("semi-sync");
-    var n2 = replica("n2", n1);
-    replica("n3", n1);
-    awaitReplicas(2);
+    start("semi-sync", "n2", "n3");
     var written = new ArrayList<Integer>();
     var stop = new AtomicBoolean();
-    try (var client = clientOfAll()) {
-      var writer =
-          CompletableFuture.runAsync(
-              () -> {
-                for (var i = 0; !stop.get(); i++) {
-                  client.kv().put("key/" + i, "v" + i);
-                  written.add(i);
-                }
-              });
-      await().until(() -> written.size() > 50);
-      var plan = n2.client().replication().planPromotion("n2");
-      assertEquals(
-          "n2 will replace n1 as the primary. No acknowledged writes will be lost", plan.message());
-      var promotion = n2.promoteToPrimary();
-      assertTrue(promotion.done(), promotion::toString);
-      assertEquals("n2", promotion.to());
-      assertEquals(2, promotion.epoch());
-      System.out.println(promotion.message());
-      var before = written.size();
-      await().until(() -> written.size() > before + 50);
-      stop.set(true);
-      writer.join();
-      assertHasKeys(client.kv(), written.size());
-      await().until(() -> n2.client().replication().status().connectedReplicas() == 2);
-      assertTrue(n2.isLeader());
-      client.kv().withWriteConcern(WriteConcern.parse("all:applied")).put("end", "1");
-      // Check that a second switchover, back to the original primary, also keeps all keys.
-      var back = n2.demoteToReplica("n1");
-      assertEquals(3, back.epoch());
-      System.out.println(back.message());
-      assertHasKeys(client.kv(), written.size());
-      client.kv().withWriteConcern(WriteConcern.parse("all:applied")).put("end", "2");
-    }
+    var client = cluster.client();
+    var writer =
+        CompletableFuture.runAsync(
+            () -> {
+              for (var i = 0; !stop.get(); i++) {
+                client.kv().put("key/" + i, "v" + i);
+                written.add(i);
+              }
+            });
+    await().until(() -> written.size() > 50);
+    var plan = n2.client().replication().planPromotion("n2");
+    assertEquals(
+        "n2 will replace n1 as the primary. No acknowledged writes will be lost", plan.message());
+    var promotion = promote(n2);
+    assertTrue(promotion.done(), promotion::toString);
+    assertEquals("n2", promotion.to());
+    assertEquals(2, promotion.epoch());
+    System.out.println(promotion.message());
+    var before = written.size();
+    await().until(() -> written.size() > before + 50);
+    stop.set(true);
+    writer.join();
+    assertHasKeys(client.kv(), written.size());
+    await().until(() -> n2.client().replication().status().connectedReplicas() == 2);
+    assertTrue(isLeader(n2));
+    client.kv().withWriteConcern(WriteConcern.parse("all:applied")).put("end", "1");
+    // Check that a second switchover, back to the original primary, also keeps all keys.
+    var back = n2.client().replication().promote("n1");
+    assertEquals(3, back.epoch());
+    System.out.println(back.message());
+    assertHasKeys(client.kv(), written.size());
+    client.kv().withWriteConcern(WriteConcern.parse("all:applied")).put("end", "2");
   }
 
   @Test
-  void deadPrimaryIsReplacedAndRejoinsAsAReplica() throws IOException {
-    var first = primary("semi-sync");
-    var n2 = replica("n2", first);
-    replica("n3", first);
-    awaitReplicas(2);
+  void deadPrimaryIsReplacedAndRejoinsAsAReplica() {
+    start("semi-sync", "n2", "n3");
     // Restart n1 cleanly first, so that the data on its disk records that it is the primary.
-    first.close();
-    nodes.remove(first);
-    var n1 = start("n1", Quorate.embedded().primary());
+    cluster.stop("n1");
+    cluster.start("n1");
     IntStream.range(0, 300).forEach(i -> n2.client().kv().put("key/" + i, "v" + i));
-    kill(n1);
-    nodes.remove(n1);
+    n1.kill();
     var promotion = n2.client().replication().promote();
     System.out.println(promotion.message());
-    var primary = promotion.to().equals("n2") ? n2 : nodes.getLast();
+    var primary = cluster.node(promotion.to());
     assertHasKeys(primary.client().kv(), 300);
     primary.client().kv().put("after", "1");
-    var former = start("n1", Quorate.embedded().primary());
-    assertFalse(former.isLeader());
+    cluster.start("n1");
+    assertFalse(isLeader(n1));
     primary.client().kv().withWriteConcern(WriteConcern.parse("all:applied")).put("after", "2");
-    assertEquals(Optional.of(primary.name()), former.currentLeader());
-    assertTrue(primary.isLeader());
+    assertEquals(Optional.of(primary.name()), n1.status().raft().leader());
+    assertTrue(isLeader(primary));
   }
 
   @Test
   void unreplicatedWritesGoToARollbackFileWhenAnAsyncPrimaryReturns() throws IOException {
-    var port = TestPorts.allocate();
-    var n1 = primary("async");
-    var hookOutput = tempDir.resolve("led");
-    var builder =
-        Quorate.embedded()
-            .replicaOf(n1.address())
-            .listen("127.0.0.1", port)
-            .set("replication.on_promotion", "echo $QUORATE_NODE $QUORATE_EPOCH >" + hookOutput);
-    var n2 = start("n2", builder);
-    awaitReplicas(1);
+    var hookOutput = cluster.directory().resolve("led");
+    n2.set("replication.on_promotion", "echo $QUORATE_NODE $QUORATE_EPOCH >" + hookOutput);
+    start("async", "n2");
     n1.client()
         .collection("documents")
         .withWriteConcern(WriteConcern.parse("all"))
         .create(CollectionOptions.documents());
-    n2.close();
-    var writer = QuorateClient.builder().endpoints(n1.address(), "127.0.0.1:" + port).build();
+    cluster.stop("n2");
+    var writer = QuorateClient.builder().endpoints(n1.address(), n2.address()).build();
     writer.collection("documents").insert(Document.of("alone").with("lost", true));
     writer.kv().put("alone", "lost");
-    kill(n1);
-    nodes.clear();
-    // Start n2 in the background, because its startup blocks until a primary is promoted.
-    var starting = CompletableFuture.supplyAsync(() -> start("n2", builder));
-    try (var client = QuorateClient.builder().endpoints("127.0.0.1:" + port).build()) {
-      var replication = client.replication().withTimeout(Duration.ofSeconds(30));
-      await()
-          .ignoreExceptionsMatching(failure -> !(failure instanceof UnsafeOperationException))
-          .untilAsserted(
-              () -> {
-                var rejection =
-                    assertThrows(UnsafeOperationException.class, () -> replication.promote("n2"));
-                assertTrue(String.valueOf(rejection.getMessage()).contains("accept-loss"));
-              });
-      replication.promote("n2", DataLoss.ACCEPT);
-      starting.join();
-      await()
-          .until(() -> Files.exists(hookOutput) && Files.readString(hookOutput).equals("n2 2\n"));
-      client.kv().put("after", "1");
-      assertThrows(WriteLostException.class, () -> writer.kv().put("next", "not applied"));
-      assertTrue(writer.kv().get("next").value().isEmpty());
-      writer.kv().put("next", "1");
-      writer.close();
-      start("n1", Quorate.embedded().primary().set("replication.mode", "async"));
-      client.kv().withWriteConcern(WriteConcern.parse("all:applied")).put("after", "2");
-      assertTrue(client.kv().get("alone").value().isEmpty());
-      var lost = replication.rollbacks().getFirst();
-      assertEquals(2, lost.operations(), lost::toString);
-      assertEquals(1, lost.documents(), lost::toString);
-      assertTrue(Files.readString(Path.of(lost.file())).contains("\"key\":\"alone\""));
-      client.kv().put("alone", "newer");
-      assertEquals(Optional.empty(), client.collection("documents").get("alone"));
-      var conflict = (RolledBackKey) replication.replay(lost).getFirst();
-      assertEquals(true, client.collection("documents").get("alone").orElseThrow().get("lost"));
-      assertEquals(Optional.of(Bytes.utf8("newer")), conflict.current());
-      replication.replay(conflict);
-      assertEquals(Bytes.utf8("lost"), client.kv().get("alone").value().orElseThrow());
-      assertTrue(replication.rollbacks().getFirst().replayed());
-    }
+    n1.kill();
+    n2.start();
+    var client = n2.client();
+    var replication = client.replication();
+    await()
+        .ignoreExceptionsMatching(failure -> !(failure instanceof UnsafeOperationException))
+        .untilAsserted(
+            () -> {
+              var rejection =
+                  assertThrows(UnsafeOperationException.class, () -> replication.promote("n2"));
+              assertTrue(String.valueOf(rejection.getMessage()).contains("accept-loss"));
+            });
+    replication.promote("n2", DataLoss.ACCEPT);
+    n2.awaitReady();
+    await().until(() -> Files.exists(hookOutput) && Files.readString(hookOutput).equals("n2 2\n"));
+    client.kv().put("after", "1");
+    assertThrows(WriteLostException.class, () -> writer.kv().put("next", "not applied"));
+    assertTrue(writer.kv().get("next").value().isEmpty());
+    writer.kv().put("next", "1");
+    writer.close();
+    cluster.start("n1");
+    client.kv().withWriteConcern(WriteConcern.parse("all:applied")).put("after", "2");
+    assertTrue(client.kv().get("alone").value().isEmpty());
+    var lost = replication.rollbacks().getFirst();
+    assertEquals(2, lost.operations(), lost::toString);
+    assertEquals(1, lost.documents(), lost::toString);
+    assertTrue(Files.readString(Path.of(lost.file())).contains("\"key\":\"alone\""));
+    client.kv().put("alone", "newer");
+    assertEquals(Optional.empty(), client.collection("documents").get("alone"));
+    var conflict = (RolledBackKey) replication.replay(lost).getFirst();
+    assertEquals(true, client.collection("documents").get("alone").orElseThrow().get("lost"));
+    assertEquals(Optional.of(Bytes.utf8("newer")), conflict.current());
+    replication.replay(conflict);
+    assertEquals(Bytes.utf8("lost"), client.kv().get("alone").value().orElseThrow());
+    assertTrue(replication.rollbacks().getFirst().replayed());
   }
 
   @Test
   void automaticFailoverElectsALeaderAndForcedRecoveryWorksWithoutAMajority() {
-    var n1 = primary("semi-sync");
-    replica("n2", n1);
-    awaitReplicas(1);
-    var third =
-        Quorate.embedded().replicaOf(n1.address()).listen("127.0.0.1", TestPorts.allocate());
-    start("n3", third);
+    start("semi-sync", "n2");
+    cluster.start("n3");
     n1.client().kv().put("key/0", "v0");
     var wrongCommand =
         assertThrows(
@@ -284,18 +234,11 @@ class PromotionTest {
     assertTrue(on.done());
     n1.client().kv().put("key/1", "v1");
     await().until(() -> n1.client().admin().status().health().failureTolerance() == 1);
-    var others = new ArrayList<>(nodes.subList(1, 3));
-    n1.close();
-    nodes.remove(n1);
-    var n2 = others.getFirst();
+    cluster.stop("n1");
     n2.client().kv().put("key/2", "v2");
-    assertTrue(
-        others.stream().anyMatch(EmbeddedNode::isLeader),
-        "a remaining node should have been elected");
-    var lost = others.getLast();
-    lost.close();
-    nodes.remove(lost);
-    var admin = n2.client().admin().withTimeout(Duration.ofSeconds(30));
+    assertTrue(isLeader(n2) || isLeader(n3), "a remaining node should have been elected");
+    cluster.stop("n3");
+    var admin = n2.client().admin();
     // The node needs a moment to detect that the other members are down.
     var plan =
         await()
@@ -305,8 +248,8 @@ class PromotionTest {
     assertThrows(UnsafeOperationException.class, () -> admin.recover(DataLoss.REJECT));
     System.out.println(admin.recover(DataLoss.ACCEPT).message());
     n2.client().kv().put("key/3", "v3");
-    start("n3", third);
-    start("n1", Quorate.embedded().primary());
+    cluster.start("n3");
+    cluster.start("n1");
     n2.client().kv().withWriteConcern(WriteConcern.parse("all:applied")).put("key/4", "v4");
     assertHasKeys(n2.client().kv(), 5);
     await().until(() -> n2.client().admin().status().health().failureTolerance() == 1);
@@ -318,38 +261,33 @@ class PromotionTest {
 
   @Test
   void modeAndQuorumSurvivePrimaryFailureAndAutomaticFailover() {
-    var sync = Quorate.embedded().primary().set("replication.mode", "sync");
-    var first = start("n1", sync.set("replication.sync_quorum", "2"));
-    var n2 = replica("n2", first);
-    var n3 = replica("n3", first);
-    await().until(() -> first.clusterStatus().writeQuorum().orElseThrow().members() == 3);
+    n1.set("replication.sync_quorum", 2);
+    start("sync", "n2", "n3");
+    await().until(() -> n1.client().admin().status().writeQuorum().orElseThrow().members() == 3);
     var client = n2.client();
-    var replication = client.replication().withTimeout(Duration.ofSeconds(30));
-    first.close();
-    nodes.remove(first);
+    var replication = client.replication();
+    cluster.stop("n1");
     // Node n2 has no replication mode or write quorum in its own configuration, so it must take
     // both from the cluster when it is promoted.
     var lowered = replication.promote("n2");
     assertTrue(lowered.message().contains("2 members instead of 3 until n1"), lowered::toString);
-    assertEquals(2, n2.clusterStatus().writeQuorum().orElseThrow().members());
-    var n1 = start("n1", sync);
-    await().until(() -> n2.clusterStatus().writeQuorum().orElseThrow().members() == 3);
+    assertEquals(2, n2.client().admin().status().writeQuorum().orElseThrow().members());
+    cluster.start("n1");
+    await().until(() -> n2.client().admin().status().writeQuorum().orElseThrow().members() == 3);
     replication.setAutoFailover(true);
     client.admin().transferLeadership("n3", Duration.ofSeconds(20));
     var off = replication.setAutoFailover(false);
-    var quorum = n3.clusterStatus().writeQuorum().orElseThrow();
+    var quorum = n3.client().admin().status().writeQuorum().orElseThrow();
     assertEquals(
         List.of("n3", ReplicationMode.SYNC, 2, 3),
         List.of(off.to(), quorum.mode(), quorum.syncQuorum(), quorum.members()));
     replication.setAutoFailover(true);
     client.kv().put("all", "1");
-    n1.close();
-    nodes.remove(n1);
+    cluster.stop("n1");
     var shortTimeoutKv = client.kv().withTimeout(Duration.ofSeconds(1));
     assertThrows(QuorateException.class, () -> shortTimeoutKv.put("two", "1"));
-    n3.close();
-    nodes.remove(n3);
-    var admin = client.admin().withTimeout(Duration.ofSeconds(30));
+    cluster.stop("n3");
+    var admin = client.admin();
     await()
         .ignoreException(UnsafeOperationException.class)
         .until(() -> admin.recover(DataLoss.ACCEPT).done());
@@ -358,94 +296,56 @@ class PromotionTest {
 
   @Test
   void nodeJoiningDuringAPromotionRetriesTheJoin() throws IOException {
-    var n1 = primary("semi-sync");
-    var n2 = replica("n2", n1);
-    awaitReplicas(1);
-    admit("late", n2);
-    await().until(() -> n1.clusterStatus().writeQuorum().orElseThrow().members() == 2);
+    start("semi-sync", "n2");
+    var late = addReplica(cluster, "late", n2);
+    admit(late, n2);
+    await().until(() -> n1.client().admin().status().writeQuorum().orElseThrow().members() == 2);
     // Write a key, because n2 learns that it is an in-sync replica only when it receives another
     // log entry.
     n1.client().kv().put("key/0", "v0");
-    n1.close();
-    nodes.remove(n1);
-    var port = TestPorts.allocate();
-    var late = Quorate.embedded().replicaOf(n2.address()).listen("127.0.0.1", port);
-    // Start the node in the background, because its startup blocks until a primary is promoted.
-    var starting =
-        CompletableFuture.supplyAsync(
-            () -> start("late", late), Thread.ofPlatform().daemon()::start);
-    try (var client = QuorateClient.builder().endpoints("127.0.0.1:" + port).build()) {
-      await()
-          .atMost(Duration.ofSeconds(30))
-          .ignoreExceptions()
-          .until(
-              () -> client.admin().localStatus("127.0.0.1:" + port).role() != NodeStatus.Role.NONE);
-    }
-    assertTrue(n2.promoteToPrimary().done());
-    starting.join();
-    awaitCaughtUp("late", n2);
+    cluster.stop("n1");
+    late.start();
+    await().ignoreExceptions().until(() -> late.status().role() != NodeStatus.Role.NONE);
+    assertTrue(promote(n2).done());
+    late.awaitReady();
+    n2.client().kv().put("after", "1");
+    var written = n2.status().raft().commitIndex();
+    await()
+        .until(
+            () ->
+                n2.client().admin().status().nodes().stream()
+                    .anyMatch(
+                        node ->
+                            node.name().equals("late") && node.raft().appliedIndex() >= written));
   }
 
   /**
    * Creates the data directory of a half-joined node: the cluster has accepted its join request,
    * but no primary has added it to the Raft group yet.
    */
-  private void admit(String name, EmbeddedNode member) throws IOException {
+  private static void admit(ClusterNode node, ClusterNode member) throws IOException {
     var json = new ObjectMapper().setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE);
-    var known = json.readTree(tempDir.resolve(member.name()).resolve("node.json").toFile());
+    var known = json.readTree(member.data().resolve("node.json").toFile());
     var group = json.treeToValue(known.get("group"), GroupSpec.class);
-    try (var data =
-        DataDirectory.open(tempDir.resolve(name), known.get("cluster").asText(), name)) {
-      data.enter(group.withLearner(new PeerAddress(data.nodeId(), name, "", "", "")));
+    try (var data = DataDirectory.open(node.data(), known.get("cluster").asText(), node.name())) {
+      data.enter(group.withLearner(new PeerAddress(data.nodeId(), node.name(), "", "", "")));
     }
-  }
-
-  private static void awaitCaughtUp(String name, EmbeddedNode primary) {
-    primary.client().kv().put("after", "1");
-    var written = primary.clusterStatus().commitIndex();
-    await()
-        .atMost(Duration.ofSeconds(30))
-        .until(
-            () ->
-                primary.clusterStatus().nodes().stream()
-                    .anyMatch(
-                        node -> node.name().equals(name) && node.raft().appliedIndex() >= written));
-  }
-
-  /** Stops the node and makes its data directory look as if the process had crashed. */
-  private void kill(EmbeddedNode node) throws IOException {
-    var data = tempDir.resolve(node.name());
-    var killed = tempDir.resolve("killed");
-    try (var files = Files.walk(data)) {
-      for (var file : files.toList()) {
-        Files.copy(file, killed.resolve(data.relativize(file).toString()));
-      }
-    }
-    node.close();
-    DurableFiles.deleteTree(data);
-    Files.move(killed, data);
   }
 
   @Test
   void removedReplicaCannotRejoinAfterAPromotion() {
-    var n1 = primary("semi-sync");
-    var n2 = replica("n2", n1);
-    replica("n3", n1);
-    var fourth =
-        Quorate.embedded().replicaOf(n1.address()).listen("127.0.0.1", TestPorts.allocate());
-    var removed = start("n4", fourth);
-    awaitReplicas(3);
+    var n4 = addReplica(cluster, "n4", n1);
+    start("semi-sync", "n2", "n3", "n4");
     // Stop n4 before it is removed, so that its data directory still lists it as a member.
-    removed.close();
-    nodes.remove(removed);
+    cluster.stop("n4");
     n1.client().admin().forceRemoveNode("n4");
-    assertTrue(n2.promoteToPrimary().done());
+    assertTrue(promote(n2).done());
     n2.client().kv().withWriteConcern(WriteConcern.parse("all:applied")).put("after", "1");
 
-    var failure = assertThrows(RuntimeException.class, () -> start("n4", fourth));
+    var failure = n4.startExpectingFailure();
     assertTrue(String.valueOf(failure.getMessage()).contains("removed"), failure::toString);
     assertEquals(
         List.of("n1", "n2", "n3"),
-        n2.clusterStatus().nodes().stream().map(NodeStatus::name).sorted().toList());
+        n2.client().admin().status().nodes().stream().map(NodeStatus::name).sorted().toList());
   }
 }

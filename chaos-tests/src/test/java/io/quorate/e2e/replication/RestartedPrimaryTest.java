@@ -78,7 +78,6 @@ class RestartedPrimaryTest {
       client.kv().put("key", "alone");
     }
     cluster.node("n1").awaitReady();
-    cluster.checkSafetyOnly();
   }
 
   @Test

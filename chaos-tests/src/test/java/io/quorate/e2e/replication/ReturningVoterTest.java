@@ -1,18 +1,22 @@
 package io.quorate.e2e.replication;
 
-import static io.quorate.e2e.ReplicatedNodes.soon;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterBuilder;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.Kv;
+import io.quorate.client.NodeStatus.State;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ResyncStatus;
 import io.quorate.client.UnavailableException;
 import io.quorate.client.WriteConcern;
-import io.quorate.e2e.ReplicatedNodes;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Consistency;
@@ -20,17 +24,12 @@ import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.StatusRequest;
-import io.quorate.server.ServerNodes;
-import io.quorate.server.config.NodeConfig;
-import io.quorate.server.rpc.NodeChannels;
 import io.quorate.store.DurableFiles;
 import io.quorate.store.StateDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -46,7 +45,7 @@ import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Tests that all nodes have the same voters and entries after a voter, n1, returns to a cluster
@@ -65,169 +64,160 @@ class ReturningVoterTest {
   /** The timeout of requests that cannot be committed. */
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
 
-  @TempDir private Path tempDir;
+  @RegisterExtension final Clusters clusters = new Clusters();
 
   @Test
   void aFormerLeaderWithAnUncommittedWriteCountsAddedVoters() {
-    try (var nodes = cluster("consensus", 3)) {
-      stopLeaderWithUncommittedWrite(nodes);
-      growToFive(nodes);
+    var cluster = create(consensus(3));
+    stopLeaderWithUncommittedWrite(cluster);
+    growToFive(cluster);
 
-      nodes.start("n1");
+    cluster.start("n1");
 
-      assertAll(() -> assertVoters(nodes, FIVE), () -> assertTwoOfFiveAcknowledgeNothing(nodes));
-    }
+    assertAll(() -> assertVoters(cluster, FIVE), () -> assertTwoOfFiveAcknowledgeNothing(cluster));
   }
 
   @Test
   void aFormerLeaderWithAnUncommittedWriteDropsARemovedVoter() {
-    try (var nodes = cluster("consensus", 4)) {
-      stopLeaderWithUncommittedWrite(nodes);
-      transferLeadership(nodes, "n2");
-      try (var client = nodes.client("n2").build()) {
-        client.admin().forceRemoveNode("n4");
-      }
-      nodes.stop("n4");
+    var cluster = create(consensus(4));
+    stopLeaderWithUncommittedWrite(cluster);
+    transferLeadership(cluster, "n2");
+    cluster.node("n2").client().admin().forceRemoveNode("n4");
+    cluster.stop("n4");
 
-      nodes.start("n1");
+    cluster.start("n1");
 
-      assertVoters(nodes, THREE);
-    }
+    assertVoters(cluster, THREE);
   }
 
   @Test
-  void aFormerLeaderWithAnUncommittedWriteCountsTheReplacementOfAWipedVoter() throws IOException {
-    try (var nodes = cluster("consensus", 5)) {
-      stopLeaderWithUncommittedWrite(nodes);
-      transferLeadership(nodes, "n2");
-      wipeAndRejoin(nodes, "n5");
+  void aFormerLeaderWithAnUncommittedWriteCountsTheReplacementOfAWipedVoter() {
+    var cluster = create(consensus(5));
+    stopLeaderWithUncommittedWrite(cluster);
+    transferLeadership(cluster, "n2");
+    cluster.stop("n5");
+    cluster.node("n5").wipe();
+    cluster.start("n5");
+    awaitPromoted(cluster, "n5");
 
-      nodes.start("n1");
+    cluster.start("n1");
 
-      assertVoters(nodes, FIVE);
-    }
+    assertVoters(cluster, FIVE);
   }
 
   @Test
   void aResyncOfAHaltedNodeBringsTheVoters() throws Exception {
-    try (var nodes = cluster("consensus", 3)) {
-      startWithLeader(nodes, "n2");
-      nodes.stop("n1");
-      new StateDirectory(groupDirectory(nodes).resolve("state")).markUnusable("halted by a test");
-      growToFive(nodes);
+    var cluster = create(consensus(3));
+    startWithLeader(cluster, "n2");
+    stopAndHalt(cluster);
+    growToFive(cluster);
 
-      assertAll(
-          () -> assertResyncBringsFiveVoters(nodes),
-          () -> {
-            nodes.start("n1");
-            assertAll("after a restart", () -> assertVoters(nodes, FIVE));
-          });
-    }
+    assertAll(
+        () -> assertResyncBringsFiveVoters(cluster),
+        () -> {
+          cluster.stop("n1");
+          cluster.start("n1");
+          assertAll("after a restart", () -> assertVoters(cluster, FIVE));
+        });
   }
 
   @Test
   void aHaltedNodeIsResyncedFromALeaderThatJoinedAfterTheHalt() throws Exception {
-    try (var nodes = cluster("consensus", 3)) {
-      startWithLeader(nodes, "n2");
-      nodes.stop("n1");
-      new StateDirectory(groupDirectory(nodes).resolve("state")).markUnusable("halted by a test");
-      growToFive(nodes);
-      transferLeadership(nodes, "n4");
+    var cluster = create(consensus(3));
+    startWithLeader(cluster, "n2");
+    stopAndHalt(cluster);
+    growToFive(cluster);
+    transferLeadership(cluster, "n4");
 
-      assertResyncBringsFiveVoters(nodes);
-    }
+    assertResyncBringsFiveVoters(cluster);
   }
 
-  private static void assertResyncBringsFiveVoters(ReplicatedNodes nodes) throws Exception {
-    // Unlike a server, an embedded node refuses to start while it is halted.
-    var config = NodeConfig.load(null, Map.of(), nodes.settings("n1"));
-    try (var halted = ServerNodes.create(config);
-        var client = nodes.client("n2").build()) {
-      halted.listen();
-      halted.serve();
-      soon().until(() -> status(nodes, "n1").getState(), "halted"::equals);
-      var admin = client.admin();
-      soon()
-          .ignoreException(UnavailableException.class)
-          .untilAsserted(() -> admin.startResync("n1"));
-      soon().until(() -> admin.resyncStatus("n1"), it -> it.state() == ResyncStatus.State.DONE);
-      assertVoters(nodes, FIVE);
-    }
+  private static void stopAndHalt(Cluster cluster) throws IOException {
+    cluster.stop("n1");
+    cluster.allowErrors("halted by a test");
+    new StateDirectory(cluster.node("n1").group().resolve("state"))
+        .markUnusable("halted by a test");
+  }
+
+  private static void assertResyncBringsFiveVoters(Cluster cluster) {
+    cluster.node("n1").start();
+    cluster.node("n1").awaitState(State.HALTED);
+    var admin = cluster.node("n2").client().admin();
+    await()
+        .ignoreException(UnavailableException.class)
+        .untilAsserted(() -> admin.startResync("n1"));
+    await().until(() -> admin.resyncStatus("n1"), it -> it.state() == ResyncStatus.State.DONE);
+    assertVoters(cluster, FIVE);
   }
 
   @Test
   void aFullSyncAfterTheLossOfTheStateBringsTheVoters() throws IOException {
-    try (var nodes = cluster("consensus", 3)) {
-      nodes.set("n1", "raft.log_retention_bytes", "8MiB");
-      startWithLeader(nodes, "n2");
-      writeUntilPurged(nodes, List.of("n1"));
-      nodes.stop("n1");
-      growToFive(nodes);
-      DurableFiles.deleteTree(groupDirectory(nodes).resolve("state"));
+    var cluster = create(consensus(3));
+    cluster.node("n1").set("raft.log_retention_bytes", "8MiB");
+    startWithLeader(cluster, "n2");
+    writeUntilPurged(cluster, List.of("n1"));
+    cluster.stop("n1");
+    growToFive(cluster);
+    DurableFiles.deleteTree(cluster.node("n1").group().resolve("state"));
 
-      nodes.start("n1");
+    cluster.start("n1");
 
-      assertVotersAfterFullSyncAndRestart(nodes, FIVE);
-    }
+    assertVotersAfterFullSyncAndRestart(cluster, FIVE);
   }
 
   @Test
   void aFullSyncBringsTheVotersEvenIfTheConfigurationFileIsUnwritable() throws IOException {
-    try (var nodes = cluster("consensus", 3)) {
-      nodes.set("raft.log_retention_bytes", "8MiB");
-      startWithLeader(nodes, "n2");
-      nodes.stop("n1");
-      growToFive(nodes);
-      writeUntilPurged(nodes, others(nodes));
-      var obstacle = groupDirectory(nodes).resolve("current/raft-meta.conf.new");
-      Files.createDirectory(obstacle);
+    var cluster = create(consensus(3).set("raft.log_retention_bytes", "8MiB"));
+    startWithLeader(cluster, "n2");
+    cluster.stop("n1");
+    growToFive(cluster);
+    writeUntilPurged(cluster, others(cluster));
+    var obstacle = cluster.node("n1").group().resolve("current/raft-meta.conf.new");
+    Files.createDirectory(obstacle);
 
-      nodes.start("n1");
-      Files.deleteIfExists(obstacle);
+    cluster.start("n1");
+    Files.deleteIfExists(obstacle);
 
-      assertVotersAfterFullSyncAndRestart(nodes, FIVE);
-    }
+    assertVotersAfterFullSyncAndRestart(cluster, FIVE);
   }
 
   @Test
   void aSnapshotNoticeFromADeposedLeaderChangesNoVoters() {
-    try (var nodes = cluster("consensus", 3)) {
-      startWithLeader(nodes, "n1");
-      var follower = status(nodes, "n3");
-      var delayed = snapshotNotice(nodes, follower);
-      transferLeadership(nodes, "n2");
-      growToFive(nodes);
-      assertVoters(nodes, FIVE);
+    var cluster = create(consensus(3));
+    startWithLeader(cluster, "n1");
+    var follower = status(cluster, "n3");
+    var delayed = snapshotNotice(cluster, follower);
+    transferLeadership(cluster, "n2");
+    growToFive(cluster);
+    assertVoters(cluster, FIVE);
 
-      assertEquals(InstallSnapshotResult.NOT_LEADER, send(delayed, follower).getResult());
+    assertEquals(InstallSnapshotResult.NOT_LEADER, send(delayed, follower).getResult());
 
-      assertVoters(nodes, FIVE);
-    }
+    assertVoters(cluster, FIVE);
   }
 
   /** Returns the request with which the leader, n1, would now tell a follower to do a full sync. */
-  private static InstallSnapshotRequestProto snapshotNotice(
-      ReplicatedNodes nodes, NodeStatus follower) {
-    var cluster = clusterStatus(nodes, "n1");
-    var notice = InstallSnapshotRequestProto.newBuilder().setLeaderTerm(cluster.getTerm());
+  private static InstallSnapshotRequestProto snapshotNotice(Cluster cluster, NodeStatus follower) {
+    var view = clusterStatus(cluster, "n1");
+    var notice = InstallSnapshotRequestProto.newBuilder().setLeaderTerm(view.getTerm());
     notice
         .getServerRequestBuilder()
-        .setRequestorId(ByteString.copyFromUtf8(status(nodes, "n1").getNodeId()))
+        .setRequestorId(ByteString.copyFromUtf8(status(cluster, "n1").getNodeId()))
         .setReplyId(ByteString.copyFromUtf8(follower.getNodeId()))
         .getRaftGroupIdBuilder()
-        .setId(RaftGroupId.valueOf(UUID.fromString(cluster.getGroupId())).toByteString());
+        .setId(RaftGroupId.valueOf(UUID.fromString(view.getGroupId())).toByteString());
     notice
         .getNotificationBuilder()
         .getFirstAvailableTermIndexBuilder()
-        .setTerm(cluster.getTerm())
-        .setIndex(cluster.getCommitIndex());
+        .setTerm(view.getTerm())
+        .setIndex(view.getCommitIndex());
     var configuration =
         notice
             .getLastRaftConfigurationLogEntryProtoBuilder()
-            .setTerm(cluster.getTerm())
-            .setIndex(cluster.getCommitIndex())
+            .setTerm(view.getTerm())
+            .setIndex(view.getCommitIndex())
             .getConfigurationEntryBuilder();
-    for (var voter : cluster.getNodesList()) {
+    for (var voter : view.getNodesList()) {
       configuration
           .addPeersBuilder()
           .setId(ByteString.copyFromUtf8(voter.getNodeId()))
@@ -254,35 +244,33 @@ class ReturningVoterTest {
 
   @Test
   void entriesThatAFullSyncDiscardedAreNotReplicated() {
-    try (var nodes = cluster("async", 5)) {
-      var acknowledged = fullSyncOverLongerLog(nodes, List.of("n2", "n3", "n4"), () -> {});
-      transferLeadership(nodes, "n1");
+    var cluster = create(async(5));
+    var acknowledged = fullSyncOverLongerLog(cluster, List.of("n2", "n3", "n4"), () -> {});
+    transferLeadership(cluster, "n1");
 
-      // The log of n5 ends where the discarded entries began.
-      nodes.start("n5");
+    // The log of n5 ends where the discarded entries began.
+    cluster.start("n5");
 
-      awaitCaughtUp(nodes, FIVE);
-      for (var name : FIVE) {
-        assertEquals(acknowledged, keys(nodes, name), "the keys on " + name);
-      }
+    awaitCaughtUp(cluster, FIVE);
+    for (var name : FIVE) {
+      assertEquals(acknowledged, keys(cluster, name), "the keys on " + name);
     }
   }
 
   @Test
   void aConfigurationThatAFullSyncDiscardedDoesNotReturnAfterARestart() {
-    try (var nodes = cluster("async", 3);
-        var client = nodes.client("n1").timeout(SHORT_TIMEOUT).build()) {
-      var _ =
-          fullSyncOverLongerLog(
-              nodes,
-              others(nodes),
-              () -> {
-                assertThrows(QuorateException.class, () -> client.admin().forceRemoveNode("n3"));
-                soon().until(() -> voters(nodes, "n1"), voters -> voters.size() == 2);
-              });
+    var cluster = create(async(3));
+    var _ =
+        fullSyncOverLongerLog(
+            cluster,
+            others(cluster),
+            () -> {
+              var admin = cluster.node("n1").client().admin().withTimeout(SHORT_TIMEOUT);
+              assertThrows(QuorateException.class, () -> admin.forceRemoveNode("n3"));
+              await().until(() -> voters(cluster, "n1"), voters -> voters.size() == 2);
+            });
 
-      assertVotersAfterFullSyncAndRestart(nodes, THREE);
-    }
+    assertVotersAfterFullSyncAndRestart(cluster, THREE);
   }
 
   /**
@@ -293,72 +281,82 @@ class ReturningVoterTest {
    * @param append an action that appends further uncommitted entries on n1, below that index
    */
   private static List<String> fullSyncOverLongerLog(
-      ReplicatedNodes nodes, List<String> majority, Runnable append) {
-    nodes.set("raft.log_retention_bytes", "8MiB");
-    startWithLeader(nodes, "n1");
+      Cluster cluster, List<String> majority, Runnable append) {
+    cluster.set("raft.log_retention_bytes", "8MiB");
+    startWithLeader(cluster, "n1");
     long lastIndex = 0;
-    try (var client = nodes.client("n1").build()) {
-      stopFollowers(nodes, client.kv());
-      for (var i = 0; i < 100; i++) {
-        lastIndex = client.kv().put("discarded/" + i, "1").write().token().index();
-        if (i == 10) {
-          append.run();
-        }
+    var client = cluster.node("n1").client();
+    stopFollowers(cluster, client.kv());
+    for (var i = 0; i < 100; i++) {
+      lastIndex = client.kv().put("discarded/" + i, "1").write().token().index();
+      if (i == 10) {
+        append.run();
       }
-      nodes.stop("n1");
     }
-    nodes.start(majority);
-    var acknowledged = writeUntilPurged(nodes, majority);
-    nodes.start("n1");
-    awaitCaughtUp(nodes, THREE);
-    var synced = status(nodes, "n1");
+    cluster.stop("n1");
+    start(cluster, majority);
+    var acknowledged = writeUntilPurged(cluster, majority);
+    cluster.start("n1");
+    awaitCaughtUp(cluster, THREE);
+    var synced = status(cluster, "n1");
     assertTrue(synced.getFullSyncs() > 0, "n1 should have done a full sync");
     assertTrue(synced.getAppliedIndex() < lastIndex, "the old log should end after the snapshot");
     return acknowledged;
   }
 
-  private ReplicatedNodes cluster(String mode, int voters) {
-    var nodes = ReplicatedNodes.voters(tempDir, mode, voters);
-    nodes.set("disk.ballast_bytes", "0");
-    nodes.set("election.transfer_timeout", "100ms");
+  private static ClusterBuilder consensus(int voters) {
+    return Cluster.named("returning-voter").inProcess().nodes(voters);
+  }
+
+  private static ClusterBuilder async(int voters) {
+    return consensus(voters)
+        .set("replication.mode", "async")
+        .set("replication.auto_failover", "true");
+  }
+
+  private Cluster create(ClusterBuilder builder) {
+    var cluster = clusters.create(builder);
     // With these timeouts, n1 starts no election, and as the leader it keeps appending entries
     // after its followers have stopped.
-    nodes.set("n1", "raft.election_timeout_min", "60s");
-    nodes.set("n1", "raft.election_timeout_max", "120s");
-    return nodes;
+    cluster.node("n1").set("raft.election_timeout_min", "60s");
+    cluster.node("n1").set("raft.election_timeout_max", "120s");
+    return cluster;
   }
 
-  private static void startWithLeader(ReplicatedNodes nodes, String leader) {
-    nodes.start(nodes.names());
-    transferLeadership(nodes, leader);
-    awaitCaughtUp(nodes, nodes.names());
+  private static void startWithLeader(Cluster cluster, String leader) {
+    var names = cluster.nodes().stream().map(ClusterNode::name).toList();
+    start(cluster, names);
+    transferLeadership(cluster, leader);
+    awaitCaughtUp(cluster, names);
   }
 
-  private static void transferLeadership(ReplicatedNodes nodes, String name) {
-    try (var client = nodes.client(name).build()) {
-      soon()
-          .ignoreExceptionsInstanceOf(QuorateException.class)
-          .untilAsserted(() -> client.admin().transferLeadership(name, TIMEOUT));
-    }
-    soon().until(() -> status(nodes, name).getLeaderReady());
+  private static void start(Cluster cluster, List<String> names) {
+    cluster.start(names.toArray(String[]::new));
+  }
+
+  private static void transferLeadership(Cluster cluster, String name) {
+    var client = cluster.node(name).client();
+    await()
+        .ignoreExceptionsInstanceOf(QuorateException.class)
+        .untilAsserted(() -> client.admin().transferLeadership(name, TIMEOUT));
+    await().until(() -> status(cluster, name).getLeaderReady());
   }
 
   /**
    * Starts the cluster, and leaves n1 stopped with an entry that conflicts with the others' logs.
    */
-  private static void stopLeaderWithUncommittedWrite(ReplicatedNodes nodes) {
-    startWithLeader(nodes, "n1");
-    try (var client = nodes.client("n1").build()) {
-      stopFollowers(nodes, client.kv());
-      assertPutStaysUncommitted(client.kv());
-      nodes.stop("n1");
-    }
-    nodes.start(others(nodes));
+  private static void stopLeaderWithUncommittedWrite(Cluster cluster) {
+    startWithLeader(cluster, "n1");
+    var client = cluster.node("n1").client();
+    stopFollowers(cluster, client.kv());
+    assertPutStaysUncommitted(client.kv());
+    cluster.stop("n1");
+    start(cluster, others(cluster));
   }
 
-  private static void stopFollowers(ReplicatedNodes nodes, Kv kv) {
+  private static void stopFollowers(Cluster cluster, Kv kv) {
     openSession(kv);
-    others(nodes).parallelStream().forEach(nodes::stop);
+    cluster.stop(others(cluster).toArray(String[]::new));
   }
 
   /** Makes a client's first write, which needs a majority to open its session. */
@@ -376,89 +374,75 @@ class ReturningVoterTest {
     assertEquals(Outcome.UNKNOWN, failure.outcome(), failure::toString);
   }
 
-  private static void assertTwoOfFiveAcknowledgeNothing(ReplicatedNodes nodes) {
-    transferLeadership(nodes, "n1");
-    try (var client = nodes.client("n1").build()) {
-      openSession(client.kv());
-      List.of("n3", "n4", "n5").parallelStream().forEach(nodes::stop);
-      assertPutStaysUncommitted(client.kv());
-    }
+  private static void assertTwoOfFiveAcknowledgeNothing(Cluster cluster) {
+    transferLeadership(cluster, "n1");
+    var client = cluster.node("n1").client();
+    openSession(client.kv());
+    cluster.stop("n3", "n4", "n5");
+    cluster.checkSafetyOnly();
+    assertPutStaysUncommitted(client.kv());
   }
 
-  private static void growToFive(ReplicatedNodes nodes) {
+  private static void growToFive(Cluster cluster) {
     var added = List.of("n4", "n5");
-    added.forEach(nodes::add);
-    nodes.start(added);
-    added.forEach(name -> awaitPromoted(nodes, name));
+    added.forEach(cluster::addNode);
+    start(cluster, added);
+    added.forEach(name -> awaitPromoted(cluster, name));
   }
 
-  private void wipeAndRejoin(ReplicatedNodes nodes, String name) throws IOException {
-    nodes.stop(name);
-    DurableFiles.deleteTree(tempDir.resolve(name));
-    nodes.start(name);
-    awaitPromoted(nodes, name);
-  }
-
-  private static void awaitPromoted(ReplicatedNodes nodes, String name) {
-    soon().until(() -> status(nodes, name).getVoter());
+  private static void awaitPromoted(Cluster cluster, String name) {
+    await().until(() -> status(cluster, name).getVoter());
     // A voter is listed from the joint configuration on. This call waits for the final one.
-    try (var client = nodes.client("n2").build()) {
-      client.admin().promoteNode(name);
-    }
+    cluster.node("n2").client().admin().promoteNode(name);
   }
 
   /**
    * Writes more than 8 MiB in few entries, and waits until the given nodes have purged all earlier
    * entries. Returns the keys in order.
    */
-  private static List<String> writeUntilPurged(ReplicatedNodes nodes, List<String> purging) {
-    var before = status(nodes, "n2").getCommitIndex();
+  private static List<String> writeUntilPurged(Cluster cluster, List<String> purging) {
+    var before = status(cluster, "n2").getCommitIndex();
     var keys = IntStream.range(0, 16).mapToObj(i -> "acknowledged/" + i).sorted().toList();
-    try (var client = nodes.client("n2").build()) {
-      var kv = client.kv().withWriteConcern(WriteConcern.MAJORITY);
-      keys.forEach(key -> kv.put(key, new byte[900_000]));
-    }
+    var kv = cluster.node("n2").client().kv().withWriteConcern(WriteConcern.MAJORITY);
+    keys.forEach(key -> kv.put(key, new byte[900_000]));
     for (var name : purging) {
-      soon().until(() -> status(nodes, name).getLogStartIndex(), start -> start > before + 1);
+      await().until(() -> status(cluster, name).getLogStartIndex(), start -> start > before + 1);
     }
     return keys;
   }
 
   /** Commits an entry, and waits until the given nodes have applied it. */
-  private static void awaitCaughtUp(ReplicatedNodes nodes, List<String> names) {
-    try (var client = nodes.client("n2").build()) {
-      var index = client.kv().delete("absent").write().token().index();
-      for (var name : names) {
-        soon().until(() -> status(nodes, name).getAppliedIndex(), applied -> applied >= index);
-      }
+  private static void awaitCaughtUp(Cluster cluster, List<String> names) {
+    var index = cluster.node("n2").client().kv().delete("absent").write().token().index();
+    for (var name : names) {
+      await().until(() -> status(cluster, name).getAppliedIndex(), applied -> applied >= index);
     }
   }
 
   /**
    * Asserts that each of the given nodes lists exactly these nodes as voters once it is caught up.
    */
-  private static void assertVoters(ReplicatedNodes nodes, List<String> names) {
-    awaitCaughtUp(nodes, names);
-    var expected = names.stream().map(name -> nameAndId(status(nodes, name))).toList();
+  private static void assertVoters(Cluster cluster, List<String> names) {
+    awaitCaughtUp(cluster, names);
+    var expected = names.stream().map(name -> nameAndId(status(cluster, name))).toList();
     for (var name : names) {
-      assertEquals(expected, voters(nodes, name), "the voters that " + name + " lists");
+      assertEquals(expected, voters(cluster, name), "the voters that " + name + " lists");
     }
   }
 
-  private static void assertVotersAfterFullSyncAndRestart(
-      ReplicatedNodes nodes, List<String> names) {
-    soon().until(() -> status(nodes, "n1").getFullSyncs() > 0);
+  private static void assertVotersAfterFullSyncAndRestart(Cluster cluster, List<String> names) {
+    await().until(() -> status(cluster, "n1").getFullSyncs() > 0);
     assertAll(
-        () -> assertVoters(nodes, names),
+        () -> assertVoters(cluster, names),
         () -> {
-          nodes.stop("n1");
-          nodes.start("n1");
-          assertAll("after a restart", () -> assertVoters(nodes, names));
+          cluster.stop("n1");
+          cluster.start("n1");
+          assertAll("after a restart", () -> assertVoters(cluster, names));
         });
   }
 
-  private static List<String> voters(ReplicatedNodes nodes, String name) {
-    return clusterStatus(nodes, name).getNodesList().stream()
+  private static List<String> voters(Cluster cluster, String name) {
+    return clusterStatus(cluster, name).getNodesList().stream()
         .filter(NodeStatus::getVoter)
         .map(ReturningVoterTest::nameAndId)
         .sorted()
@@ -470,38 +454,29 @@ class ReturningVoterTest {
   }
 
   /** Returns the status of the cluster as one node sees it; a client could ask any node. */
-  private static ClusterStatus clusterStatus(ReplicatedNodes nodes, String name) {
-    try (var channels = new NodeChannels()) {
-      return ClusterGrpc.newBlockingStub(channels.to(nodes.address(name)))
-          .status(StatusRequest.getDefaultInstance());
-    }
+  private static ClusterStatus clusterStatus(Cluster cluster, String name) {
+    return ClusterGrpc.newBlockingStub(cluster.node(name).direct().channel())
+        .status(StatusRequest.getDefaultInstance());
   }
 
-  private static NodeStatus status(ReplicatedNodes nodes, String name) {
-    try (var channels = new NodeChannels()) {
-      return ClusterGrpc.newBlockingStub(channels.to(nodes.address(name)))
-          .localStatus(StatusRequest.getDefaultInstance());
-    }
+  private static NodeStatus status(Cluster cluster, String name) {
+    return cluster.node(name).server().status();
   }
 
   /** Returns the result of a linearizable scan on one node. */
-  private static List<String> keys(ReplicatedNodes nodes, String name) {
+  private static List<String> keys(Cluster cluster, String name) {
     var request = ReadRequest.newBuilder();
     request.getOptionsBuilder().setConsistency(Consistency.LINEARIZABLE);
     request.getScanBuilder().setKeysOnly(true);
-    try (var channels = new NodeChannels()) {
-      var reply = KvGrpc.newBlockingStub(channels.to(nodes.address(name))).read(request.build());
-      return reply.getScan().getKvsList().stream().map(kv -> kv.getKey().toStringUtf8()).toList();
-    }
+    var reply = KvGrpc.newBlockingStub(cluster.node(name).direct().channel()).read(request.build());
+    return reply.getScan().getKvsList().stream().map(kv -> kv.getKey().toStringUtf8()).toList();
   }
 
   /** Returns the names of all nodes except n1. */
-  private static List<String> others(ReplicatedNodes nodes) {
-    return nodes.names().stream().filter(name -> !name.equals("n1")).toList();
-  }
-
-  /** Returns the directory with the log and the state of n1. */
-  private Path groupDirectory(ReplicatedNodes nodes) {
-    return tempDir.resolve("n1/groups").resolve(clusterStatus(nodes, "n2").getGroupId());
+  private static List<String> others(Cluster cluster) {
+    return cluster.nodes().stream()
+        .map(ClusterNode::name)
+        .filter(name -> !name.equals("n1"))
+        .toList();
   }
 }

@@ -5,7 +5,11 @@ import static io.quorate.client.ReplayStatus.SETTLED;
 import static io.quorate.client.ReplayStatus.SUPERSEDED;
 import static io.quorate.client.ReplayStatus.UNCOMMITTED;
 import static io.quorate.client.ReplayStatus.UNVERIFIED;
-import static io.quorate.e2e.ReplicatedNodes.soon;
+import static io.quorate.e2e.replication.Replicas.awaitInSync;
+import static io.quorate.e2e.replication.Replicas.lastLogIndex;
+import static io.quorate.e2e.replication.Replicas.scanAll;
+import static io.quorate.e2e.replication.Replicas.seal;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -14,6 +18,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.TextFormat;
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
@@ -24,22 +31,11 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.ReplayStatus;
 import io.quorate.client.RestorePoint;
 import io.quorate.client.RolledBackRecord;
-import io.quorate.client.ScanOptions;
 import io.quorate.client.WriteConcern;
-import io.quorate.e2e.ReplicatedNodes;
-import io.quorate.embedded.EmbeddedNodeBuilder;
-import io.quorate.embedded.Quorate;
-import io.quorate.proto.internal.v1.PromotionStepRequest;
+import io.quorate.e2e.TestBackups;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.backup.BackupJob;
-import io.quorate.server.backup.BackupStore;
-import io.quorate.server.backup.ProgressListener;
-import io.quorate.server.peer.BackupSnapshotDownloader;
-import io.quorate.server.peer.PromotionClient;
-import io.quorate.server.rpc.Dialer;
-import io.quorate.server.rpc.NodeChannels;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,14 +43,13 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -64,18 +59,16 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("integration")
 class RollbackSafetyTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
-
-  private final NodeChannels channels = new NodeChannels();
-  private final List<AutoCloseable> resources = new ArrayList<>(List.of(channels));
-  @TempDir private Path directory;
-  private String address = "";
+  @RegisterExtension final Clusters clusters = new Clusters();
+  private final Cluster cluster =
+      clusters.create(Cluster.named("rollback-safety").inProcess().nodes(1));
+  private final ClusterNode node = cluster.node("n1").set("membership.bootstrap_delay", "0s");
+  private final List<QuorateClient> clients = new ArrayList<>();
+  @TempDir private Path repository;
 
   @AfterEach
-  void close() throws Exception {
-    for (var resource : resources.reversed()) {
-      resource.close();
-    }
+  void closeClients() {
+    clients.forEach(QuorateClient::close);
   }
 
   @Test
@@ -96,7 +89,7 @@ class RollbackSafetyTest {
     after.collection("c").upsert(Document.of("d").with("v", "newer"));
     replayAll(after);
 
-    assertEquals(Map.of("a", "1", "balance", "500"), keys(after));
+    assertEquals(Map.of("a", "1", "balance", "500"), scanAll(after));
     assertEquals("newer", after.collection("c").get("d").orElseThrow().get("v"));
   }
 
@@ -119,7 +112,7 @@ class RollbackSafetyTest {
     after.collection("c").delete("existing", "absent");
     var skipped = replayAll(after);
 
-    assertEquals(Map.of("untouched", "lost"), keys(after));
+    assertEquals(Map.of("untouched", "lost"), scanAll(after));
     assertEquals(Optional.empty(), after.collection("c").get("existing"));
     assertEquals(Optional.empty(), after.collection("c").get("absent"));
     assertTrue(after.collection("c").get("untouched").isPresent());
@@ -137,11 +130,11 @@ class RollbackSafetyTest {
     var between = restore(before, backup);
     assertFalse(between.resolve(operation).applied());
     replayAll(between);
-    assertEquals(Map.of("opens the session", "1", "other", "lost"), keys(between));
+    assertEquals(Map.of("opens the session", "1", "other", "lost"), scanAll(between));
 
     var after = restore(between, backup);
     replayAll(after);
-    assertEquals(Map.of("opens the session", "1", "other", "lost"), keys(after));
+    assertEquals(Map.of("opens the session", "1", "other", "lost"), scanAll(after));
   }
 
   @Test
@@ -169,7 +162,7 @@ class RollbackSafetyTest {
     retried.forEach(write -> assertFalse(send(write).getTransaction().getSucceeded()));
     var skipped = replayAll(after);
 
-    assertEquals(Map.of("not retried", "lost"), keys(after));
+    assertEquals(Map.of("not retried", "lost"), scanAll(after));
     assertEquals(Collections.nCopies(5, SETTLED), statuses(skipped));
     assertTrue(after.collection("c").get("replaced").isPresent());
     assertThrows(
@@ -200,7 +193,7 @@ class RollbackSafetyTest {
     lost.forEach(this::send);
     assertEquals(revision, after.kv().get("hot").header().revision(), "a retry was applied");
     assertEquals(
-        Map.of("hot", "299", "session", "lost", "forced", "lost", "order", "paid"), keys(after));
+        Map.of("hot", "299", "session", "lost", "forced", "lost", "order", "paid"), scanAll(after));
   }
 
   @Test
@@ -221,17 +214,17 @@ class RollbackSafetyTest {
     before.kv().put("brief", "lost", PutOptions.defaults().withTtl(Duration.ofSeconds(1)));
 
     var after = restore(before, backup);
-    soon().until(() -> !after.kv().get("expires").found());
+    await().until(() -> !after.kv().get("expires").found());
     assertEquals(List.of(), replayAll(after));
 
-    assertEquals("lost", keys(after).get("expires"));
+    assertEquals("lost", scanAll(after).get("expires"));
     assertTrue(after.kv().get("permanent").kv().orElseThrow().ttl().isEmpty());
     assertEquals(0, after.leases().get(lease.id()).orElseThrow().keys());
     var temporary = after.kv().get("temporary").kv().orElseThrow();
     assertTrue(temporary.ttl().isPresent());
 
     // A second replay neither renews a time to live nor brings back a key that has expired.
-    soon().until(() -> !after.kv().get("brief").found());
+    await().until(() -> !after.kv().get("brief").found());
     replayAll(after);
     assertFalse(after.kv().get("brief").found());
     assertEquals(temporary.revision(), after.kv().get("temporary").kv().orElseThrow().revision());
@@ -239,7 +232,8 @@ class RollbackSafetyTest {
 
   @Test
   void trimmedChangeLogPreventsAnUnverifiedReplay() throws Exception {
-    var before = start(Quorate.embedded().set("change_log.operations", "1000"));
+    node.set("change_log.operations", 1000);
+    var before = start();
     var backup = backup(before);
     List.of("deleted", "rewritten").forEach(key -> before.kv().put(key, "lost"));
 
@@ -253,12 +247,12 @@ class RollbackSafetyTest {
     }
 
     assertEquals(List.of(UNVERIFIED, SUPERSEDED), statuses(replayAll(after)));
-    assertEquals(Map.of("rewritten", "newer"), keys(after));
+    assertEquals(Map.of("rewritten", "newer"), scanAll(after));
 
     var rollback = after.replication().rollbacks().getFirst();
     assertEquals(
         List.of(SUPERSEDED), statuses(after.replication().replayIncludingUnverified(rollback)));
-    assertEquals(Map.of("deleted", "lost", "rewritten", "newer"), keys(after));
+    assertEquals(Map.of("deleted", "lost", "rewritten", "newer"), scanAll(after));
   }
 
   @Test
@@ -273,72 +267,45 @@ class RollbackSafetyTest {
     after.collection("c").create(CollectionOptions.vectors(3, DistanceMetric.COSINE));
     var skipped = replayAll(after);
 
-    assertEquals(Map.of("later", "lost"), keys(after));
+    assertEquals(Map.of("later", "lost"), scanAll(after));
     assertEquals(List.of(FAILED), statuses(skipped));
     assertTrue(skipped.toString().contains("2 dimensions"), skipped::toString);
   }
 
   @Test
   void nothingIsReplayedAfterAPromotionWithoutLoss() {
-    var nodes = new ReplicatedNodes(directory, "semi-sync", 3);
-    resources.add(nodes);
     // Use a long election timeout, because the primary rejects writes once its replicas have been
     // unresponsive for that long. This test needs it to accept one more write.
-    nodes.set("raft.election_timeout_min", "5s");
-    nodes.set("raft.election_timeout_max", "6s");
-    nodes.startAll();
-    try (var writer = nodes.client("n1").build()) {
+    var replicated =
+        clusters.start(
+            Cluster.named("lossless-promotion")
+                .inProcess()
+                .primary("semi-sync")
+                .set("raft.election_timeout_min", "5s")
+                .set("raft.election_timeout_max", "6s"));
+    awaitInSync(replicated, "n1");
+    try (var writer = replicated.node("n1").clientBuilder().build()) {
       writer.kv().withWriteConcern(WriteConcern.parse("all")).put("kept", "1");
-      seal(nodes.address("n2"));
-      seal(nodes.address("n3"));
-      long end = lastLogIndex(nodes.address("n1"));
+      seal(replicated.node("n2"));
+      seal(replicated.node("n3"));
+      long end = lastLogIndex(replicated.node("n1"));
       var put = writer.kv().withTimeout(Duration.ofSeconds(3)).async().put("order", "paid");
-      soon().until(() -> lastLogIndex(nodes.address("n1")) > end);
-      nodes.stop("n1");
+      await().until(() -> lastLogIndex(replicated.node("n1")) > end);
+      replicated.stop("n1");
       var failure = assertThrows(CompletionException.class, put::join).getCause();
       assertEquals(Outcome.UNKNOWN, assertInstanceOf(QuorateException.class, failure).outcome());
     }
-    try (var client = nodes.client("n2").build()) {
-      client.replication().promote("n2");
-      nodes.start("n1");
-      soon().until(() -> !client.replication().rollbacks().isEmpty());
-      var skipped = replayAll(client);
-      assertEquals(Map.of("kept", "1"), keys(client));
-      assertEquals(List.of(UNCOMMITTED), statuses(skipped));
-    }
-  }
-
-  /** Makes a replica stop accepting entries from its primary. */
-  private static void seal(String replica) {
-    try (var direct = new NodeChannels()) {
-      var promotionClient = new PromotionClient(direct);
-      var request = PromotionStepRequest.newBuilder();
-      request.getQueryBuilder().setBrief(true);
-      var group = promotionClient.send(replica, request.build(), TIMEOUT).join().getGroup();
-      request.setClusterId(group.getGroupId());
-      request
-          .getSealBuilder()
-          .getBallotBuilder()
-          .setEpoch(group.getEpoch() + 1)
-          .setId(UUID.randomUUID().toString());
-      assertTrue(promotionClient.send(replica, request.build(), TIMEOUT).join().getSealed());
-    }
-  }
-
-  private static long lastLogIndex(String node) {
-    try (var direct = new NodeChannels()) {
-      var promotionClient = new PromotionClient(direct);
-      var request = PromotionStepRequest.newBuilder();
-      request.getQueryBuilder().setBrief(true);
-      request.setClusterId(
-          promotionClient.send(node, request.build(), TIMEOUT).join().getGroup().getGroupId());
-      request.getQueryBuilder().setBrief(false);
-      return promotionClient.send(node, request.build(), TIMEOUT).join().getLastIndex();
-    }
+    var client = replicated.node("n2").client();
+    client.replication().promote("n2");
+    replicated.start("n1");
+    await().until(() -> !client.replication().rollbacks().isEmpty());
+    var skipped = replayAll(client);
+    assertEquals(Map.of("kept", "1"), scanAll(client));
+    assertEquals(List.of(UNCOMMITTED), statuses(skipped));
   }
 
   private OperationResult send(WriteRequest.Builder request) {
-    return KvGrpc.newBlockingStub(channels.to(address)).write(request.build()).getResult();
+    return KvGrpc.newBlockingStub(node.direct().channel()).write(request.build()).getResult();
   }
 
   /** Returns a transaction that runs the comma-separated steps if the key "stock" exists. */
@@ -361,35 +328,13 @@ class RollbackSafetyTest {
   }
 
   private QuorateClient start() {
-    return start(Quorate.embedded());
-  }
-
-  private QuorateClient start(EmbeddedNodeBuilder builder) {
-    var node = builder.name("n1").dataDir(directory.resolve("n1")).start();
-    resources.add(node);
-    address = node.address();
-    return connect();
-  }
-
-  private QuorateClient connect() {
-    var client = QuorateClient.builder().endpoints(address).timeout(TIMEOUT).build();
-    resources.add(client);
-    client.awaitReady(TIMEOUT);
-    return client;
+    cluster.start("n1");
+    return node.client();
   }
 
   private RestorePoint backup(QuorateClient client) throws Exception {
-    var repository = directory.resolve("backups").toString();
-    var status = client.admin().status();
-    try (var source = new BackupSnapshotDownloader(Dialer.plaintext())) {
-      var backup =
-          new BackupJob(BackupStore.open(repository, null, ProgressListener.NONE), source)
-              .run(
-                  new BackupJob.Source(
-                      status.cluster(), status.groupId(), "n1", address, status.commitIndex()))
-              .backup();
-      return new RestorePoint(repository, backup.id(), backup.term(), backup.index());
-    }
+    var backup = TestBackups.create(client, repository);
+    return new RestorePoint(repository.toString(), backup.id(), backup.term(), backup.index());
   }
 
   /**
@@ -399,7 +344,10 @@ class RollbackSafetyTest {
   private QuorateClient restore(QuorateClient client, RestorePoint backup) {
     var restored = client.admin().restore(backup, _ -> {});
     assertTrue(restored.done(), restored::message);
-    return connect();
+    var next = node.clientBuilder().build();
+    clients.add(next);
+    next.awaitReady(Cluster.TIMEOUT);
+    return next;
   }
 
   private static List<RolledBackRecord> replayAll(QuorateClient client) {
@@ -411,15 +359,5 @@ class RollbackSafetyTest {
 
   private static List<ReplayStatus> statuses(List<RolledBackRecord> records) {
     return records.stream().map(RolledBackRecord::status).toList();
-  }
-
-  private static Map<String, String> keys(QuorateClient client) {
-    var keys = new TreeMap<String, String>();
-    client
-        .kv()
-        .scanPage(ScanOptions.all())
-        .kvs()
-        .forEach(kv -> keys.put(kv.keyString(), kv.valueString()));
-    return keys;
   }
 }
