@@ -7,8 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.quorate.chaos.Clusters;
 import io.quorate.chaos.InProcessCli;
-import io.quorate.embedded.Quorate;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.ProgressListener;
 import io.quorate.server.backup.repository.Repository;
@@ -30,6 +32,7 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,19 +45,21 @@ class DiskFormatTest {
   private static final byte NEWER = 99;
   private static final String EARLIER = "A prerelease build of Quorate wrote it";
 
+  @RegisterExtension final Clusters clusters = new Clusters();
+  private final Cluster cluster =
+      clusters.create(Cluster.named("disk-format").inProcess().nodes(1));
+  private final ClusterNode member = cluster.node("n1").set("membership.bootstrap_delay", "0s");
   @TempDir private Path temp;
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aMemberOrMirrorRefusesTheDirectoryOfADevelopmentBuild(boolean mirror, @TempDir Path data)
-      throws IOException {
-    var identity = Files.writeString(data.resolve("node.json"), "{\"format\": 1}");
-    var node = Quorate.embedded().name("n1").dataDir(data);
-    if (mirror) node = node.set("mirror.upstreams", "127.0.0.1:1");
+  void aMemberOrMirrorRefusesTheDirectoryOfADevelopmentBuild(boolean mirror) throws IOException {
+    var node = mirror ? cluster.addNode("m", "mirror.upstreams=127.0.0.1:1") : member;
+    var identity = Files.writeString(node.data().resolve("node.json"), "{\"format\": 1}");
 
-    assertRefused("a development build of Quorate wrote it", node::start);
+    assertRefusesToStart("a development build of Quorate wrote it", node);
 
-    try (var files = Files.list(data)) {
+    try (var files = Files.list(node.data())) {
       assertEquals(List.of(identity), files.toList());
     }
   }
@@ -62,17 +67,14 @@ class DiskFormatTest {
   @ParameterizedTest
   @ValueSource(strings = {"member", "mirror", "promoted-mirror"})
   void aDataDirectoryInAnEarlierFormatIsRefusedUntouched(String name) throws IOException {
-    var data = FIXTURES.unpack(name, temp);
-    Files.writeString(data.resolve("FORMAT"), "quorate-data-directory 1\n");
-    var before = hashes(data);
     var node =
-        name.equals("member")
-            ? Quorate.embedded().name("n1").dataDir(data)
-            : FixturesTest.isolatedMirror(data);
+        name.equals("member") ? FIXTURES.member(cluster) : FIXTURES.isolatedMirror(cluster, name);
+    Files.writeString(node.data().resolve("FORMAT"), "quorate-data-directory 1\n");
+    var before = hashes(node.data());
 
-    assertRefused(EARLIER, () -> node.start().close());
+    assertRefusesToStart(EARLIER, node);
 
-    assertEquals(before, hashes(data));
+    assertEquals(before, hashes(node.data()));
   }
 
   @Test
@@ -82,13 +84,12 @@ class DiskFormatTest {
     var before = hashes(repository);
     var location = repository.toString();
 
-    try (var node = Quorate.embedded().start()) {
-      for (var result :
-          List.of(
-              InProcessCli.run("backup", "verify", location),
-              InProcessCli.run("backup", "create", location, "--endpoints", node.address()))) {
-        assertTrue(result.err().contains(EARLIER), result::toString);
-      }
+    cluster.start("n1");
+    for (var result :
+        List.of(
+            InProcessCli.run("backup", "verify", location),
+            InProcessCli.run("backup", "create", location, "--endpoints", member.address()))) {
+      assertTrue(result.err().contains(EARLIER), result::toString);
     }
 
     assertEquals(before, hashes(repository));
@@ -106,18 +107,21 @@ class DiskFormatTest {
 
   @Test
   void aMirrorRefusesNewerFiles() throws IOException {
-    var record = FIXTURES.unpack("mirror", temp).resolve("mirror/mirror.json");
-    assertMirrorRefuses(temp.resolve("mirror"), record, withNewerFormat(record));
+    var mirror = FIXTURES.isolatedMirror(cluster, "mirror");
+    var record = mirror.data().resolve("mirror/mirror.json");
+    assertMirrorRefuses(mirror, record, withNewerFormat(record));
 
-    var promotion = FIXTURES.unpack("promoted-mirror", temp).resolve("mirror-promotion");
+    var promoted = FIXTURES.isolatedMirror(cluster, "promoted-mirror");
+    var promotion = promoted.data().resolve("mirror-promotion");
     var content = Files.readAllBytes(promotion);
     content[0] = NEWER;
-    assertMirrorRefuses(temp.resolve("promoted-mirror"), promotion, content);
+    assertMirrorRefuses(promoted, promotion, content);
   }
 
-  private static void assertMirrorRefuses(Path data, Path file, byte[] content) throws IOException {
+  private static void assertMirrorRefuses(ClusterNode mirror, Path file, byte[] content)
+      throws IOException {
     Files.write(file, content);
-    assertRefused("newer Quorate", () -> FixturesTest.isolatedMirror(data).start().close());
+    assertRefusesToStart("newer Quorate", mirror);
     assertArrayEquals(content, Files.readAllBytes(file));
   }
 
@@ -155,27 +159,26 @@ class DiskFormatTest {
 
   @Test
   void aNewerCursorPageTokenOrExportIsRefused() throws IOException {
-    try (var node = Quorate.embedded().start()) {
-      var stored = Base64.getUrlDecoder().decode(FIXTURES.value("watch-cursor"));
-      stored[0] = NEWER;
-      var cursor = withChecksum(stored, ByteOrder.LITTLE_ENDIAN);
-      var watch = node.client().kv().watch("greeting");
-      var text = Base64.getUrlEncoder().withoutPadding().encodeToString(cursor);
-      assertRefused("newer release", () -> watch.resumeAfter(text).open().close());
+    cluster.start("n1");
+    var stored = Base64.getUrlDecoder().decode(FIXTURES.value("watch-cursor"));
+    stored[0] = NEWER;
+    var cursor = withChecksum(stored, ByteOrder.LITTLE_ENDIAN);
+    var watch = member.client().kv().watch("greeting");
+    var text = Base64.getUrlEncoder().withoutPadding().encodeToString(cursor);
+    assertRefused("newer release", () -> watch.resumeAfter(text).open().close());
 
-      var page = HexFormat.of().parseHex(FIXTURES.value("scan-page"));
-      page[0] = NEWER;
-      assertRefused(
-          "unknown format", () -> FixtureWriter.scan(node.address(), ByteString.copyFrom(page)));
+    var page = HexFormat.of().parseHex(FIXTURES.value("scan-page"));
+    page[0] = NEWER;
+    assertRefused(
+        "unknown format", () -> FixtureWriter.scan(member.address(), ByteString.copyFrom(page)));
 
-      var export =
-          Files.write(temp.resolve("books.jsonl"), withNewerFormat(FIXTURES.file("books.jsonl")));
-      var result =
-          InProcessCli.run(
-              "doc", "import", "books", export.toString(), "--endpoints", node.address());
-      assertTrue(result.err().contains("the export has format " + NEWER), result::toString);
-      assertEquals(List.of(), node.client().collections());
-    }
+    var export =
+        Files.write(temp.resolve("books.jsonl"), withNewerFormat(FIXTURES.file("books.jsonl")));
+    var result =
+        InProcessCli.run(
+            "doc", "import", "books", export.toString(), "--endpoints", member.address());
+    assertTrue(result.err().contains("the export has format " + NEWER), result::toString);
+    assertEquals(List.of(), member.client().collections());
   }
 
   /** Returns the content of a JSON file whose first field is its format, with a newer format. */
@@ -190,6 +193,11 @@ class DiskFormatTest {
     crc.update(content, 0, end);
     ByteBuffer.wrap(content).order(order).putInt(end, (int) crc.getValue());
     return content;
+  }
+
+  private static void assertRefusesToStart(String expected, ClusterNode node) {
+    var refusal = node.startExpectingFailure().toString();
+    assertTrue(refusal.contains(expected), refusal);
   }
 
   private static void assertRefused(String expected, Executable call) {

@@ -1,6 +1,6 @@
 package io.quorate.e2e.upgrade;
 
-import static io.quorate.e2e.ReplicatedNodes.soon;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.quorate.chaos.InProcessCli;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
@@ -17,7 +19,6 @@ import io.quorate.client.Grant;
 import io.quorate.client.Permission;
 import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateClient;
-import io.quorate.client.QuorateClientBuilder;
 import io.quorate.client.WriteInfo;
 import io.quorate.cluster.TermHistory;
 import io.quorate.command.AppliedCommand;
@@ -25,10 +26,6 @@ import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
 import io.quorate.command.TermIndex;
 import io.quorate.document.SearchIndex;
-import io.quorate.e2e.TestPorts;
-import io.quorate.embedded.EmbeddedNode;
-import io.quorate.embedded.EmbeddedNodeBuilder;
-import io.quorate.embedded.Quorate;
 import io.quorate.engine.Engine;
 import io.quorate.harness.local.ClusterFile;
 import io.quorate.proto.internal.v1.LogBatch;
@@ -90,13 +87,22 @@ final class FixtureWriter {
 
   private final Path work;
   private final Path output;
-  private final int port = TestPorts.allocate();
-  private final String address = "127.0.0.1:" + port;
+  private final Cluster cluster;
+  private final ClusterNode member;
   private final Properties values = new Properties();
 
   private FixtureWriter(Path work) throws IOException {
     this.work = work;
     this.output = Files.createDirectory(work.resolve("output"));
+    this.cluster =
+        Cluster.named("fixtures")
+            .inProcess()
+            .nodes(1)
+            .in(work.resolve("nodes"))
+            .set("disk.ballast_bytes", "0")
+            .build();
+    this.member =
+        cluster.node("n1").set("backup.archive", true).set("backup.archive_interval", "100ms");
   }
 
   static void write(Fixtures fixtures) throws Exception {
@@ -105,7 +111,7 @@ final class FixtureWriter {
         fixtures.directory() + " exists, and the fixtures of a release are never regenerated");
     // Some files contain absolute paths, which must not reveal the location of the project.
     var writer = new FixtureWriter(Files.createTempDirectory(Path.of("/tmp"), "quorate-"));
-    try {
+    try (var _ = writer.cluster) {
       writer.writeEngine();
       writer.writeFirstRun();
       writer.writeSecondRun();
@@ -184,22 +190,22 @@ final class FixtureWriter {
   private void writeFirstRun() throws Exception {
     var repository = work.resolve("repository").toString();
     var store = BackupStore.open(repository, null, ProgressListener.NONE);
-    try (var node = startMember(Quorate.embedded(), repository, store)) {
-      fill(node.client());
-      cli("backup", "create", repository);
-      var backup = RestorePlanner.of(store).latest().backup();
-      values.setProperty("backup", backup.id());
-      var discarded = node.client().kv().put("greeting", "discarded");
-      values.setProperty("discarded-revision", Long.toString(discarded.revision()));
-      values.setProperty("discarded-time", Instant.now().toString());
-      awaitArchived(store, discarded.write());
-      awaitArchived(store, node.client().collection("books").delete("emma").write().orElseThrow());
-      cli("backup", "restore", repository, "--id", backup.id(), "--in-place", "--accept-loss");
-      try (var client = client().build()) {
-        awaitArchived(store, client.kv().put("greeting", "second").write());
-        awaitIndexed(client, "books");
-      }
+    startMember(repository, store);
+    fill(member.client());
+    cli("backup", "create", repository);
+    var backup = RestorePlanner.of(store).latest().backup();
+    values.setProperty("backup", backup.id());
+    var discarded = member.client().kv().put("greeting", "discarded");
+    values.setProperty("discarded-revision", Long.toString(discarded.revision()));
+    values.setProperty("discarded-time", Instant.now().toString());
+    awaitArchived(store, discarded.write());
+    awaitArchived(store, member.client().collection("books").delete("emma").write().orElseThrow());
+    cli("backup", "restore", repository, "--id", backup.id(), "--in-place", "--accept-loss");
+    try (var client = member.clientBuilder().build()) {
+      awaitArchived(store, client.kv().put("greeting", "second").write());
+      awaitIndexed(client, "books");
     }
+    cluster.stop("n1");
     var job = new RestoreJob(store, RestorePlanner.of(store).latest());
     job.once("first");
     var _ =
@@ -235,48 +241,47 @@ final class FixtureWriter {
     var repository = work.resolve("encrypted-repository").toString();
     var key = Files.writeString(output.resolve("backup.key"), "0123456789abcdef".repeat(4) + "\n");
     var store = BackupStore.open(repository, key, ProgressListener.NONE);
-    var builder = Quorate.embedded().set("backup.key_file", key.toString());
-    try (var node = startMember(builder, repository, store);
-        var mirror = startMirror("mirror");
-        var client = client().build()) {
-      writePromotedMirror(node.client());
-      writeTokens(client);
-      assertEquals(200, putIdempotently(port).statusCode());
-      try (var lock = client.locks().withTtl(TTL).acquire("lock")) {
-        values.setProperty("fencing-token", Long.toString(lock.fencingToken()));
-        var last = client.kv().put("greeting", "third").write();
-        values.setProperty("operation-id", last.operationId().toString());
-        values.setProperty("consistency-token", last.token().toString());
-        soon()
-            .until(
-                () -> client.admin().localStatus(mirror.address()).mirror().orElseThrow(),
-                status -> status.position().index() >= last.token().index());
-        awaitArchived(store, last);
-        pack("member");
-        pack("mirror");
-      }
-      writeClientFiles();
+    member.set("backup.key_file", key);
+    startMember(repository, store);
+    var mirror = startMirror("mirror");
+    var client = member.client();
+    writePromotedMirror(client);
+    writeTokens(client);
+    assertEquals(200, putIdempotently(member).statusCode());
+    try (var lock = client.locks().withTtl(TTL).acquire("lock")) {
+      values.setProperty("fencing-token", Long.toString(lock.fencingToken()));
+      var last = client.kv().put("greeting", "third").write();
+      values.setProperty("operation-id", last.operationId().toString());
+      values.setProperty("consistency-token", last.token().toString());
+      await()
+          .until(
+              () -> mirror.status().mirror().orElseThrow(),
+              status -> status.position().index() >= last.token().index());
+      awaitArchived(store, last);
+      pack("member", member.data());
+      pack("mirror", mirror.data());
     }
+    writeClientFiles();
+    cluster.stop("mirror", "n1");
     pack("encrypted-repository");
   }
 
   /** Only this node has enough vectors for an index, because they take most of the space. */
   private void writePromotedMirror(QuorateClient source) throws IOException {
-    try (var node = startMirror("promoted-mirror")) {
-      var promotion = source.admin().forcePromoteMirror(node.address());
-      values.setProperty("promoted-cluster", promotion.clusterId().orElseThrow());
-      try (var client = QuorateClient.builder().endpoints(node.address()).build()) {
-        var points = client.collection("points");
-        points.create(CollectionOptions.vectors(1, DistanceMetric.EUCLIDEAN));
-        points.upsertAll(
-            IntStream.range(0, SearchIndex.MIN_VECTOR_DOCUMENTS)
-                .mapToObj(i -> Document.of(Integer.toString(i)).withVector(i))
-                .toList());
-        awaitIndexed(client, "points");
-        soon().until(() -> !points.search(new float[] {0}, 1).exact());
-      }
-    }
-    pack("promoted-mirror");
+    var node = startMirror("promoted-mirror");
+    var promotion = source.admin().forcePromoteMirror(node.address());
+    values.setProperty("promoted-cluster", promotion.clusterId().orElseThrow());
+    var client = node.client();
+    var points = client.collection("points");
+    points.create(CollectionOptions.vectors(1, DistanceMetric.EUCLIDEAN));
+    points.upsertAll(
+        IntStream.range(0, SearchIndex.MIN_VECTOR_DOCUMENTS)
+            .mapToObj(i -> Document.of(Integer.toString(i)).withVector(i))
+            .toList());
+    awaitIndexed(client, "points");
+    await().until(() -> !points.search(new float[] {0}, 1).exact());
+    cluster.stop(node.name());
+    pack(node.name(), node.data());
   }
 
   private void writeTokens(QuorateClient client) {
@@ -284,7 +289,7 @@ final class FixtureWriter {
       client.kv().put("greeting", "watched");
       values.setProperty("watch-cursor", watch.iterator().next().cursor());
     }
-    var page = scan(address, ByteString.EMPTY).getNextPage();
+    var page = scan(member.address(), ByteString.EMPTY).getNextPage();
     values.setProperty("scan-page", HexFormat.of().formatHex(page.toByteArray()));
     values.setProperty(
         "query-page", client.collection("books").query(FIRST_BOOK).next().orElseThrow());
@@ -296,9 +301,11 @@ final class FixtureWriter {
     cli("kv", "export", output.resolve("keys.tsv").toString(), "--prefix", "app/");
     var input = Files.writeString(work.resolve("import.tsv"), "import/a\t1\nmalformed\n");
     assertNotEquals(
-        0, InProcessCli.run("kv", "import", input.toString(), "--endpoints", address).code());
+        0,
+        InProcessCli.run("kv", "import", input.toString(), "--endpoints", member.address()).code());
     Files.copy(work.resolve("import.tsv.progress"), output.resolve("import.progress"));
-    try (var client = client().recordHistory(output.resolve("history.jsonl")).build()) {
+    try (var client =
+        member.clientBuilder().recordHistory(output.resolve("history.jsonl")).build()) {
       client.kv().put("k", "1");
       client.kv().put("k", "2", PutOptions.defaults().ifVersion(1));
       client.kv().get("k");
@@ -334,10 +341,11 @@ final class FixtureWriter {
     return NodeConfig.load(null, Map.of(), all);
   }
 
-  /** Sends a write with an idempotency key to the node that has the given first port. */
-  static HttpResponse<String> putIdempotently(int port) throws IOException, InterruptedException {
+  /** Sends a write with an idempotency key. */
+  static HttpResponse<String> putIdempotently(ClusterNode node)
+      throws IOException, InterruptedException {
     var request =
-        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + (port + 2) + "/v1/keys/payment"))
+        HttpRequest.newBuilder(URI.create("http://" + node.http() + "/v1/keys/payment"))
             .headers("Content-Type", "application/json", "Idempotency-Key", "6f1c")
             .PUT(HttpRequest.BodyPublishers.ofString("{\"value\":\"paid\"}"));
     try (var http = HttpClient.newHttpClient()) {
@@ -354,33 +362,22 @@ final class FixtureWriter {
     }
   }
 
-  private EmbeddedNode startMember(
-      EmbeddedNodeBuilder builder, String repository, BackupStore store) {
-    var node =
-        builder
-            .name("n1")
-            .dataDir(work.resolve("member"))
-            .listen("127.0.0.1", port)
-            .set("backup.repository", repository)
-            .set("backup.archive", "true")
-            .set("backup.archive_interval", "100ms")
-            .start();
-    soon()
+  private void startMember(String repository, BackupStore store) {
+    member.set("backup.repository", repository);
+    cluster.start("n1");
+    await()
         .ignoreExceptionsInstanceOf(RequestException.class)
         .until(() -> !RestorePlanner.of(store).ranges().isEmpty());
-    return node;
   }
 
-  private EmbeddedNode startMirror(String name) {
-    return Quorate.embedded().mirrorOf(address).dataDir(work.resolve(name)).start();
-  }
-
-  private QuorateClientBuilder client() {
-    return QuorateClient.builder().endpoints(address).timeout(Duration.ofSeconds(30));
+  private ClusterNode startMirror(String name) {
+    var mirror = cluster.addNode(name, "mirror.upstreams=" + member.address());
+    cluster.start(name);
+    return mirror;
   }
 
   private void cli(String... arguments) {
-    cliOn(address, arguments);
+    cliOn(member.address(), arguments);
   }
 
   static void cliOn(String address, String... arguments) {
@@ -391,21 +388,24 @@ final class FixtureWriter {
 
   private static void awaitArchived(BackupStore store, WriteInfo write) {
     var position = new TermIndex(write.token().term(), write.token().index());
-    soon()
+    await()
         .ignoreExceptionsInstanceOf(RequestException.class)
         .until(() -> RestorePlanner.of(store).latest().target().compareTo(position) >= 0);
   }
 
   private static void awaitIndexed(QuorateClient client, String collection) {
-    soon()
+    await()
         .until(
             () -> client.collection(collection).describe().orElseThrow(),
             info -> info.indexing().stream().anyMatch(it -> it.documents() == info.documents()));
   }
 
-  /** Packs a directory without RocksDB's native library and diagnostic logs. */
   private void pack(String name) throws IOException {
-    var root = work.resolve(name);
+    pack(name, work.resolve(name));
+  }
+
+  /** Packs a directory without RocksDB's native library and diagnostic logs. */
+  private void pack(String name, Path root) throws IOException {
     try (var zip = new ZipOutputStream(Files.newOutputStream(output.resolve(name + ".zip")));
         var files = Files.walk(root)) {
       for (var file : files.sorted().skip(1).toList()) {

@@ -1,5 +1,7 @@
 package io.quorate.e2e.upgrade;
 
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -50,7 +52,26 @@ record Fixtures(String version) {
 
   /** Unpacks {@code NAME.zip}, and returns the new directory {@code parent/NAME}. */
   Path unpack(String name, Path parent) throws IOException {
-    var target = parent.resolve(name);
+    return unzip(name, parent.resolve(name));
+  }
+
+  /** Gives the data directory of the member to the cluster's first node, and returns that node. */
+  ClusterNode member(Cluster cluster) throws IOException {
+    unzip("member", cluster.node(1).data());
+    return cluster.node(1);
+  }
+
+  /**
+   * Adds a mirror with the named data directory, without starting it. It cannot fetch data, and
+   * ignores the addresses in its directory.
+   */
+  ClusterNode isolatedMirror(Cluster cluster, String name) throws IOException {
+    var mirror = cluster.addNode(name, "mirror.upstreams=127.0.0.1:1", "mirror.fallback=false");
+    unzip(name, mirror.data());
+    return mirror;
+  }
+
+  private Path unzip(String name, Path target) throws IOException {
     try (var zip = new ZipInputStream(Files.newInputStream(file(name + ".zip")))) {
       for (var entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
         var path = target.resolve(entry.getName());

@@ -1,7 +1,7 @@
 package io.quorate.e2e.upgrade;
 
-import static io.quorate.e2e.ReplicatedNodes.soon;
 import static io.quorate.e2e.upgrade.FixtureWriter.cliOn;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -14,6 +14,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
 import io.quorate.checker.history.History;
 import io.quorate.client.Consistency;
 import io.quorate.client.ConsistencyToken;
@@ -22,6 +24,7 @@ import io.quorate.client.DocumentCollection;
 import io.quorate.client.Election;
 import io.quorate.client.Filter;
 import io.quorate.client.KeyValue;
+import io.quorate.client.NodeStatus;
 import io.quorate.client.OperationId;
 import io.quorate.client.PermissionDeniedException;
 import io.quorate.client.QuorateClient;
@@ -34,9 +37,6 @@ import io.quorate.command.Bytes;
 import io.quorate.command.EntryCodec;
 import io.quorate.command.TermIndex;
 import io.quorate.e2e.TestBackups;
-import io.quorate.e2e.TestPorts;
-import io.quorate.embedded.EmbeddedNodeBuilder;
-import io.quorate.embedded.Quorate;
 import io.quorate.engine.Engine;
 import io.quorate.harness.local.ClusterFile;
 import io.quorate.proto.internal.v1.LogBatch;
@@ -59,7 +59,6 @@ import io.quorate.server.storage.state.AuthPolicyStore;
 import io.quorate.store.Checkpoint;
 import io.quorate.store.StateDirectory;
 import io.quorate.store.StoreOptions;
-import io.quorate.tls.CertificateAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,6 +74,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -90,6 +90,7 @@ class FixturesTest {
   private static final ObjectMapper JSON =
       new ObjectMapper().setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE);
 
+  @RegisterExtension final Clusters clusters = new Clusters();
   @TempDir private Path temp;
 
   @BeforeAll
@@ -169,9 +170,10 @@ class FixturesTest {
   @ParameterizedTest
   @MethodSource(ALL)
   void aMemberRecoversItsDataAndAcceptsWhatItsClientsKept(Fixtures fixtures) throws Exception {
-    var data = fixtures.unpack("member", temp);
-    var group = DataDirectory.readEnteredGroup(data).orElseThrow();
-    var files = DataDirectory.groupDirectory(data, group.groupId());
+    var cluster = clusters.create(Cluster.named("fixtures").inProcess().nodes(1));
+    var node = fixtures.member(cluster);
+    var group = DataDirectory.readEnteredGroup(node.data()).orElseThrow();
+    var files = DataDirectory.groupDirectory(node.data(), group.groupId());
     assertEquals(2, group.epoch());
     assertTrue(files.discardedRevision() >= Long.parseLong(fixtures.value("discarded-revision")));
     var policy = new AuthPolicyStore(() -> Optional.of(files.authPolicy()), true).current();
@@ -179,30 +181,26 @@ class FixturesTest {
         List.of("ada", "admin"),
         policy.orElseThrow().getUsersList().stream().map(AuthUser::getName).toList());
 
-    int port = TestPorts.allocate();
-    try (var node = Quorate.embedded().name("n1").dataDir(data).listen("127.0.0.1", port).start()) {
-      var client = node.client();
-      assertEquals(group.groupId(), client.admin().status().groupId());
-      assertEquals("third", client.kv().get("greeting").valueString().orElseThrow());
-      assertKeys(client);
-      var leased = client.kv().get("app/leased").kv().orElseThrow();
-      assertEquals("2", leased.valueString());
-      assertEquals(7, leased.leaseId().orElseThrow());
-      assertEquals(Duration.ofDays(30), client.leases().get(7).orElseThrow().lease().ttl());
-      assertEquals(
-          Long.parseLong(fixtures.value("fencing-token")),
-          client.locks().holder("lock").orElseThrow().fencingToken());
-      assertBooks(client.collection("books"));
-      assertTrue(
-          client.admin().elections(10).stream()
-              .map(Election::trigger)
-              .anyMatch("bootstrap"::equals));
-      assertRollback(client);
-      assertTokens(fixtures, client, node.address());
-      var retry = FixtureWriter.putIdempotently(port);
-      assertEquals(Optional.of("true"), retry.headers().firstValue("Idempotency-Replayed"));
-      assertImports(fixtures, client, node.address());
-    }
+    cluster.start("n1");
+    var client = node.client();
+    assertEquals(group.groupId(), client.admin().status().groupId());
+    assertEquals("third", client.kv().get("greeting").valueString().orElseThrow());
+    assertKeys(client);
+    var leased = client.kv().get("app/leased").kv().orElseThrow();
+    assertEquals("2", leased.valueString());
+    assertEquals(7, leased.leaseId().orElseThrow());
+    assertEquals(Duration.ofDays(30), client.leases().get(7).orElseThrow().lease().ttl());
+    assertEquals(
+        Long.parseLong(fixtures.value("fencing-token")),
+        client.locks().holder("lock").orElseThrow().fencingToken());
+    assertBooks(client.collection("books"));
+    assertTrue(
+        client.admin().elections(10).stream().map(Election::trigger).anyMatch("bootstrap"::equals));
+    assertRollback(client);
+    assertTokens(fixtures, client, node.address());
+    var retry = FixtureWriter.putIdempotently(node);
+    assertEquals(Optional.of("true"), retry.headers().firstValue("Idempotency-Replayed"));
+    assertImports(fixtures, client, node.address());
   }
 
   private static void assertKeys(QuorateClient client) {
@@ -287,51 +285,44 @@ class FixturesTest {
   @ParameterizedTest
   @MethodSource(ALL)
   void aMirrorReplaysItsLogAndAcceptsAnAccessToken(Fixtures fixtures) throws IOException {
-    var expiry = Instant.now().plus(Duration.ofDays(365));
-    var authority = CertificateAuthority.create("test", expiry);
-    var ca = temp.resolve("ca.pem");
-    var certificate = temp.resolve("node.pem");
-    var key = temp.resolve("node-key.pem");
-    authority.root().write(ca, temp.resolve("ca-key.pem"));
-    authority.issueNode("mirror", List.of("127.0.0.1"), expiry).write(certificate, key);
-    var builder = isolatedMirror(fixtures.unpack("mirror", temp));
-    try (var node = builder.tls(certificate, key, ca).requireAuth().start();
-        var client =
-            QuorateClient.builder()
-                .endpoints(node.address())
-                .tls(TlsOptions.trusting(ca))
-                .token(fixtures.value("access-token"))
-                .consistency(Consistency.EVENTUAL)
-                .timeout(Duration.ofSeconds(30))
-                .build()) {
-      soon().until(() -> client.kv().get("greeting").valueString(), Optional.of("third")::equals);
+    var cluster = clusters.create(Cluster.named("fixtures").inProcess().nodes(1).tls());
+    cluster.checkSafetyOnly();
+    var mirror = fixtures.isolatedMirror(cluster, "mirror");
+    mirror.start();
+    mirror.awaitState(NodeStatus.State.ISOLATED);
+    await().until(() -> mirror.server().status().getMirror().getAppliedIndex() > 0);
+    try (var client =
+        QuorateClient.builder()
+            .endpoints(mirror.address())
+            .tls(TlsOptions.trusting(cluster.security().certificates().ca()))
+            .token(fixtures.value("access-token"))
+            .consistency(Consistency.EVENTUAL)
+            .timeout(Duration.ofSeconds(30))
+            .build()) {
+      await().until(() -> client.kv().get("greeting").valueString(), Optional.of("third")::equals);
       assertThrows(PermissionDeniedException.class, () -> client.kv().get("app/ttl"));
     }
-  }
-
-  /** Configures a mirror that cannot fetch data, and ignores the addresses in its directory. */
-  static EmbeddedNodeBuilder isolatedMirror(Path data) {
-    return Quorate.embedded().dataDir(data).mirrorOf("127.0.0.1:1").set("mirror.fallback", "false");
   }
 
   @ParameterizedTest
   @MethodSource(ALL)
   void aPromotedMirrorSearchesItsIndexAndContinuesTheRepository(Fixtures fixtures)
       throws Exception {
-    try (var node = isolatedMirror(fixtures.unpack("promoted-mirror", temp)).start()) {
-      var client = node.client();
-      assertEquals(
-          Optional.of(fixtures.value("promoted-cluster")),
-          client.admin().planMirrorPromotion(node.address()).clusterId());
-      assertEquals("second", client.kv().get("greeting").valueString().orElseThrow());
-      var points = client.collection("points");
-      var found = soon().until(() -> points.search(new float[] {700.2f}, 3), it -> !it.exact());
-      assertEquals(List.of("700", "701", "699"), ids(found));
-      var repository = fixtures.unpack("repository", temp);
-      var backup = TestBackups.create(client, repository);
-      var store = BackupStore.open(repository.toString(), null, ProgressListener.NONE);
-      assertEquals(backup, new BackupFinder(store).newest());
-    }
+    var cluster = clusters.create(Cluster.named("fixtures").inProcess().nodes(1));
+    var node = fixtures.isolatedMirror(cluster, "promoted-mirror");
+    cluster.start(node.name());
+    var client = node.client();
+    assertEquals(
+        Optional.of(fixtures.value("promoted-cluster")),
+        client.admin().planMirrorPromotion(node.address()).clusterId());
+    assertEquals("second", client.kv().get("greeting").valueString().orElseThrow());
+    var points = client.collection("points");
+    var found = await().until(() -> points.search(new float[] {700.2f}, 3), it -> !it.exact());
+    assertEquals(List.of("700", "701", "699"), ids(found));
+    var repository = fixtures.unpack("repository", temp);
+    var backup = TestBackups.create(client, repository);
+    var store = BackupStore.open(repository.toString(), null, ProgressListener.NONE);
+    assertEquals(backup, new BackupFinder(store).newest());
   }
 
   @ParameterizedTest

@@ -1,21 +1,21 @@
 package io.quorate.e2e.upgrade;
 
-import static io.quorate.e2e.ReplicatedNodes.soon;
 import static java.util.stream.Collectors.joining;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.common.collect.Iterables;
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.Bytes;
-import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.WriteConcern;
 import io.quorate.command.Entry;
-import io.quorate.e2e.InProcessInvariants;
 import io.quorate.e2e.TestBackups;
-import io.quorate.e2e.TestPorts;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.backup.BackupManifest;
 import io.quorate.server.backup.BackupStore;
@@ -23,27 +23,17 @@ import io.quorate.server.backup.ProgressListener;
 import io.quorate.server.backup.restore.BackupFinder;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -57,140 +47,129 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 @Tag("integration")
 class RollingUpgradeTest {
-  private static final List<String> MEMBERS = List.of("n1", "n2", "n3");
   private static final int WRITERS = 2;
   private static final int WRITES_PER_STEP = 100;
+  private static final Map<String, String> SETTINGS =
+      Map.of("raft.log_retention_bytes", "8MiB", "state.flush_bytes", "1MiB");
 
-  private final Map<String, Integer> ports = new TreeMap<>();
-  private final Map<String, AutoCloseable> running = new ConcurrentHashMap<>();
+  @RegisterExtension final Clusters clusters = new Clusters();
+  private final Cluster cluster = clusters.create(Cluster.named("rolling-upgrade").inProcess());
+  private final ClusterNode n1 = cluster.node("n1");
+  private final ClusterNode n2 = cluster.node("n2");
+  private final ClusterNode n3 = cluster.node("n3");
+  private final QuorateClient client = cluster.client();
   private final Set<Bytes> acknowledged = ConcurrentHashMap.newKeySet();
   private final AtomicLong lastKey = new AtomicLong();
   private volatile boolean writing = true;
 
-  @TempDir private Path root;
-  @RegisterExtension final InProcessInvariants invariants = new InProcessInvariants();
-
-  @AfterEach
-  void stopAll() throws Exception {
-    for (String name : List.copyOf(running.keySet())) stop(name);
-  }
+  @TempDir private Path repository;
 
   @Test
   void losesNoWriteAndUsesTheNextVersionOnlyOnceAllMembersSupportIt() throws Exception {
     // Closing the loader would break its libraries' threads, which outlive the nodes.
     var next = new NextRelease();
-    startCluster(next);
-    String[] endpoints = MEMBERS.stream().map(this::address).toArray(String[]::new);
-    try (var client = QuorateClient.builder().endpoints(endpoints).build()) {
-      try (var writers = Executors.newVirtualThreadPerTaskExecutor()) {
-        for (int i = 0; i < WRITERS; i++) writers.execute(() -> write(client));
-        try {
-          upgrade(client, next);
-        } finally {
-          writing = false;
-        }
+    SETTINGS.forEach(cluster::set);
+    n2.start();
+    n3.start();
+    start(next, n1);
+    cluster.awaitAllServing();
+    try (var writers = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (int i = 0; i < WRITERS; i++) writers.execute(this::write);
+      try {
+        upgrade(next);
+      } finally {
+        writing = false;
       }
-      assertThisBuildIsRefused(client, next);
+    }
+    assertThisBuildIsRefused(next);
 
-      for (List<Bytes> keys : Iterables.partition(acknowledged, 500)) {
-        var found = client.kv().getAll(keys);
-        for (int i = 0; i < keys.size(); i++) {
-          assertTrue(found.get(i).isPresent(), "lost the acknowledged write " + keys.get(i));
-          assertEquals(1, found.get(i).orElseThrow().version(), "applied once");
-        }
+    for (List<Bytes> keys : Iterables.partition(acknowledged, 500)) {
+      var found = client.kv().getAll(keys);
+      for (int i = 0; i < keys.size(); i++) {
+        assertTrue(found.get(i).isPresent(), "lost the acknowledged write " + keys.get(i));
+        assertEquals(1, found.get(i).orElseThrow().version(), "applied once");
       }
     }
   }
 
-  private void upgrade(QuorateClient client, NextRelease next) throws Exception {
+  private void upgrade(NextRelease next) throws Exception {
     awaitWrites();
     var _ = client.admin().transferLeadership("n3", Duration.ofSeconds(30));
-    assertEquals(Entry.VERSION, next.backUp(address("n3"), repository()));
-    stopUntilLogIsPurged(client, "n2");
-    start(next, "n2");
-    awaitFullSync(client, "n2");
+    assertEquals(Entry.VERSION, next.backUp(n3.address(), repository));
+    stopUntilLogIsPurged(n2);
+    start(next, n2);
+    awaitFullSync(n2);
 
     // An upgraded leader keeps the version while a member runs this build, or is down and may.
     var _ = client.admin().transferLeadership("n1", Duration.ofSeconds(30));
     awaitWrites();
-    awaitAppliedByAll(client);
-    stopUntilLogIsPurged(client, "n3");
-    startWithFailingFullSync(client, "n3");
-    awaitFullSync(client, "n3");
-    assertEquals(Entry.VERSION, backUp(client, "n1").stateFormat());
+    awaitAppliedByAll();
+    stopUntilLogIsPurged(n3);
+    startWithFailingFullSync(n3);
+    awaitFullSync(n3);
+    assertEquals(Entry.VERSION, backUp(n1).stateFormat());
 
-    stop("n3");
-    start(next, "n3");
-    soon().until(() -> next.backUp(address("n3"), repository()) == Entry.VERSION + 1);
+    cluster.stop("n3");
+    start(next, n3);
+    await().until(() -> next.backUp(n3.address(), repository) == Entry.VERSION + 1);
     awaitWrites();
-    awaitAppliedByAll(client);
+    awaitAppliedByAll();
   }
 
-  private void stopUntilLogIsPurged(QuorateClient client, String name) throws Exception {
-    stop(name);
+  private void stopUntilLogIsPurged(ClusterNode node) {
+    cluster.stop(node.name());
     awaitWrites();
     long missed = client.admin().status().commitIndex();
     var filler = "x".repeat(900_000);
     for (int i = 0; i < 16; i++) {
       var _ = client.kv().put("filler", filler);
     }
-    for (String other : running.keySet()) {
-      soon().until(() -> status(client, other).raft().logStartIndex() > missed);
+    for (var other : running()) {
+      await().until(() -> other.status().raft().logStartIndex() > missed);
     }
   }
 
   /** Keeps the other nodes from creating snapshots until the node reports that as its problem. */
-  private void startWithFailingFullSync(QuorateClient client, String name) throws Exception {
-    var blocked = running.keySet().stream().map(it -> root.resolve(it, "snapshots")).toList();
+  private void startWithFailingFullSync(ClusterNode node) throws Exception {
+    var blocked = running().stream().map(it -> it.data().resolve("snapshots")).toList();
     for (Path directory : blocked) {
       DurableFiles.deleteTree(directory);
       Files.createFile(directory);
     }
-    var started = CompletableFuture.runAsync(() -> start(name), Thread.ofPlatform()::start);
-    var readyz =
-        HttpRequest.newBuilder(
-                URI.create(
-                    "http://127.0.0.1:"
-                        + (Objects.requireNonNull(ports.get(name)) + 2)
-                        + "/readyz"))
-            .build();
-    try (var http = HttpClient.newHttpClient()) {
-      Predicate<String> explains = it -> it.contains("the last full sync attempt failed");
-      soon()
-          .ignoreExceptions()
-          .until(() -> http.send(readyz, BodyHandlers.ofString()).body(), explains);
-      soon().ignoreExceptions().until(() -> status(client, name).reason().orElse(""), explains);
-    }
+    node.start();
+    Predicate<String> explains = it -> it.contains("the last full sync attempt failed");
+    await().ignoreExceptions().until(() -> node.httpGet("/readyz"), explains);
+    await().ignoreExceptions().until(() -> node.status().reason().orElse(""), explains);
     for (Path directory : blocked) {
       Files.delete(directory);
       Files.createDirectory(directory);
     }
-    started.get(30, TimeUnit.SECONDS);
+    node.awaitReady();
   }
 
-  private void awaitFullSync(QuorateClient client, String name) {
-    soon().until(() -> status(client, name).traffic().fullSyncs() > 0);
-    awaitAppliedByAll(client);
+  private void awaitFullSync(ClusterNode node) {
+    await().until(() -> node.status().traffic().fullSyncs() > 0);
+    awaitAppliedByAll();
   }
 
-  private NodeStatus status(QuorateClient client, String name) {
-    return client.admin().localStatus(address(name));
+  private List<ClusterNode> running() {
+    return cluster.nodes().stream().filter(ClusterNode::isUp).toList();
   }
 
-  private void assertThisBuildIsRefused(QuorateClient client, NextRelease next) throws Exception {
-    var store = BackupStore.open(repository().toString(), null, ProgressListener.NONE);
+  private void assertThisBuildIsRefused(NextRelease next) throws Exception {
+    var store = BackupStore.open(repository.toString(), null, ProgressListener.NONE);
     assertThrows(RequestException.class, new BackupFinder(store).newest()::requireSupportedVersion);
-    String backup = assertThrows(IOException.class, () -> backUp(client, "n1")).toString();
+    String backup = assertThrows(IOException.class, () -> backUp(n1)).toString();
     assertTrue(backup.contains("use a version of Quorate that is as new as the sender"), backup);
 
-    stop("n3");
-    String downgrade = assertThrows(RuntimeException.class, () -> start("n3")).toString();
+    cluster.stop("n3");
+    String downgrade = n3.startExpectingFailure().toString();
     assertTrue(downgrade.contains("use the newer version of Quorate that wrote it"), downgrade);
-    start(next, "n3");
-    awaitAppliedByAll(client);
+    start(next, n3);
+    awaitAppliedByAll();
   }
 
-  private void write(QuorateClient client) {
+  private void write() {
     while (writing) {
       var key = Bytes.utf8("key/" + lastKey.incrementAndGet());
       try {
@@ -204,63 +183,26 @@ class RollingUpgradeTest {
 
   private void awaitWrites() {
     int target = acknowledged.size() + WRITES_PER_STEP;
-    soon().until(() -> acknowledged.size() >= target);
+    await().until(() -> acknowledged.size() >= target);
   }
 
   /** Fails if a member cannot apply the log, for example because it has a newer version. */
-  private static void awaitAppliedByAll(QuorateClient client) {
+  private void awaitAppliedByAll() {
     var kv = client.kv().withWriteConcern(WriteConcern.parse("all:applied"));
     var _ = kv.withTimeout(Duration.ofSeconds(30)).put("barrier", "");
   }
 
-  private BackupManifest backUp(QuorateClient client, String name) throws Exception {
-    return TestBackups.create(client.admin().status(), status(client, name), repository());
+  private BackupManifest backUp(ClusterNode node) throws Exception {
+    return TestBackups.create(client.admin().status(), node.status(), repository);
   }
 
-  private Path repository() {
-    return root.resolve("backups");
-  }
-
-  private void startCluster(NextRelease next) throws Exception {
-    MEMBERS.forEach(name -> ports.put(name, TestPorts.allocate()));
-    MEMBERS.forEach(name -> invariants.add(name, root.resolve(name), address(name)));
-    try (var threads = Executors.newCachedThreadPool()) {
-      var starts = new ArrayList<Future<?>>();
-      List.of("n2", "n3").forEach(name -> starts.add(threads.submit(() -> start(name))));
-      start(next, "n1");
-      for (Future<?> start : starts) start.get();
-    }
-  }
-
-  private void start(String name) {
-    running.put(name, new NextRelease.Launcher().apply(root.resolve(name), settings(name)));
-  }
-
-  private void start(NextRelease release, String name) throws Exception {
-    running.put(name, release.start(root.resolve(name), settings(name)));
-  }
-
-  private void stop(String name) throws Exception {
-    Objects.requireNonNull(running.remove(name)).close();
-  }
-
-  private Map<String, String> settings(String name) {
-    return Map.of(
-        "listen.host",
-        "127.0.0.1",
-        "listen.base_port",
-        String.valueOf(ports.get(name)),
-        "membership.bootstrap_delay",
-        "0s",
-        "raft.log_retention_bytes",
-        "8MiB",
-        "state.flush_bytes",
-        "1MiB",
+  private void start(NextRelease release, ClusterNode node) throws Exception {
+    var settings = new HashMap<>(SETTINGS);
+    settings.put("node.name", node.name());
+    settings.put("listen.base_port", String.valueOf(node.port()));
+    settings.put(
         "members",
-        MEMBERS.stream().map(it -> it + "=" + address(it)).collect(joining(",")));
-  }
-
-  private String address(String name) {
-    return "127.0.0.1:" + ports.get(name);
+        cluster.nodes().stream().map(it -> it.name() + "=" + it.address()).collect(joining(",")));
+    node.startWith(() -> release.start(node.data(), settings));
   }
 }
