@@ -5,11 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.grpc.InsecureChannelCredentials;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
-import io.quorate.e2e.InProcessInvariants;
-import io.quorate.embedded.Quorate;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
@@ -29,7 +26,6 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 
 class RaftInvariantsTest {
   private static final GroupSpec FIRST = new GroupSpec("cluster", 1, List.of());
@@ -132,37 +128,16 @@ class RaftInvariantsTest {
     check(node);
   }
 
-  /** The checker skips what it cannot read, so a changed format could silently disable it. */
-  @Test
-  void understandsTheMessagesStatusAndFilesOfARealNode() {
-    var recorder = new InProcessInvariants();
-    try (var node = recorder.start(Quorate.embedded().name("n1"), directory)) {
-      node.client().kv().put("key", "value");
-      var probe =
-          NodeProbe.of("n1", directory, node.address(), InsecureChannelCredentials.create());
-      var seen = probe.observe().orElseThrow();
-      var status = seen.status().orElseThrow().toBuilder();
-      var altered = List.of(new NodeProbe("n1", directory, () -> Optional.of(status.build())));
-      recorder.check();
-
-      status.getRaftConfigurationBuilder().addVoterIds("other");
-      assertViolation("configurations differ", () -> invariants.check(altered, List.of()));
-      LoggerFactory.getLogger("io.quorate.server.ratis.StateMachineCallbacks")
-          .info(elected("other", status.getTerm(), seen.epoch().groupId()));
-      assertViolation("leader of term", recorder::finish);
-    }
-  }
-
   private void check(Node... nodes) {
     invariants.check(Stream.of(nodes).map(Node::probe).toList(), List.of());
   }
 
-  private static void assertViolation(String expected, Executable check) {
+  static void assertViolation(String expected, Executable check) {
     var message = String.valueOf(assertThrows(AssertionError.class, check).getMessage());
     assertTrue(message.contains(expected), message);
   }
 
-  private static String elected(String member, long term, String cluster) {
+  static String elected(String member, long term, String cluster) {
     return "member %s is the leader of Raft term %d in cluster %s".formatted(member, term, cluster);
   }
 
