@@ -292,8 +292,8 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Blocks until every running node serves as a voter or, in primary-replica mode, as the primary
-   * or a replica.
+   * Blocks until every running node serves as a voter, as a learner if it is configured as one or,
+   * in primary-replica mode, as the primary or a replica.
    */
   public void awaitAllServing() {
     awaitAllServing(TIMEOUT);
@@ -306,7 +306,9 @@ public final class Cluster implements AutoCloseable {
         () -> {
           failIfExited();
           var status = status();
-          var allVoters = status.values().stream().allMatch(NodeStatus::voter);
+          var allVoters =
+              status.entrySet().stream()
+                  .allMatch(it -> it.getValue().voter() || it.getKey().isConfiguredAsLearner());
           return (allVoters || isInSyncSetComplete())
               && nodes.stream()
                   .filter(ClusterNode::isUp)

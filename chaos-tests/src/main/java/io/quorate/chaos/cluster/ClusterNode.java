@@ -426,6 +426,10 @@ public final class ClusterNode {
     return current != null && current.exitCode().isEmpty();
   }
 
+  boolean isConfiguredAsLearner() {
+    return "learner".equals(settings.get("node.role"));
+  }
+
   public boolean isPaused() {
     return paused;
   }
