@@ -312,6 +312,11 @@ public final class Node extends AbstractNode {
     return member().clusterApi();
   }
 
+  /** Returns the open group, for tests that inspect the Raft member of a running node. */
+  Optional<Group> group() {
+    return serving.group();
+  }
+
   private Group member() {
     return serving
         .member()

@@ -7,18 +7,10 @@ import io.quorate.command.Bytes;
 import io.quorate.command.Entry;
 import io.quorate.command.EntryCodec;
 import io.quorate.command.ProposedCommand;
-import io.quorate.engine.Engine;
 import io.quorate.server.TestOperations;
-import io.quorate.server.concurrent.Ticker;
-import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.ReplicationTracker;
-import io.quorate.server.storage.state.LocalState;
-import io.quorate.server.storage.state.StateMachineResources;
-import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -32,7 +24,7 @@ import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -43,36 +35,12 @@ class ApplyBacklogTest {
   private static final int BACKLOG = 20 * ENTRIES_PER_SEGMENT;
 
   private final List<WeakReference<ByteString>> appendedData = new ArrayList<>();
-  private final Ticker ticker = new Ticker();
-  private final LocalState state = new LocalState(Runnable::run);
-  private final RaftServerHost host;
+  @AutoClose private final StandaloneRaftHost host;
   private final RatisGroup follower;
 
   ApplyBacklogTest(@TempDir Path directory) throws IOException {
-    int port = TestRatis.freePort();
-    var settings = TestRatis.settings(directory.resolve("raft"), port, Duration.ofMinutes(5));
-    var voters = List.of(TestRatis.peer("a", port), TestRatis.peer("absent", 1));
-    host = TestRatis.host("a", settings);
-    follower =
-        new RatisGroup(
-            host,
-            settings,
-            GroupSpec.bootstrap(TestGroup.ID.toString(), voters),
-            new StateMachineResources(
-                state,
-                () -> Engine.open(directory.resolve("state"), StoreOptions.SMALL),
-                new NoSnapshots()),
-            new ReplicationTracker(Runnable::run),
-            new PeerAddressRegistry(List.of()),
-            ticker);
-    follower.start();
-  }
-
-  @AfterEach
-  void stop() throws IOException {
-    follower.close();
-    host.close();
-    ticker.close();
+    host = new StandaloneRaftHost(directory);
+    follower = host.start(host.voters("a", "absent"));
   }
 
   @Test
@@ -91,8 +59,8 @@ class ApplyBacklogTest {
 
     long last = log.getNextIndex() - 1;
     var _ = log.updateCommitIndex(last, 1, false);
-    state.awaitApplied(last).get(30, TimeUnit.SECONDS);
-    try (var view = state.view()) {
+    host.state.awaitApplied(last).get(30, TimeUnit.SECONDS);
+    try (var view = host.state.view()) {
       for (long index = 1; index <= last; index++) {
         assertEquals(value(index), view.get(key(index)).orElseThrow().value());
       }

@@ -17,12 +17,7 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.server.TestOperations;
 import io.quorate.server.TestResults;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.concurrent.Ticker;
-import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.storage.state.LocalState;
-import io.quorate.server.storage.state.StateMachineResources;
-import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -31,7 +26,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -39,7 +33,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,35 +49,21 @@ class FailedApplyTest {
   private static final ClientOperation PUT =
       TestOperations.put(Bytes.utf8("key"), Bytes.utf8("value"));
 
-  private final Ticker ticker = new Ticker();
-  private final LocalState state = new LocalState(Runnable::run);
-  private final RaftServerHost host;
+  @AutoClose private final StandaloneRaftHost host;
+  private final LocalState state;
   private final RatisGroup replicator;
   private final List<Engine> opened = new CopyOnWriteArrayList<>();
 
   FailedApplyTest(@TempDir Path directory) throws IOException {
-    var self = TestRatis.peer("a", TestRatis.freePort());
-    var settings =
-        TestRatis.settings(
-            directory.resolve("raft"),
-            Integer.parseInt(self.raft().replaceFirst(".*:", "")),
-            Duration.ofMillis(100));
-    host = TestRatis.host("a", settings);
+    host = new StandaloneRaftHost(directory, "a", Duration.ofMillis(100));
+    state = host.state;
     replicator =
-        new RatisGroup(
-            host,
-            settings,
-            GroupSpec.bootstrap(new UUID(7, 8).toString(), List.of(self)),
-            new StateMachineResources(
-                state,
-                () -> {
-                  opened.add(Engine.open(directory.resolve("state"), StoreOptions.SMALL));
-                  return opened.getLast();
-                },
-                new NoSnapshots()),
-            new ReplicationTracker(Runnable::run),
-            new PeerAddressRegistry(List.of()),
-            ticker);
+        host.create(
+            host.voters("a"),
+            () -> {
+              opened.add(host.openState());
+              return opened.getLast();
+            });
   }
 
   @BeforeEach
@@ -97,13 +77,6 @@ class FailedApplyTest {
         });
     replicator.start();
     assertTrue(ready.await(30, TimeUnit.SECONDS));
-  }
-
-  @AfterEach
-  void stop() throws IOException {
-    replicator.close();
-    host.close();
-    ticker.close();
   }
 
   @Test

@@ -5,21 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.Engine;
-import io.quorate.server.concurrent.Ticker;
-import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.raft.Role;
-import io.quorate.server.storage.state.LocalState;
-import io.quorate.server.storage.state.StateMachineResources;
-import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
-import java.util.UUID;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,11 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
  * restarting.
  */
 class FailedStartTest {
-  private static final UUID GROUP = new UUID(7, 8);
-
-  private final Ticker ticker = new Ticker();
+  @AutoClose private final StandaloneRaftHost host;
   private final Path log;
-  private final RaftServerHost host;
   private final RatisGroup replicator;
   private final RaftMemberLifecycle division;
 
@@ -41,31 +30,17 @@ class FailedStartTest {
   private Runnable afterOpening = () -> {};
 
   FailedStartTest(@TempDir Path directory) throws IOException {
-    var self = TestRatis.peer("a", TestRatis.freePort());
-    log = directory.resolve("raft").resolve(GROUP.toString()).resolve("current");
-    var settings =
-        TestRatis.settings(
-            directory.resolve("raft"),
-            Integer.parseInt(self.raft().replaceFirst(".*:", "")),
-            Duration.ofMillis(100));
-    host = TestRatis.host("a", settings);
+    host = new StandaloneRaftHost(directory, "a", Duration.ofMillis(100));
+    log = host.logDirectory();
     replicator =
-        new RatisGroup(
-            host,
-            settings,
-            GroupSpec.bootstrap(GROUP.toString(), List.of(self)),
-            new StateMachineResources(
-                new LocalState(Runnable::run),
-                () -> {
-                  beforeOpening.run();
-                  Engine engine = Engine.open(directory.resolve("state"), StoreOptions.SMALL);
-                  afterOpening.run();
-                  return engine;
-                },
-                new NoSnapshots()),
-            new ReplicationTracker(Runnable::run),
-            new PeerAddressRegistry(List.of()),
-            ticker);
+        host.create(
+            host.voters("a"),
+            () -> {
+              beforeOpening.run();
+              Engine engine = host.openState();
+              afterOpening.run();
+              return engine;
+            });
     division = replicator.division();
   }
 
@@ -73,13 +48,6 @@ class FailedStartTest {
   void stopTheDivision() throws IOException {
     replicator.start();
     division.stop();
-  }
-
-  @AfterEach
-  void stop() throws IOException {
-    replicator.close();
-    host.close();
-    ticker.close();
   }
 
   @Test

@@ -5,26 +5,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.TermIndex;
-import io.quorate.engine.Engine;
-import io.quorate.server.concurrent.Ticker;
-import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.ratis.log.LogVerifier;
 import io.quorate.server.ratis.log.TruncationMarker;
-import io.quorate.server.storage.state.LocalState;
-import io.quorate.server.storage.state.StateMachineResources;
-import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,115 +24,85 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests a follower whose log does not match the leader's. */
 @Timeout(60)
 class FollowerMismatchTest {
-  private final int port = TestRatis.freePort();
-  private final Ticker ticker = new Ticker();
+  @AutoClose private final StandaloneRaftHost host;
   private final Path log;
-  private final RaftServerHost host;
   private final RatisGroup follower;
 
   FollowerMismatchTest(@TempDir Path directory) throws IOException {
-    var settings = TestRatis.settings(directory.resolve("raft"), port, Duration.ofSeconds(30));
-    var voters =
-        List.of(TestRatis.peer("a", port), TestRatis.peer("old", 1), TestRatis.peer("new", 2));
-    log = settings.storage().resolve(SimulatedLeader.GROUP.toString()).resolve("current");
-    host = TestRatis.host("a", settings);
-    follower =
-        new RatisGroup(
-            host,
-            settings,
-            GroupSpec.bootstrap(SimulatedLeader.GROUP.toString(), voters),
-            new StateMachineResources(
-                new LocalState(Runnable::run),
-                () -> Engine.open(directory.resolve("state"), StoreOptions.SMALL),
-                new NoSnapshots()),
-            new ReplicationTracker(Runnable::run),
-            new PeerAddressRegistry(List.of()),
-            ticker);
-    follower.start();
-  }
-
-  @AfterEach
-  void stop() throws IOException {
-    follower.close();
-    host.close();
-    ticker.close();
+    host = new StandaloneRaftHost(directory);
+    log = host.logDirectory();
+    follower = host.start(host.voters("a", "old", "new"));
   }
 
   @Test
   void requestsTheEntryAfterItsCommitIndexWhenItsTailConflicts() throws Exception {
-    try (var old = new SimulatedLeader("old", 1, "a", port);
-        var next = new SimulatedLeader("new", 2, "a", port)) {
-      old.commit(9);
-      old.append(0, 129);
-      assertEquals(AppendResult.SUCCESS, old.reply().getResult());
+    var old = host.leader("old", 1);
+    var next = host.leader("new", 2);
+    old.commit(9);
+    old.append(0, 129);
+    assertEquals(AppendResult.SUCCESS, old.reply().getResult());
 
-      next.append(120, 121);
+    next.append(120, 121);
 
-      var reply = next.reply();
-      assertEquals(AppendResult.INCONSISTENCY, reply.getResult());
-      assertEquals(10, reply.getNextIndex());
-    }
+    var reply = next.reply();
+    assertEquals(AppendResult.INCONSISTENCY, reply.getResult());
+    assertEquals(10, reply.getNextIndex());
   }
 
   @Test
   void replacesAConflictingFirstEntryAfterAHeartbeat() throws Exception {
-    try (var old = new SimulatedLeader("old", 1, "a", port);
-        var next = new SimulatedLeader("new", 2, "a", port)) {
-      old.append(0, 0);
-      assertEquals(AppendResult.SUCCESS, old.reply().getResult());
-      next.commit(4);
-      next.append(List.of());
-      assertEquals(AppendResult.SUCCESS, next.reply().getResult());
+    var old = host.leader("old", 1);
+    var next = host.leader("new", 2);
+    old.append(0, 0);
+    assertEquals(AppendResult.SUCCESS, old.reply().getResult());
+    next.commit(4);
+    next.append(List.of());
+    assertEquals(AppendResult.SUCCESS, next.reply().getResult());
 
-      next.append(0, 4);
+    next.append(0, 4);
 
-      assertEquals(AppendResult.SUCCESS, next.reply().getResult());
-    }
+    assertEquals(AppendResult.SUCCESS, next.reply().getResult());
   }
 
   @Test
   void commitsNoFurtherThanTheEntriesOfARequestThatStartsTheLog() throws Exception {
-    try (var leader = new SimulatedLeader("old", 1, "a", port)) {
-      leader.append(0, 9);
-      assertEquals(AppendResult.SUCCESS, leader.reply().getResult());
-      leader.commit(9);
+    var leader = host.leader("old", 1);
+    leader.append(0, 9);
+    assertEquals(AppendResult.SUCCESS, leader.reply().getResult());
+    leader.commit(9);
 
-      leader.append(0, 4);
+    leader.append(0, 4);
 
-      assertEquals(4, leader.reply().getFollowerCommit());
-    }
+    assertEquals(4, leader.reply().getFollowerCommit());
   }
 
   @Test
   void reportsThatItCannotAppendUntilItsLogMatches() throws Exception {
-    try (var leader = new SimulatedLeader("old", 1, "a", port)) {
-      leader.append(50, 51);
-      assertEquals(AppendResult.INCONSISTENCY, leader.reply().getResult());
-      leader.append(List.of());
-      assertEquals(AppendResult.SUCCESS, leader.reply().getResult());
-      assertTrue(
-          follower.appendBlockedReason().isPresent(),
-          "a heartbeat does not prove that the logs match");
+    var leader = host.leader("old", 1);
+    leader.append(50, 51);
+    assertEquals(AppendResult.INCONSISTENCY, leader.reply().getResult());
+    leader.append(List.of());
+    assertEquals(AppendResult.SUCCESS, leader.reply().getResult());
+    assertTrue(
+        follower.appendBlockedReason().isPresent(),
+        "a heartbeat does not prove that the logs match");
 
-      leader.append(0, 51);
-      assertEquals(AppendResult.SUCCESS, leader.reply().getResult());
-      assertEquals(Optional.empty(), follower.appendBlockedReason());
-    }
+    leader.append(0, 51);
+    assertEquals(AppendResult.SUCCESS, leader.reply().getResult());
+    assertEquals(Optional.empty(), follower.appendBlockedReason());
   }
 
   @Test
   void reportsThatItCannotAppendAfterAnAppendHasFailed() throws Exception {
-    try (var leader = new SimulatedLeader("old", 1, "a", port)) {
-      leader.append(0, 9);
-      assertEquals(AppendResult.SUCCESS, leader.reply().getResult());
-    }
+    var leader = host.leader("old", 1);
+    leader.append(0, 9);
+    assertEquals(AppendResult.SUCCESS, leader.reply().getResult());
     // The follower must truncate its log to accept the next leader's entries. Make the truncation
     // fail by creating a directory at the path of its marker file.
     Files.createDirectory(log.resolve("truncate-after_-1"));
-    try (var next = new SimulatedLeader("new", 2, "a", port)) {
-      next.append(0, 1);
-      await().until(() -> follower.appendBlockedReason().orElse("").contains("cannot append"));
-    }
+    var next = host.leader("new", 2);
+    next.append(0, 1);
+    await().until(() -> follower.appendBlockedReason().orElse("").contains("cannot append"));
   }
 
   @Test
@@ -154,13 +116,12 @@ class FollowerMismatchTest {
 
   @Test
   void aTruncationLeavesNoMarkerAndALogThatVerifies() throws Exception {
-    try (var old = new SimulatedLeader("old", 1, "a", port);
-        var next = new SimulatedLeader("new", 2, "a", port)) {
-      old.append(0, 19);
-      assertEquals(AppendResult.SUCCESS, old.reply().getResult());
-      next.append(0, 4);
-      assertEquals(AppendResult.SUCCESS, next.reply().getResult());
-    }
+    var old = host.leader("old", 1);
+    var next = host.leader("new", 2);
+    old.append(0, 19);
+    assertEquals(AppendResult.SUCCESS, old.reply().getResult());
+    next.append(0, 4);
+    assertEquals(AppendResult.SUCCESS, next.reply().getResult());
     TruncationMarker.finish(log);
     assertEquals(new TermIndex(2, 4), LogVerifier.verify(log).last());
   }

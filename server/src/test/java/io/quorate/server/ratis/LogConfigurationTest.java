@@ -7,19 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.command.ReplicaSet;
 import io.quorate.engine.Engine;
-import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
-import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.raft.Role;
 import io.quorate.server.ratis.log.OfflineLogEditor;
 import io.quorate.server.storage.state.LocalState;
-import io.quorate.server.storage.state.StateMachineResources;
-import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -28,7 +23,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.impl.VoteFile;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,36 +34,15 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(60)
 class LogConfigurationTest {
-  private final int port = TestRatis.freePort();
-  private final Ticker ticker = new Ticker();
-  private final LocalState state = new LocalState(Runnable::run);
-  private final RaftServerHost host;
+  @AutoClose private final StandaloneRaftHost host;
+  private final LocalState state;
   private final RatisGroup member;
 
   LogConfigurationTest(@TempDir Path directory) throws Exception {
-    var settings = TestRatis.settings(directory.resolve("raft"), port, Duration.ofMinutes(5));
-    host = TestRatis.host("a", settings);
-    member =
-        new RatisGroup(
-            host,
-            settings,
-            GroupSpec.bootstrap(SimulatedLeader.GROUP.toString(), peers("abc")),
-            new StateMachineResources(
-                state,
-                () -> Engine.open(directory.resolve("state"), StoreOptions.SMALL),
-                new NoSnapshots()),
-            new ReplicationTracker(Runnable::run),
-            new PeerAddressRegistry(List.of()),
-            ticker);
-    member.start();
+    host = new StandaloneRaftHost(directory);
+    state = host.state;
+    member = host.start(host.voters("a", "b", "c"));
     commit(configuration(1, 0, "abc"));
-  }
-
-  @AfterEach
-  void stop() throws IOException {
-    member.close();
-    host.close();
-    ticker.close();
   }
 
   @Test
@@ -109,23 +83,29 @@ class LogConfigurationTest {
   @Test
   void ignoresTheConfigurationsOfAnEarlierTerm() throws Exception {
     append(configuration(2, 1, "abcd"));
-    try (var deposed = new SimulatedLeader("c", 1, "a", port)) {
-      assertEquals(
-          InstallSnapshotResult.NOT_LEADER,
-          deposed.notifySnapshot(1, RaftPeerConverter.of(peers("ac"), List.of())));
-      deposed.append(List.of(configuration(1, 1, "ac")));
-      assertEquals(AppendResult.NOT_LEADER, deposed.reply().getResult());
-    }
+    var deposed = host.leader("c", 1);
+    assertEquals(
+        InstallSnapshotResult.NOT_LEADER,
+        deposed.notifySnapshot(1, RaftPeerConverter.of(peers("ac"), List.of())));
+    deposed.append(List.of(configuration(1, 1, "ac")));
+    assertEquals(AppendResult.NOT_LEADER, deposed.reply().getResult());
     assertVotersSurviveARestart("abcd");
   }
 
   @Test
+  void doesNotStoreTheConfigurationOfASnapshotNotice() throws Exception {
+    append(SimulatedLeader.placeholder(2, 1));
+    var _ = host.leader("c", 1).notifySnapshot(2, RaftPeerConverter.of(peers("ac"), List.of()));
+    commit(SimulatedLeader.placeholder(2, 1));
+    assertVotersSurviveARestart("abc");
+  }
+
+  @Test
   void votesForAnUnknownCandidateOnlyIfItsLogIsNewer() {
-    try (var unknown = new SimulatedLeader("d", 2, "a", port)) {
-      assertFalse(unknown.requestVote(1, 0));
-      assertEquals(1, member.currentTerm());
-      assertTrue(unknown.requestVote(1, 1));
-    }
+    var unknown = host.leader("d", 2);
+    assertFalse(unknown.requestVote(1, 0));
+    assertEquals(1, member.currentTerm());
+    assertTrue(unknown.requestVote(1, 1));
     assertVoters("abc");
   }
 
@@ -137,10 +117,9 @@ class LogConfigurationTest {
     member.epochs().continueIn(next);
     assertVoters("b");
 
-    try (var primary = new SimulatedLeader("b", next.termBefore() + 1, "a", port)) {
-      primary.append(1, List.of(configuration(1, 1, "a")));
-      assertEquals(AppendResult.SUCCESS, primary.reply().getResult());
-    }
+    var primary = host.leader("b", next.termBefore() + 1);
+    primary.append(1, List.of(configuration(1, 1, "a")));
+    assertEquals(AppendResult.SUCCESS, primary.reply().getResult());
     assertVotersSurviveARestart("b");
 
     append(configuration(next.termBefore() + 1, 2, "bc"));
@@ -214,9 +193,8 @@ class LogConfigurationTest {
         member.recoveryReason().orElseThrow().contains("does not match its state at index 1"));
 
     append(SimulatedLeader.placeholder(1, 2));
-    try (var candidate = new SimulatedLeader("c", 2, "a", port)) {
-      assertTrue(candidate.requestVote(1, 2));
-    }
+    var candidate = host.leader("c", 2);
+    assertTrue(candidate.requestVote(1, 2));
   }
 
   /** Simulates a bug, by appending an entry without updating the configuration. */
@@ -248,11 +226,10 @@ class LogConfigurationTest {
 
   /** Sends entries that follow one of term 1, as the leader "b" of their own term. */
   private void send(long commitIndex, LogEntryProto... entries) throws InterruptedException {
-    try (var leader = new SimulatedLeader("b", entries[0].getTerm(), "a", port)) {
-      leader.commit(commitIndex);
-      leader.append(1, List.of(entries));
-      assertEquals(AppendResult.SUCCESS, leader.reply().getResult());
-    }
+    var leader = host.leader("b", entries[0].getTerm());
+    leader.commit(commitIndex);
+    leader.append(1, List.of(entries));
+    assertEquals(AppendResult.SUCCESS, leader.reply().getResult());
     member.division().runSelfCheck();
   }
 
@@ -264,8 +241,6 @@ class LogConfigurationTest {
   }
 
   private List<PeerAddress> peers(String ids) {
-    return ids.chars()
-        .mapToObj(id -> TestRatis.peer(Character.toString(id), id == 'a' ? port : 1))
-        .toList();
+    return ids.chars().mapToObj(Character::toString).map(host::peer).toList();
   }
 }

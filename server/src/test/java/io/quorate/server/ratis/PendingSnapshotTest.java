@@ -6,19 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.engine.Engine;
-import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.EpochHistory;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
-import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.server.storage.state.SnapshotTransfer;
 import io.quorate.server.storage.state.StateMachineResources;
-import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -31,6 +27,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,53 +42,31 @@ class PendingSnapshotTest implements SnapshotTransfer {
   private static final long FIRST = 100;
   private static final TermIndex FETCHED = new TermIndex(1, 120);
 
-  private final Ticker ticker = new Ticker();
+  @AutoClose private final StandaloneRaftHost host;
   private final BlockingQueue<CompletableFuture<TermIndex>> fetches = new LinkedBlockingQueue<>();
-  private final LocalState state = new LocalState(Runnable::run);
-  private final int port = TestRatis.freePort();
+  private final LocalState state;
   private final GroupSpec group;
-  private final RaftServerHost host;
   private final RatisGroup member;
   private final SimulatedLeader first;
   private final SimulatedLeader second;
   private volatile Supplier<String> source = () -> "nobody";
-  private final Path stateDirectory;
   private final RaftMemberSupervisor supervisor;
   private volatile Optional<TermIndex> staged = Optional.empty();
 
   PendingSnapshotTest(@TempDir Path directory) throws IOException {
-    var settings = TestRatis.settings(directory.resolve("raft"), port, Duration.ofMinutes(5));
-    group =
-        GroupSpec.bootstrap(
-                SimulatedLeader.GROUP.toString(),
-                List.of(TestRatis.peer("first", 1), TestRatis.peer("second", 2)))
-            .withLearner(TestRatis.peer("member", port));
-    stateDirectory = directory.resolve("state");
-    host = TestRatis.host("member", settings);
-    member =
-        new RatisGroup(
-            host,
-            settings,
-            group,
-            new StateMachineResources(
-                state, () -> Engine.open(stateDirectory, StoreOptions.SMALL), this),
-            new ReplicationTracker(Runnable::run),
-            new PeerAddressRegistry(List.of()),
-            ticker);
+    host = new StandaloneRaftHost(directory);
+    state = host.state;
+    group = host.voters("first", "second").withLearner(host.self);
+    member = host.create(group, new StateMachineResources(state, host::openState, this));
     member.start();
     supervisor = new RaftMemberSupervisor(member, state, () -> true, () -> {});
-    first = new SimulatedLeader("first", 1, "member", port);
-    second = new SimulatedLeader("second", 2, "member", port);
+    first = host.leader("first", 1);
+    second = host.leader("second", 2);
   }
 
   @AfterEach
-  void stop() throws IOException {
-    first.close();
-    second.close();
+  void stopTheSupervisor() {
     supervisor.close();
-    member.close();
-    host.close();
-    ticker.close();
   }
 
   private void awaitInstalled(TermIndex snapshot) {
@@ -111,7 +86,7 @@ class PendingSnapshotTest implements SnapshotTransfer {
   public void installStaged() {
     staged.ifPresent(
         position -> {
-          try (Engine engine = Engine.open(stateDirectory, StoreOptions.SMALL)) {
+          try (Engine engine = host.openState()) {
             engine.advance(position.term(), position.index());
             engine.flush();
           }
@@ -214,15 +189,12 @@ class PendingSnapshotTest implements SnapshotTransfer {
 
   @Test
   void fetchesFromALeaderThatJoinedWhileTheMemberWasDown() throws Exception {
-    var members =
-        RaftPeerConverter.of(
-            List.of(TestRatis.peer("joined", 3), TestRatis.peer("member", port)), List.of());
-    try (var joined = new SimulatedLeader("joined", 2, "member", port)) {
+    var members = RaftPeerConverter.of(List.of(host.peer("joined"), host.self), List.of());
+    var joined = host.leader("joined", 2);
 
-      assertEquals(InstallSnapshotResult.IN_PROGRESS, joined.notifySnapshot(FIRST, members));
-      assertEquals("joined", source.get());
-      assertEquals(Set.of("first", "second"), member.membership().voters());
-    }
+    assertEquals(InstallSnapshotResult.IN_PROGRESS, joined.notifySnapshot(FIRST, members));
+    assertEquals("joined", source.get());
+    assertEquals(Set.of("first", "second"), member.membership().voters());
   }
 
   @ParameterizedTest
@@ -243,7 +215,7 @@ class PendingSnapshotTest implements SnapshotTransfer {
 
   private GroupSpec nextEpoch(TermIndex end) {
     var initialSet =
-        new ReplicaSet("second", Set.of("second", "member"), 1, "async", 1, false, 2, false);
+        new ReplicaSet("second", Set.of("second", "a"), 1, "async", 1, false, 2, false);
     var before = new EpochHistory.Ancestor(group.epochId(), 1, end.term(), end.index(), false);
     return new GroupSpec(
         group.groupId(),

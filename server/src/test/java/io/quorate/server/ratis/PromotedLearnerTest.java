@@ -3,73 +3,44 @@ package io.quorate.server.ratis;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.PeerAddress;
-import io.quorate.server.raft.ReplicationTracker;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
+import java.util.Objects;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
-import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.impl.PromotedLearner;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests the race in which a learner receives its promotion to voter just as its election timer
- * thread wakes up.
+ * thread wakes up. The leader is simulated, because a real one's heartbeats would wait for the
+ * member's lock ahead of the promotion.
  */
 @Timeout(
     value = 60,
     // A separate thread is needed, because a deadlock ignores interrupts.
     threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class PromotedLearnerTest {
-  private static final PeerAddress LEADER = TestRatis.peer("leader", 1);
-
-  private final PeerAddress self;
-  private final RaftServer server;
+  @AutoClose private final StandaloneRaftHost host;
+  private final RatisGroup learner;
   private final SimulatedLeader leader;
 
   PromotedLearnerTest(@TempDir Path directory) throws IOException {
-    int port = TestRatis.freePort();
-    self = TestRatis.peer("learner", port);
-    server =
-        TestRatis.start(
-            self.id(),
-            GroupSpec.bootstrap(SimulatedLeader.GROUP.toString(), List.of(LEADER))
-                .withLearner(self),
-            new RaftServerHost.HostedGroup(
-                TestRatis.settings(directory.resolve("raft"), port, Duration.ofSeconds(1)),
-                TestRatis.host(directory.resolve("state")),
-                new ReplicationTracker(Runnable::run),
-                _ -> Optional.empty(),
-                new DiskFence(),
-                () -> true,
-                List.of(new PromotedLearner(this::division))));
-    leader = new SimulatedLeader(self.id(), port);
-  }
-
-  @AfterEach
-  void stop() throws IOException {
-    leader.close();
-    server.close();
+    host = new StandaloneRaftHost(directory, "a", Duration.ofSeconds(1));
+    learner = host.start(host.voters("leader").withLearner(host.self));
+    leader = host.leader("leader", 1);
   }
 
   private RaftServer.Division division() {
-    try {
-      return server.getDivision(RaftGroupId.valueOf(SimulatedLeader.GROUP));
-    } catch (IOException e) {
-      throw new AssertionError(e);
-    }
+    return Objects.requireNonNull(learner.division().current());
   }
 
   private Thread electionTimerThread() {
@@ -89,7 +60,7 @@ class PromotedLearnerTest {
     assertTrue(division().getInfo().isListener());
     Thread timer = electionTimerThread();
     var voters =
-        RaftPeerConverter.of(List.of(LEADER, self), List.of()).stream()
+        RaftPeerConverter.of(List.of(host.peer("leader"), host.self), List.of()).stream()
             .map(RaftPeer::getRaftPeerProto)
             .toList();
     // Hold the lock of the Ratis division (the local Raft member), so that first the append and

@@ -1,9 +1,10 @@
 package io.quorate.server.ratis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -16,19 +17,26 @@ import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 class RaftPortTest {
+  @AutoClose private final StandaloneRaftHost host;
+
+  RaftPortTest(@TempDir Path directory) throws IOException {
+    host = new StandaloneRaftHost(directory);
+  }
+
   /**
    * Ratis' own client and admin RPCs must be rejected, because they would bypass Quorate's sessions
    * and membership management.
    */
   @Test
-  void rejectsRatisClientAndAdminServices(@TempDir Path directory) throws Exception {
-    int port = TestRatis.freePort();
-    var channel = NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
-    try (var _ = TestRatis.host("a", TestRatis.settings(directory, port, Duration.ofMillis(300)))) {
+  void rejectsRatisClientAndAdminServices() throws Exception {
+    var channel = NettyChannelBuilder.forAddress("127.0.0.1", host.port).usePlaintext().build();
+    try {
       var methods =
           Stream.of(
                   RaftClientProtocolServiceGrpc.getServiceDescriptor(),
@@ -42,6 +50,36 @@ class RaftPortTest {
     } finally {
       channel.shutdownNow();
     }
+  }
+
+  @Test
+  void doesNotVoteOnBehalfOfAFormerMemberAtItsAddress() throws Exception {
+    var member = host.start(host.voters("a", "b", "former"));
+    try (var candidate = new SimulatedLeader("b", 1, "former", host.port)) {
+      assertEquals(Status.Code.FAILED_PRECONDITION, failureOf(() -> candidate.requestVote(0, 0)));
+    }
+    assertEquals(0, member.currentTerm());
+  }
+
+  @Test
+  void startsAlthoughALeaderCallsItMeanwhile() throws Exception {
+    var leader = host.leader("b", 1);
+    var failure = new CompletableFuture<Status.Code>();
+    var member =
+        host.create(
+            host.voters("a", "b"),
+            () -> {
+              failure.complete(failureOf(() -> leader.notifySnapshot(100)));
+              return host.openState();
+            });
+
+    member.start();
+
+    assertEquals(Status.Code.UNAVAILABLE, failure.get());
+  }
+
+  private static Status.Code failureOf(Executable call) {
+    return Status.fromThrowable(assertThrows(Exception.class, call)).getCode();
   }
 
   private static <Q, R> Status.Code call(Channel channel, MethodDescriptor<Q, R> method)

@@ -11,15 +11,11 @@ import io.quorate.engine.Engine;
 import io.quorate.proto.v1.OperationResult.KindCase;
 import io.quorate.server.TestOperations;
 import io.quorate.server.TestResults;
-import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.PeerAddress;
-import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.storage.state.LocalState;
 import io.quorate.server.storage.state.StateMachineResources;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -54,12 +50,8 @@ class RaftServerHostTest {
 
   @BeforeEach
   void start(@TempDir Path directory) throws IOException {
-    List<PeerAddress> peers = new ArrayList<>();
     for (String name : List.of("a", "b", "c")) {
-      peers.add(TestRatis.peer(name, TestRatis.freePort()));
-    }
-    for (PeerAddress peer : peers) {
-      nodes.add(new Node(directory.resolve(peer.id()), peer, peers));
+      nodes.add(new Node(directory.resolve(name), name));
     }
     for (Node node : nodes) {
       node.open(UNCHANGED, "stays");
@@ -69,44 +61,29 @@ class RaftServerHostTest {
 
   @AfterEach
   void stop() {
-    nodes.parallelStream().forEach(Node::close);
+    nodes.parallelStream().forEach(node -> node.host.close());
   }
 
-  private static final class Node {
+  private final class Node {
     private final Path directory;
-    private final List<PeerAddress> peers;
-    private final RaftSettings settings;
-    private final RaftServerHost host;
-    private final Ticker ticker = new Ticker();
+    private final StandaloneRaftHost host;
     private final Map<UUID, RatisGroup> groups = new HashMap<>();
     private final Map<UUID, LocalState> states = new HashMap<>();
 
-    Node(Path directory, PeerAddress self, List<PeerAddress> peers) throws IOException {
-      this.directory = directory;
-      this.peers = peers;
-      this.settings =
-          TestRatis.settings(
-              directory.resolve("raft"),
-              Integer.parseInt(self.raft().replaceFirst(".*:", "")),
-              Duration.ofMillis(300));
-      this.host = TestRatis.host(self.id(), settings);
+    Node(Path directory, String name) throws IOException {
+      this.directory = Files.createDirectories(directory);
+      this.host = new StandaloneRaftHost(directory, name, Duration.ofMillis(300));
     }
 
     synchronized void open(UUID id, String state) throws IOException {
-      Files.createDirectories(directory);
       LocalState local = new LocalState(Runnable::run);
       RatisGroup group =
-          new RatisGroup(
-              host,
-              settings,
-              GroupSpec.bootstrap(id.toString(), peers),
+          host.create(
+              GroupSpec.bootstrap(id.toString(), nodes.stream().map(it -> it.host.self).toList()),
               new StateMachineResources(
                   local,
                   () -> Engine.open(directory.resolve(state), StoreOptions.SMALL),
-                  new NoSnapshots()),
-              new ReplicationTracker(Runnable::run),
-              new PeerAddressRegistry(List.of()),
-              ticker);
+                  new StandaloneRaftHost.NoSnapshots()));
       group.start();
       groups.put(id, group);
       states.put(id, local);
@@ -115,7 +92,7 @@ class RaftServerHostTest {
     synchronized void replace() throws IOException {
       group(OLD).close();
       groups.remove(OLD);
-      Path raft = settings.storage();
+      Path raft = host.settings.storage();
       Files.move(raft.resolve(OLD.toString()), raft.resolve(NEW.toString()));
       open(NEW, "replaced");
     }
@@ -126,17 +103,6 @@ class RaftServerHostTest {
 
     synchronized Optional<RatisGroup> leading(UUID id) {
       return Optional.ofNullable(groups.get(id)).filter(group -> group.leadership().ready());
-    }
-
-    synchronized void close() {
-      // Close the Raft groups in parallel, because each can take up to a second.
-      groups.values().parallelStream().forEach(RatisGroup::close);
-      ticker.close();
-      try {
-        host.close();
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
     }
   }
 
@@ -232,9 +198,10 @@ class RaftServerHostTest {
   @Test
   void opensAGroupAfterAnotherFailedToOpen() throws IOException {
     Node node = nodes.getFirst();
-    Files.createDirectories(node.settings.storage().resolve(NEW.toString()).resolve("current"));
+    Files.createDirectories(
+        node.host.settings.storage().resolve(NEW.toString()).resolve("current"));
     Files.writeString(
-        node.settings.storage().resolve(NEW.toString()).resolve("current/raft-meta"), "?");
+        node.host.settings.storage().resolve(NEW.toString()).resolve("current/raft-meta"), "?");
     assertThrows(IOException.class, () -> node.open(NEW, "broken"));
     node.open(new UUID(1, 4), "another");
   }

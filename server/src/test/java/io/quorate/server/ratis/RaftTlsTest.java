@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.server.TestPorts;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.TlsMode;
 import io.quorate.server.security.PeerVerifier;
@@ -64,7 +65,7 @@ class RaftTlsTest {
   void issueCertificates() throws IOException {
     n1 = new TlsNodeFiles(directory, "n1", ca);
     n2 = new TlsNodeFiles(directory, "n2", ca);
-    port = TestRatis.freePort();
+    port = TestPorts.next();
   }
 
   @AfterEach
@@ -157,7 +158,9 @@ class RaftTlsTest {
 
   private TransportSecurity start(TlsMode mode) throws IOException {
     TransportSecurity security = n1.security(mode);
-    var settings = TestRatis.settings(directory.resolve("raft"), port, Duration.ofMillis(300));
+    var settings =
+        WarmupGroup.settings(
+            directory.resolve("raft"), port, Duration.ofMillis(300), Duration.ofMillis(75));
     var verifier = new PeerVerifier(security, () -> MEMBERS, refusals::add);
     resources.add(new RaftServerHost("id1", settings, verifier)).start();
     return security;

@@ -4,24 +4,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.Engine;
-import io.quorate.server.concurrent.Ticker;
-import io.quorate.server.raft.GroupSpec;
-import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.raft.Role;
-import io.quorate.server.storage.state.LocalState;
-import io.quorate.server.storage.state.StateMachineResources;
-import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,45 +20,25 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests one member of a group with only Ratis and a state machine, without the rest of the server.
  */
 class RatisGroupTest {
-  /** An election timeout that is longer than any test, so that no leader is elected. */
-  private static final Duration NEVER = Duration.ofSeconds(30);
-
-  private final Ticker ticker = new Ticker();
+  @AutoClose private final StandaloneRaftHost host;
   private final Semaphore openings = new Semaphore(1);
-  private final RaftServerHost host;
   private final RatisGroup replicator;
 
   RatisGroupTest(@TempDir Path directory) throws IOException {
-    var a = TestRatis.peer("a", TestRatis.freePort());
-    var b = TestRatis.peer("b", TestRatis.freePort());
-    var settings =
-        TestRatis.settings(
-            directory.resolve("raft"), Integer.parseInt(a.raft().replaceFirst(".*:", "")), NEVER);
-    host = TestRatis.host("a", settings);
+    host = new StandaloneRaftHost(directory);
     replicator =
-        new RatisGroup(
-            host,
-            settings,
-            GroupSpec.bootstrap(new UUID(7, 8).toString(), List.of(a, b)),
-            new StateMachineResources(
-                new LocalState(Runnable::run),
-                () -> {
-                  openings.acquireUninterruptibly();
-                  return Engine.open(directory.resolve("state"), StoreOptions.SMALL);
-                },
-                new NoSnapshots()),
-            new ReplicationTracker(Runnable::run),
-            new PeerAddressRegistry(List.of()),
-            ticker);
+        host.create(
+            host.voters("a", "b"),
+            () -> {
+              openings.acquireUninterruptibly();
+              return host.openState();
+            });
   }
 
+  /** A failed test may have left the Raft member blocked in startup. */
   @AfterEach
-  void stop() throws IOException {
-    // A failed test may have left the Raft member blocked in startup, so release it.
+  void releaseTheMember() {
     openings.release();
-    replicator.close();
-    host.close();
-    ticker.close();
   }
 
   @Test

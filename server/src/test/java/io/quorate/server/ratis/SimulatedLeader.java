@@ -32,9 +32,9 @@ import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 /** A fake Raft leader that sends handcrafted requests to one member over its own connection. */
 final class SimulatedLeader implements StreamObserver<AppendEntriesReplyProto>, AutoCloseable {
   static final UUID GROUP = new UUID(3, 4);
-  static final long TERM = 1;
 
   private final BlockingQueue<AppendEntriesReplyProto> replies = new LinkedBlockingQueue<>();
+  private final CompletableFuture<Throwable> streamFailure = new CompletableFuture<>();
   private final String name;
   private final long term;
   private final String member;
@@ -42,11 +42,6 @@ final class SimulatedLeader implements StreamObserver<AppendEntriesReplyProto>, 
   private final StreamObserver<AppendEntriesRequestProto> stream;
   private long lastCall;
   private long commit = -1;
-
-  /** Creates a leader named "leader" in term {@link #TERM}. */
-  SimulatedLeader(String member, int port) {
-    this("leader", TERM, member, port);
-  }
 
   SimulatedLeader(String name, long term, String member, int port) {
     this.name = name;
@@ -81,18 +76,29 @@ final class SimulatedLeader implements StreamObserver<AppendEntriesReplyProto>, 
 
   /** Sends entries that follow one of the given term. */
   void append(long previousTerm, List<LogEntryProto> entries) {
-
-    var request =
-        AppendEntriesRequestProto.newBuilder()
-            .setServerRequest(header())
-            .setLeaderTerm(term)
-            .setLeaderCommit(commit)
-            .addAllEntries(entries);
+    var request = request().addAllEntries(entries);
     if (!entries.isEmpty() && entries.getFirst().getIndex() > 0) {
       request.setPreviousLog(
           TermIndex.valueOf(previousTerm, entries.getFirst().getIndex() - 1).toProto());
     }
     stream.onNext(request.build());
+  }
+
+  void heartbeat(TermIndex previous) {
+    stream.onNext(request().setPreviousLog(previous.toProto()).build());
+  }
+
+  private AppendEntriesRequestProto.Builder request() {
+    return AppendEntriesRequestProto.newBuilder()
+        .setServerRequest(header())
+        .setLeaderTerm(term)
+        .setLeaderCommit(commit);
+  }
+
+  /** Makes the member close the stream of appends, so that it drops the outstanding replies. */
+  void breakStream() {
+    stream.onNext(AppendEntriesRequestProto.getDefaultInstance());
+    streamFailure.orTimeout(20, TimeUnit.SECONDS).join();
   }
 
   /**
@@ -185,7 +191,9 @@ final class SimulatedLeader implements StreamObserver<AppendEntriesReplyProto>, 
   }
 
   @Override
-  public void onError(Throwable failure) {}
+  public void onError(Throwable failure) {
+    streamFailure.complete(failure);
+  }
 
   @Override
   public void onCompleted() {}

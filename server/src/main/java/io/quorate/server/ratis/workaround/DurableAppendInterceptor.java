@@ -26,7 +26,8 @@ import org.slf4j.Logger;
  * it is still in the request's term. Ratis 3.3.0 also acknowledges other entries, which can lose an
  * acknowledged write. Thread-safe.
  *
- * <p>Tested by {@code DurableAppendInterceptorTest} and {@code AcknowledgedAppendsTest}.
+ * <p>Tested by {@code DurableAppendInterceptorTest}, {@code OverlappingAppendsTest} and {@code
+ * AcknowledgedAppendsTest}.
  */
 /*
  * Ratis 3.3.0 sends false acknowledgments in three cases (docs/design/ratis-workarounds.md).
