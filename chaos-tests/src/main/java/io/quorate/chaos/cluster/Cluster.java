@@ -1,5 +1,8 @@
 package io.quorate.chaos.cluster;
 
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
+import io.grpc.TlsChannelCredentials;
 import io.quorate.chaos.Await;
 import io.quorate.chaos.invariant.RaftInvariants;
 import io.quorate.chaos.invariant.RareState;
@@ -7,6 +10,8 @@ import io.quorate.chaos.network.Network;
 import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateClientBuilder;
+import io.quorate.tls.CertifiedKey;
+import io.quorate.tls.TrustAnchors;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -205,6 +210,20 @@ public final class Cluster implements AutoCloseable {
   /** Returns a builder for a separate client, with all nodes as endpoints. */
   public QuorateClientBuilder clientBuilder() {
     return security.clientBuilder().endpoints(nodes.stream().map(ClusterNode::address).toList());
+  }
+
+  /**
+   * Opens a TLS channel to a node, which is closed with the cluster.
+   *
+   * @param certificate the caller's certificate, or null to present none
+   */
+  public ManagedChannel connect(ClusterNode node, @Nullable CertifiedKey certificate) {
+    var trusted = TrustAnchors.load(security.certificates().ca());
+    var tls = TlsChannelCredentials.newBuilder().trustManager(trusted.trustManager());
+    if (certificate != null) tls.keyManager(certificate.keyManager());
+    var channel = Grpc.newChannelBuilder(node.address(), tls.build()).build();
+    onClose(channel::shutdownNow);
+    return channel;
   }
 
   /**

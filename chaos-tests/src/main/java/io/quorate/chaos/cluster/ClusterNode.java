@@ -302,6 +302,16 @@ public final class ClusterNode {
         () -> log().tail(10));
   }
 
+  /**
+   * Blocks until a node of an in-process cluster has opened its ports and its data. It need not be
+   * ready, for example because it has no leader or no upstream.
+   */
+  public void awaitStarted() {
+    Await.until(
+        name + " has started", Cluster.TIMEOUT, inProcess()::isStarted, () -> log().tail(10));
+    failIfExited();
+  }
+
   /** Blocks until the node reports a state, and returns its status. */
   @CanIgnoreReturnValue
   public NodeStatus awaitState(NodeStatus.State state) {

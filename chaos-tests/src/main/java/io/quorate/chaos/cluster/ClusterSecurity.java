@@ -8,10 +8,13 @@ import io.grpc.TlsChannelCredentials;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateClientBuilder;
 import io.quorate.harness.local.CertificateDirectory;
+import io.quorate.tls.CertifiedKey;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
+import java.time.Duration;
+import java.time.Instant;
 
 /**
  * Determines how a test connects to its cluster: in plaintext, or with TLS as the administrator.
@@ -32,6 +35,11 @@ public final class ClusterSecurity {
    */
   public CertificateDirectory certificates() {
     return certificates;
+  }
+
+  /** Issues a client certificate for a user. */
+  public CertifiedKey issueClient(String user) {
+    return certificates.authority().issueClient(user, Instant.now().plus(Duration.ofDays(365)));
   }
 
   void setTls(boolean enabled) {

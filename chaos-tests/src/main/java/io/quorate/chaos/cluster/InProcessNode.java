@@ -109,6 +109,10 @@ final class InProcessNode implements RunningNode {
         () -> String.valueOf(failure));
   }
 
+  boolean isStarted() {
+    return !starter.isAlive();
+  }
+
   boolean isReady() {
     var created = node;
     return created != null && !starter.isAlive() && created.notReadyReason().isEmpty();
