@@ -13,7 +13,8 @@ import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
 
 /**
  * A JUnit extension that shares one cluster among all tests of a class and checks it after each
- * test. After a failure, the next test gets a new cluster.
+ * test. The cases of a parameterized test are only checked together, after the next other test or
+ * at the end of the class. After a failure, the next test gets a new cluster.
  */
 public final class SharedCluster
     implements BeforeAllCallback,
@@ -22,6 +23,7 @@ public final class SharedCluster
         AfterAllCallback {
   private final ClusterBuilder builder;
   private @Nullable Cluster cluster;
+  private boolean unchecked;
 
   public SharedCluster(ClusterBuilder builder) {
     this.builder = builder;
@@ -51,6 +53,11 @@ public final class SharedCluster
       fail(failure.get());
       return;
     }
+    unchecked = context.getParent().flatMap(ExtensionContext::getTestMethod).isPresent();
+    if (!unchecked) check();
+  }
+
+  private void check() {
     try {
       get().check();
     } catch (AssertionError e) {
@@ -67,7 +74,8 @@ public final class SharedCluster
   @Override
   public void afterAll(ExtensionContext context) {
     if (cluster != null) {
-      ClusterBuilder.discardChecked(cluster);
+      if (unchecked) check();
+      ClusterBuilder.discardChecked(get());
     }
   }
 }
