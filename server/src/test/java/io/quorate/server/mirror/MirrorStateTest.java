@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.google.protobuf.ByteString;
 import io.quorate.command.Bytes;
 import io.quorate.command.Entry;
 import io.quorate.command.ProposedCommand;
@@ -51,7 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 class MirrorStateTest {
   private static final String GROUP = UUID.randomUUID().toString();
-  private static final ReadRequest GET = TestNode.request("key", TestNode.at(Consistency.EVENTUAL));
+  private static final ReadRequest GET = get(Consistency.EVENTUAL);
 
   private final CloseableStack resources = new CloseableStack();
   @TempDir private Path directory;
@@ -128,6 +129,13 @@ class MirrorStateTest {
     return source.checkpoint(directory.resolve("snapshot-" + index));
   }
 
+  private static ReadRequest get(Consistency level) {
+    var request = ReadRequest.newBuilder();
+    request.getOptionsBuilder().setConsistency(level);
+    request.getGetBuilder().setKey(ByteString.copyFromUtf8("key"));
+    return request.build();
+  }
+
   private static RequestContext context() {
     return RequestContext.internal(Duration.ofSeconds(30));
   }
@@ -190,7 +198,7 @@ class MirrorStateTest {
     state.replace(GROUP, snapshot(1), () -> {});
     var api = new MirrorReads.EventualByDefault(reads);
     assertEquals("v1", value(api.read(GET.toBuilder().clearOptions().build(), context())));
-    ReadRequest explicit = TestNode.request("key", TestNode.at(Consistency.LINEARIZABLE));
+    ReadRequest explicit = get(Consistency.LINEARIZABLE);
     assertThrows(CompletionException.class, () -> value(api.read(explicit, context())));
   }
 

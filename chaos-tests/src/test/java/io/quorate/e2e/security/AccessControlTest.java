@@ -1,6 +1,7 @@
-package io.quorate.server.security;
+package io.quorate.e2e.security;
 
-import static io.quorate.server.security.SecuredCluster.soon;
+import static io.quorate.e2e.security.TestClient.audit;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -18,6 +19,12 @@ import io.grpc.health.v1.HealthGrpc;
 import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.grpc.reflection.v1.ServerReflectionResponse;
 import io.grpc.reflection.v1.ServiceResponse;
+import io.quorate.chaos.SharedCluster;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.e2e.security.AccessCases.Case;
+import io.quorate.e2e.security.AccessCases.Need;
+import io.quorate.e2e.security.TestClient.Result;
 import io.quorate.proto.internal.v1.DelegatedCaller;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.NodeGrpc;
@@ -40,13 +47,10 @@ import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.proto.v1.WhoAmIReply;
 import io.quorate.proto.v1.WriteReply;
-import io.quorate.server.security.AccessCases.Case;
-import io.quorate.server.security.AccessCases.Need;
-import io.quorate.server.security.SecuredCluster.Member;
-import io.quorate.server.security.TestClient.Result;
 import io.quorate.tls.BearerToken;
 import java.io.IOException;
-import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumSet;
@@ -57,20 +61,18 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Checks access control on a real cluster. Every request of {@link AccessCases} is sent to both
  * nodes, so one of them forwards it.
  */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class AccessControlTest {
   private static final String CANARY = "canary";
   private static final List<ServiceDescriptor> PROTECTED_SERVICES =
@@ -85,29 +87,38 @@ class AccessControlTest {
   private static final List<String> PROBES =
       List.of("GET /livez", "GET /readyz", "GET /health", "GET /writable");
 
-  private final SecuredCluster cluster = new SecuredCluster();
-  private final List<Case> cases = new AccessCases().all;
-  private final Map<Member, TestClient> anonymous = new HashMap<>();
-  private final Map<Member, TestClient> admins = new HashMap<>();
-  private final Map<Set<Need>, BearerToken> users = new HashMap<>();
-  private int names;
+  // The check after each test waits until the cursors of abandoned scans have expired.
+  @RegisterExtension
+  static final SharedCluster SHARED =
+      new SharedCluster(
+          Cluster.named("access-control")
+              .inProcess()
+              .nodes(2)
+              .tls()
+              .set("reads.cursor_timeout", "1s"));
 
-  @BeforeAll
-  void start(@TempDir Path directory) throws Exception {
-    cluster.start(directory);
-    for (Member member : cluster.members) {
-      anonymous.put(member, cluster.connect(member, null));
-      admins.put(member, cluster.connect(member, cluster.clientCertificate("admin")));
+  private static final AtomicInteger NAMES = new AtomicInteger();
+
+  // The tests share these until a failure replaces the cluster, because TLS handshakes are slow.
+  private static final Map<ClusterNode, TestClient> anonymous = new HashMap<>();
+  private static final Map<ClusterNode, TestClient> admins = new HashMap<>();
+  private static final Map<Set<Need>, BearerToken> users = new HashMap<>();
+
+  private final Cluster cluster = SHARED.get();
+  private final List<Case> cases = new AccessCases().all;
+
+  @BeforeEach
+  void connectAndCreateData() throws Exception {
+    if (admins.containsKey(cluster.node(1))) return;
+    List.of(anonymous, admins, users).forEach(Map::clear);
+    for (ClusterNode member : cluster.nodes()) {
+      anonymous.put(member, TestClient.connect(cluster, member, null));
+      admins.put(member, TestClient.connectAs(cluster, member, "admin"));
     }
-    soon().ignoreExceptions().untilAsserted(() -> write(admin(), "put { key: 'other/k' }"));
+    write(admin(), "put { key: 'other/k' }");
     write(admin(), "create_collection { collection { name: 'docs' dimension: 2 } }");
     write(admin(), "create_collection { collection { name: '" + CANARY + "' } }");
     write(admin(), "put { key: 'a/" + CANARY + "' }");
-  }
-
-  @AfterAll
-  void stop() {
-    cluster.close();
   }
 
   @Test
@@ -217,7 +228,7 @@ class AccessControlTest {
         }
         if (ClusterGrpc.getStepDownMethod().equals(test.method())
             || test.request().endsWith("/step-down")) {
-          cluster.awaitWritable();
+          awaitLeader();
           break;
         }
       }
@@ -235,7 +246,7 @@ class AccessControlTest {
     assertEquals("OK", client.call(HealthGrpc.getCheckMethod(), "").code());
     var watch = client.open(HealthGrpc.getWatchMethod(), new Metadata()).send("");
     watch.call.halfClose();
-    soon().until(() -> !watch.messages.isEmpty());
+    await().until(() -> !watch.messages.isEmpty());
     watch.call.cancel("done", null);
     assertTrue(client.send("GET /status").headers().firstValue("WWW-Authenticate").isPresent());
   }
@@ -246,12 +257,12 @@ class AccessControlTest {
       assertEquals("PERMISSION_DENIED", admin().call(method, "").code(), method.toString());
     }
     // The denials of other tests may have used up the audit log's rate limit.
-    soon()
+    await()
         .until(
             () -> {
               admin().call(NodeGrpc.getHelloMethod(), "");
               return !audited(
-                      cluster.leader(),
+                      leaderNode(),
                       "event=denied",
                       "user=admin",
                       "action=quorate.internal.v1.Node/Hello")
@@ -261,7 +272,11 @@ class AccessControlTest {
 
   @Test
   void aMirrorCertificateIsNeverAUser() throws Exception {
-    TestClient mirror = cluster.connect(cluster.leader(), cluster.mirrorCertificate("admin"));
+    var authority = cluster.security().certificates().authority();
+    var certificate =
+        authority.issueMirror(
+            "admin", List.of("127.0.0.1"), Instant.now().plus(Duration.ofDays(1)));
+    TestClient mirror = TestClient.connect(cluster, leaderNode(), certificate);
     for (var service : PROTECTED_SERVICES) {
       for (MethodDescriptor<?, ?> method : service.getMethods()) {
         assertEquals("UNAUTHENTICATED", mirror.call(method, "").code(), method.toString());
@@ -292,7 +307,7 @@ class AccessControlTest {
     assertEquals(
         "bob",
         bob.open(method, asAdmin.get()).send("").finish().first(WhoAmIReply.class).getName());
-    TestClient node = cluster.connect(cluster.leader(), cluster.nodeCertificate("n1"));
+    TestClient node = TestClient.connectAs(cluster, leaderNode(), "n1");
     assertEquals(
         "admin",
         node.open(method, asAdmin.get()).send("").finish().first(WhoAmIReply.class).getName());
@@ -332,13 +347,13 @@ class AccessControlTest {
 
     // The denials of other tests may have used up the audit log's rate limit.
     String message = "message=%s %s does not belong to the caller";
-    soon()
+    await()
         .until(
             () -> {
               other.call(method, resolve);
               read(other, "lease_get { lease_id: " + lease + " }");
-              return !audited(cluster.leader(), message.formatted("session", session)).isEmpty()
-                  && !audited(cluster.follower(), message.formatted("lease", lease)).isEmpty();
+              return !audited(leaderNode(), message.formatted("session", session)).isEmpty()
+                  && !audited(followerNode(), message.formatted("lease", lease)).isEmpty();
             });
   }
 
@@ -371,19 +386,19 @@ class AccessControlTest {
     String secret = new ObjectMapper().readTree(created).get("secret").asText();
     String fields = "{'repository':'s3://u:password@b','backup':'b','term':1,'index':1}";
     assertEquals("NOT_FOUND", admin().request("PUT /v1/nodes/n9/staged-backup " + fields).code());
-    Member member = admin().member();
+    ClusterNode member = admin().node();
     awaitAudit(member, "action=POST /v1/auth/tokens", "user=admin", "result=OK");
     awaitAudit(member, "action=PUT /v1/nodes/{node}/staged-backup", "result=NOT_FOUND");
-    String log = member.audit().toString();
+    String log = audit(member).toString();
     assertFalse(log.contains(secret) || log.contains("password@"));
   }
 
   @Test
   void aRequestForAnotherMembersRollbacksIsForwardedAsItsCaller() throws Exception {
-    TestClient client = Objects.requireNonNull(admins.get(cluster.follower()));
-    Member owner = cluster.leader();
+    TestClient client = Objects.requireNonNull(admins.get(followerNode()));
+    ClusterNode owner = leaderNode();
     assertEquals("OK", client.request("GET /v1/nodes/" + owner.name() + "/rollbacks").code());
-    awaitAudit(client.member(), "action=GET /v1/nodes/{node}/rollbacks", "user=admin");
+    awaitAudit(client.node(), "action=GET /v1/nodes/{node}/rollbacks", "user=admin");
     awaitAudit(owner, "action=quorate.v1.Cluster/Rollbacks", "user=admin");
   }
 
@@ -430,7 +445,7 @@ class AccessControlTest {
       assertTrue(result.code().matches("OK|EMBEDDER_FAILED"), result.text());
       assertFalse(result.text().contains("secret"), result.text());
     }
-    assertFalse(cluster.leader().audit().toString().contains("key=secret"));
+    assertFalse(audit(leaderNode()).toString().contains("key=secret"));
   }
 
   @Test
@@ -442,7 +457,7 @@ class AccessControlTest {
             .open(AuthGrpc.getChangePolicyMethod(), new Metadata())
             .send("change { create_user { name: 'late' } }");
     var stream = client.open(KvGrpc.getStreamMethod(), new Metadata());
-    soon().until(() -> !stream.messages.isEmpty());
+    await().until(() -> !stream.messages.isEmpty());
 
     change("revoke_token: '" + token.id() + "'");
 
@@ -459,9 +474,9 @@ class AccessControlTest {
     var idle = client.open(WatchGrpc.getWatchMethod(), new Metadata()).send("key: 'a/idle'");
     busy.call.halfClose();
     idle.call.halfClose();
-    soon().until(() -> !busy.messages.isEmpty() && !idle.messages.isEmpty());
+    await().until(() -> !busy.messages.isEmpty() && !idle.messages.isEmpty());
     write(admin(), "put { key: 'a/watched' value: 'before' }");
-    soon().until(() -> busy.messages.toString().contains("before"));
+    await().until(() -> busy.messages.toString().contains("before"));
 
     change("revoke_role { user: 'wanda' role: 'wanda' }");
     write(admin(), "put { key: 'a/watched' value: 'afterward' }");
@@ -493,7 +508,7 @@ class AccessControlTest {
     String put = "operation { put { key: 'a/1' } }";
     change("set_limits { name: 'dave' limits { max_streams: 1 } }");
     var stream = client.open(KvGrpc.getStreamMethod(), new Metadata());
-    soon().until(() -> !stream.messages.isEmpty());
+    await().until(() -> !stream.messages.isEmpty());
     Result rejected = client.call(KvGrpc.getWriteMethod(), put);
     assertEquals("OVERLOADED", rejected.code());
     assertTrue(rejected.error().getRetryAfterMs() > 0);
@@ -509,7 +524,7 @@ class AccessControlTest {
     assertEquals("OVERLOADED", burst.code());
     assertTrue(burst.text().contains("acknowledged_by"), burst.text());
     assertTrue(
-        connection(admins, client.member())
+        connection(admins, client.node())
             .send("GET /metrics")
             .body()
             .matches("(?s).*quorate_auth_denials_total\\{[^}]*user_limit[^}]*} [1-9].*"));
@@ -518,8 +533,8 @@ class AccessControlTest {
   @Test
   void auditsActionsOnBothNodesWithoutSecrets() throws Exception {
     BearerToken token = createUser("erin", Need.ADMIN_CLUSTER.grant);
-    Member entry = cluster.follower();
-    Member leader = cluster.leader();
+    ClusterNode entry = followerNode();
+    ClusterNode leader = leaderNode();
     TestClient erin = follower().with(token);
     assertEquals(
         "OK",
@@ -527,7 +542,7 @@ class AccessControlTest {
                 ClusterGrpc.getTransferLeadershipMethod(),
                 "target: '" + entry.name() + "' requested_by: 'mallory'")
             .code());
-    cluster.awaitWritable();
+    awaitLeader();
     erin.send("POST /replication/mode {'mode':''}");
     erin.send("PUT /v1/collections/audited {}");
 
@@ -545,15 +560,15 @@ class AccessControlTest {
         "result=INVALID_ARGUMENT",
         "outcome=NOT_APPLIED");
     awaitAudit(entry, "action=create_collection", "user=erin", "result=OK");
-    soon()
+    await()
         .until(
             () ->
                 admin()
                     .call(ClusterGrpc.getElectionsMethod(), "")
                     .text()
                     .contains("requested by erin"));
-    for (Member member : cluster.members) {
-      String log = member.audit().toString();
+    for (ClusterNode member : cluster.nodes()) {
+      String log = audit(member).toString();
       for (String secret : List.of("qt_", "hash", "mallory")) {
         assertFalse(log.contains(secret), secret);
       }
@@ -561,12 +576,12 @@ class AccessControlTest {
   }
 
   /** Waits for exactly one audit record that has all fields, which are given as NAME=VALUE. */
-  private static JsonNode awaitAudit(Member member, String... fields) {
-    return soon().until(() -> audited(member, fields), records -> records.size() == 1).getFirst();
+  private static JsonNode awaitAudit(ClusterNode member, String... fields) {
+    return await().until(() -> audited(member, fields), records -> records.size() == 1).getFirst();
   }
 
-  private static List<JsonNode> audited(Member member, String... fields) throws IOException {
-    return member.audit().stream()
+  private static List<JsonNode> audited(ClusterNode member, String... fields) throws IOException {
+    return audit(member).stream()
         .filter(
             record ->
                 Stream.of(fields)
@@ -582,7 +597,7 @@ class AccessControlTest {
 
   /** Creates what the placeholders of a request refer to, and returns the complete request. */
   private String fillIn(Case test, TestClient target) {
-    TestClient admin = connection(admins, target.member());
+    TestClient admin = connection(admins, target.node());
     Supplier<TestClient> owner = () -> leader().with(user(test.needs()));
     Supplier<String> group =
         () -> admin.call(ClusterGrpc.getStatusMethod(), "").first(ClusterStatus.class).getGroupId();
@@ -590,10 +605,14 @@ class AccessControlTest {
         Map.of(
             "$LEASE", () -> lease(owner.get()),
             "$SESSION", () -> session(owner.get()),
-            "$NEW", () -> "new" + names++,
+            "$NEW", () -> "new" + NAMES.getAndIncrement(),
             "$OLD",
                 () ->
-                    write(admin, "create_collection { collection { name: 'new" + names++ + "' } }")
+                    write(
+                            admin,
+                            "create_collection { collection { name: 'new"
+                                + NAMES.getAndIncrement()
+                                + "' } }")
                         .getCollection()
                         .getCollection()
                         .getName(),
@@ -643,7 +662,7 @@ class AccessControlTest {
                 .map(lease -> lease.getLeaseId())
                 .toList(),
             admin().call(AuthGrpc.getGetPolicyMethod(), "").messages(),
-            cluster.leader().node().status().getTerm())
+            leaderNode().server().status().getTerm())
         .toString();
   }
 
@@ -657,7 +676,8 @@ class AccessControlTest {
         needs,
         _ ->
             createUser(
-                "user" + names++, needs.stream().map(need -> need.grant).toArray(String[]::new)));
+                "user" + NAMES.getAndIncrement(),
+                needs.stream().map(need -> need.grant).toArray(String[]::new)));
   }
 
   /** Creates a user who has these grants and may read the keys that start with "other/". */
@@ -676,7 +696,7 @@ class AccessControlTest {
 
   /** Changes the policy through the follower, which replies once both nodes have applied it. */
   private void change(String change) {
-    connection(admins, cluster.follower())
+    connection(admins, followerNode())
         .call(AuthGrpc.getChangePolicyMethod(), "change { " + change + " }")
         .first(ChangePolicyReply.class);
   }
@@ -701,19 +721,38 @@ class AccessControlTest {
     return client.call(KvGrpc.getReadMethod(), read).first(ReadReply.class);
   }
 
+  private void awaitLeader() {
+    await().until(() -> members(true).count() == 1);
+    cluster.nodes().forEach(ClusterNode::awaitReady);
+  }
+
+  /** Avoids the network calls of {@link Cluster#leader}, because every request needs the roles. */
+  private Stream<ClusterNode> members(boolean leading) {
+    return cluster.nodes().stream()
+        .filter(member -> member.server().status().getRole().equals("leader") == leading);
+  }
+
+  private ClusterNode leaderNode() {
+    return members(true).findFirst().orElseThrow();
+  }
+
+  private ClusterNode followerNode() {
+    return members(false).findFirst().orElseThrow();
+  }
+
   private TestClient admin() {
-    return connection(admins, cluster.leader());
+    return connection(admins, leaderNode());
   }
 
   private TestClient leader() {
-    return connection(anonymous, cluster.leader());
+    return connection(anonymous, leaderNode());
   }
 
   private TestClient follower() {
-    return connection(anonymous, cluster.follower());
+    return connection(anonymous, followerNode());
   }
 
-  private static TestClient connection(Map<Member, TestClient> clients, Member member) {
+  private static TestClient connection(Map<ClusterNode, TestClient> clients, ClusterNode member) {
     return Objects.requireNonNull(clients.get(member));
   }
 }

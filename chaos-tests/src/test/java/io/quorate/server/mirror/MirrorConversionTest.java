@@ -5,18 +5,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.ProposedCommand;
 import io.quorate.engine.Engine;
-import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.PromoteMirrorReply;
-import io.quorate.server.ServerNodes;
-import io.quorate.server.TestPorts;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.NodeSettings;
-import io.quorate.server.node.ServerNode;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.datadir.GroupDirectory;
@@ -26,13 +25,11 @@ import io.quorate.store.StoreOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -53,29 +50,31 @@ class MirrorConversionTest {
     MIRROR_PARTLY_DELETED
   }
 
-  @TempDir private Path root;
+  @RegisterExtension final Clusters clusters = new Clusters();
 
   @ParameterizedTest
   @EnumSource(Step.class)
   void aCrashLeavesEitherTheMirrorOrTheNewCluster(Step last) throws Exception {
-    NodeConfig config = config();
-    crashAfter(last, config);
-    try (ServerNode node = ServerNodes.create(config)) {
-      node.start();
-      if (last == Step.PREPARED) {
-        assertEquals(INDEX, node.status().getMirror().getAppliedIndex());
-        assertFalse(Files.exists(root.resolve("mirror/promotion")));
-      } else {
-        NodeStatus status =
-            await().atMost(Duration.ofSeconds(30)).until(node::status, NodeStatus::getLeaderReady);
-        assertTrue(status.getAppliedIndex() > INDEX, status::toString);
-        assertTrue(Files.exists(root.resolve("groups").resolve(PROMOTED)));
-        assertFalse(Files.exists(root.resolve("mirror")));
-      }
+    Cluster cluster =
+        clusters.create(Cluster.named("conversion").inProcess().nodes(1).mirror("m1", "n1"));
+    ClusterNode node = cluster.node("m1");
+    crashAfter(last, node.effectiveConfig());
+    node.start();
+    node.awaitStarted();
+    if (last == Step.PREPARED) {
+      cluster.checkSafetyOnly(); // The upstream never starts.
+      assertEquals(INDEX, node.server().status().getMirror().getAppliedIndex());
+      assertFalse(Files.exists(node.data().resolve("mirror/promotion")));
+    } else {
+      await()
+          .until(node.server()::status, it -> it.getLeaderReady() && it.getAppliedIndex() > INDEX);
+      assertTrue(Files.exists(node.data().resolve("groups").resolve(PROMOTED)));
+      assertFalse(Files.exists(node.data().resolve("mirror")));
     }
   }
 
-  private void crashAfter(Step last, NodeConfig config) throws IOException {
+  private static void crashAfter(Step last, NodeConfig config) throws IOException {
+    Path root = config.dataDir();
     try (var directory = DataDirectory.open(root, config.cluster(), "m1")) {
       GroupDirectory mirror = directory.mirrorDirectory();
       try (var engine = Engine.open(mirror.state(), StoreOptions.SMALL)) {
@@ -113,28 +112,5 @@ class MirrorConversionTest {
         }
       }
     }
-  }
-
-  private NodeConfig config() throws IOException {
-    return NodeConfig.load(
-        null,
-        Map.of(),
-        Map.of(
-            "node.name",
-            "m1",
-            "node.data_dir",
-            root.toString(),
-            "mirror.upstreams",
-            "127.0.0.1:1",
-            "election.warm_up",
-            "false",
-            "disk.ballast_bytes",
-            "0",
-            "listen.grpc_port",
-            Integer.toString(TestPorts.next()),
-            "listen.raft_port",
-            Integer.toString(TestPorts.next()),
-            "listen.http_port",
-            Integer.toString(TestPorts.next())));
   }
 }

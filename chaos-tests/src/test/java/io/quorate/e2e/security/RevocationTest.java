@@ -1,32 +1,33 @@
-package io.quorate.server.security;
+package io.quorate.e2e.security;
 
-import static io.quorate.server.security.SecuredCluster.soon;
+import static io.quorate.e2e.security.TestClient.audit;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.TextFormat;
 import io.grpc.MethodDescriptor;
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterBuilder;
+import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.e2e.security.AccessCases.Case;
+import io.quorate.e2e.security.AccessCases.Need;
+import io.quorate.e2e.security.TestClient.Result;
 import io.quorate.proto.v1.AuthGrpc;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.SnapshotsGrpc;
-import io.quorate.server.security.AccessCases.Case;
-import io.quorate.server.security.AccessCases.Need;
-import io.quorate.server.security.SecuredCluster.Member;
-import io.quorate.server.security.TestClient.Result;
 import io.quorate.tls.BearerToken;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests what credentials can do on a node that may have missed their revocation. */
 @Timeout(120)
@@ -58,32 +59,29 @@ class RevocationTest {
           "quorate.v1.Cluster/SetReplicationMode |.*'mode':''.*|.*'?role'?: ?'none'.*",
           ".*/n9/(drain|resync|staged-backup).*|POST /v1/cluster/restore .*|PATCH /v1/auth .*");
 
-  private final SecuredCluster cluster = new SecuredCluster();
-  @TempDir private Path directory;
+  @RegisterExtension final Clusters clusters = new Clusters();
 
-  @AfterEach
-  void stop() {
-    cluster.close();
-  }
+  @SuppressWarnings("NullAway.Init") // Each test starts its own.
+  private Cluster cluster;
 
   @Test
   void aDeletedAdministratorCannotRecoverANodeThatMissedTheDeletion() throws Exception {
-    cluster.start(directory, List.of(Map.of(), Map.of("node.role", "witness"), Map.of()));
-    Member n1 = cluster.members.get(0);
-    Member witness = cluster.members.get(1);
-    Member n3 = cluster.members.get(2);
-    BearerToken token = createAdministrator(n3);
-    n3.node().close();
+    cluster =
+        clusters.start(
+            secured().nodes(2).beforeStart(it -> it.addNode("n3", "node.role=witness").start()));
+    ClusterNode stale = cluster.node("n2");
+    ClusterNode witness = cluster.node("n3");
+    BearerToken token = createAdministrator(stale);
+    cluster.stop("n2");
     TestClient viaWitness = admin(witness);
-    soon().until(() -> viaWitness.request("DELETE /v1/auth/users/former").code().equals("OK"));
+    await().until(() -> viaWitness.request("DELETE /v1/auth/users/former").code().equals("OK"));
     expect("UNAUTHENTICATED", viaWitness.with(token), WHO_AM_I);
     expect("OK", viaWitness, "GET /v1/debug/config");
-    witness.node().close();
-    n1.node().close();
-    Member stale = cluster.restart(n3, Map.of());
+    cluster.stop("n3", "n1");
+    start(stale);
 
-    TestClient former = cluster.connect(stale, null).with(token);
-    TestClient otherNode = cluster.connect(stale, cluster.nodeCertificate("n1"));
+    TestClient former = TestClient.connect(cluster, stale, null).with(token);
+    TestClient otherNode = TestClient.connectAs(cluster, stale, "n1");
     List<Callable<Result>> attempts =
         List.of(
             () -> former.request(RECOVER),
@@ -108,18 +106,18 @@ class RevocationTest {
     }
 
     expect("OK", own(stale), RECOVER);
-    soon().until(() -> former.request("GET /v1/debug/config").code().equals("OK"));
-    assertTrue(stale.audit().toString().contains("\"user\":\"node:n3\""));
+    await().until(() -> former.request("GET /v1/debug/config").code().equals("OK"));
+    assertTrue(audit(stale).toString().contains("\"user\":\"node:n2\""));
   }
 
   /** Such a primary serves linearizable reads, but its replica may have been promoted. */
   @Test
   void anAsyncPrimaryWithoutAMajorityRefusesEverythingThatIsNotListed() throws Exception {
-    startPair("async");
-    Member primary = cluster.members.getFirst();
-    BearerToken token = createAdministrator(cluster.members.getLast());
-    cluster.members.getLast().node().close();
-    TestClient client = cluster.connect(primary, null).with(token);
+    cluster = clusters.start(secured().nodes(2).primary("async"));
+    ClusterNode primary = cluster.node("n1");
+    BearerToken token = createAdministrator(cluster.node("n2"));
+    cluster.stop("n2");
+    TestClient client = TestClient.connect(cluster, primary, null).with(token);
 
     Set<String> accepted = new TreeSet<>();
     for (Case test : new AccessCases().all) {
@@ -171,21 +169,24 @@ class RevocationTest {
     // A revocation that only the primary has is not acknowledged, and a failover can undo it.
     expect("CONCERN_NOT_MET|TIMEOUT", own(primary), revoke(token) + "?timeout_ms=500");
     expect("UNAUTHENTICATED", client, WHO_AM_I);
-    primary.node().close();
-    Member replica = cluster.restart(cluster.members.getLast(), Map.of());
-    expect("OK", own(replica), FORCE);
-    TestClient rejoined = cluster.connect(cluster.restart(primary, Map.of()), null).with(token);
-    soon().until(() -> rejoined.request("GET /v1/nodes/n2/rollbacks/x").code().equals("NOT_FOUND"));
+    cluster.stop("n1");
+    start(cluster.node("n2"));
+    expect("OK", own(cluster.node("n2")), FORCE);
+    start(primary);
+    TestClient rejoined = TestClient.connect(cluster, primary, null).with(token);
+    await()
+        .until(() -> rejoined.request("GET /v1/nodes/n2/rollbacks/x").code().equals("NOT_FOUND"));
   }
 
   @Test
   void aLosslessPromotionNeedsNoNodeCertificate() throws Exception {
-    startPair("semi-sync");
-    Member replica = cluster.members.getLast();
-    TestClient client = cluster.connect(replica, null).with(createAdministrator(replica));
-    soon().until(() -> replica.node().status().getReplication().getMembers() == 2);
-    expect("OK", admin(cluster.members.getFirst()), PUT);
-    cluster.members.getFirst().node().close();
+    cluster = clusters.start(secured().nodes(2).primary("semi-sync"));
+    ClusterNode replica = cluster.node("n2");
+    TestClient client =
+        TestClient.connect(cluster, replica, null).with(createAdministrator(replica));
+    await().until(() -> replica.server().status().getReplication().getMembers() == 2);
+    expect("OK", admin(cluster.node("n1")), PUT);
+    cluster.stop("n1");
 
     expect("OK", client, "POST /v1/replication/promote {}");
     expect("OK", client, PUT);
@@ -195,28 +196,32 @@ class RevocationTest {
 
   @Test
   void aTokenCanBeRevokedWhileTheDisksAreFull() throws Exception {
-    cluster.start(directory, List.of(Map.of()));
-    BearerToken token = createAdministrator(cluster.leader());
-    Member full = cluster.restart(cluster.leader(), Map.of("disk.min_free_bytes", "1000000GiB"));
+    cluster = clusters.start(secured().nodes(1));
+    ClusterNode full = cluster.node("n1");
+    BearerToken token = createAdministrator(full);
+    cluster.stop("n1");
+    start(full, "disk.min_free_bytes=1000000GiB");
     TestClient client = admin(full);
-    soon().until(() -> client.request(PUT).code().equals("DISK_FULL"));
+    await().until(() -> client.request(PUT).code().equals("DISK_FULL"));
 
     expect("OK", client, revoke(token));
     expect("UNAUTHENTICATED", client.with(token), WHO_AM_I);
-    Member restarted = cluster.restart(full, Map.of());
-    expect("UNAUTHENTICATED", admin(restarted).with(token), WHO_AM_I);
+    cluster.stop("n1");
+    start(full);
+    expect("UNAUTHENTICATED", admin(full).with(token), WHO_AM_I);
   }
 
-  private void startPair(String mode) throws Exception {
-    List<Map<String, String>> settings = new ArrayList<>();
-    for (String role : List.of("primary", "replica")) {
-      settings.add(Map.of("replication.mode", mode, "replication.role", role));
-    }
-    cluster.start(directory, settings);
+  private static ClusterBuilder secured() {
+    return Cluster.named("revocation").inProcess().tls();
+  }
+
+  private static void start(ClusterNode node, String... overrides) {
+    node.start(overrides);
+    node.awaitStarted();
   }
 
   /** Creates the user "former" through a member, which has applied the changes on return. */
-  private BearerToken createAdministrator(Member member) throws Exception {
+  private BearerToken createAdministrator(ClusterNode member) throws Exception {
     TestClient client = admin(member);
     BearerToken token = BearerToken.generate();
     for (String change :
@@ -224,12 +229,12 @@ class RevocationTest {
             "create_user { name: 'former' roles: 'admin' }",
             "create_token { id: '%s' user: 'former' hash: '%s' }"
                 .formatted(token.id(), TextFormat.escapeBytes(token.hash())))) {
-      soon()
+      await()
           .until(
               () -> client.call(AuthGrpc.getChangePolicyMethod(), "change { " + change + " }"),
               result -> result.code().matches("OK|ALREADY_EXISTS"));
     }
-    soon().until(() -> client.with(token).request(WHO_AM_I).code().equals("OK"));
+    await().until(() -> client.with(token).request(WHO_AM_I).code().equals("OK"));
     return token;
   }
 
@@ -237,12 +242,12 @@ class RevocationTest {
     return "DELETE /v1/auth/tokens/" + token.id();
   }
 
-  private TestClient admin(Member member) throws Exception {
-    return cluster.connect(member, cluster.clientCertificate("admin"));
+  private TestClient admin(ClusterNode member) throws Exception {
+    return TestClient.connectAs(cluster, member, "admin");
   }
 
-  private TestClient own(Member member) throws Exception {
-    return cluster.connect(member, cluster.nodeCertificate(member.name()));
+  private TestClient own(ClusterNode member) throws Exception {
+    return TestClient.connectAs(cluster, member, member.name());
   }
 
   private static void expect(String code, TestClient client, String request) throws Exception {
@@ -250,16 +255,17 @@ class RevocationTest {
     assertTrue(result.code().matches(code), () -> request + ": " + result.text());
   }
 
-  private void assertRefused(Result result, Member member, String command) {
+  private void assertRefused(Result result, ClusterNode member, String command) {
     assertEquals("PERMISSION_DENIED", result.code(), result.text());
+    var files = cluster.security().certificates();
     String expected =
         "%s --endpoints %s --cacert %s --tls-cert %s --tls-key %s`"
             .formatted(
                 command,
-                member.config().grpcAddress(),
-                directory.resolve("ca.pem"),
-                directory.resolve(member.name() + ".pem"),
-                directory.resolve(member.name() + "-key.pem"));
+                member.address(),
+                files.ca(),
+                files.certificate(member.name()),
+                files.key(member.name()));
     assertTrue(result.text().contains(expected), result.text());
   }
 }

@@ -1,4 +1,4 @@
-package io.quorate.server.http;
+package io.quorate.e2e.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.net.URI;
@@ -26,14 +27,12 @@ import java.util.StringJoiner;
 final class OpenApiClient {
   private final HttpClient http;
   private final String server;
-  private final JsonNode document;
+  private JsonNode document = MissingNode.getInstance();
 
-  /** Fetches the OpenAPI document from a server such as {@code http://127.0.0.1:7402}. */
-  OpenApiClient(HttpClient http, String server) throws IOException, InterruptedException {
+  /** Creates a client of a server such as {@code http://127.0.0.1:7402}. */
+  OpenApiClient(HttpClient http, String server) {
     this.http = http;
     this.server = server;
-    var request = HttpRequest.newBuilder(URI.create(server + "/openapi.json")).build();
-    document = new ObjectMapper().readTree(http.send(request, BodyHandlers.ofString()).body());
   }
 
   /** Parses JSON that is written with single quotes. */
@@ -58,6 +57,10 @@ final class OpenApiClient {
 
   private JsonNode send(String operationId, String arguments, int errorStatus)
       throws IOException, InterruptedException {
+    if (document.isMissingNode()) {
+      var fetch = HttpRequest.newBuilder(URI.create(server + "/openapi.json")).build();
+      document = new ObjectMapper().readTree(http.send(fetch, BodyHandlers.ofString()).body());
+    }
     for (var path : document.get("paths").properties()) {
       for (var method : path.getValue().properties()) {
         JsonNode operation = method.getValue();

@@ -1,26 +1,22 @@
-package io.quorate.server;
+package io.quorate.e2e.security;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterBuilder;
+import io.quorate.chaos.cluster.NodePlacement;
+import io.quorate.harness.os.PortAllocator;
 import io.quorate.server.concurrent.BackgroundTask;
-import io.quorate.server.concurrent.CloseableStack;
-import io.quorate.server.config.NetworkSettings;
-import io.quorate.server.config.NodeConfig;
-import io.quorate.server.config.TlsMode;
-import io.quorate.server.node.ServerNode;
 import io.quorate.server.rpc.Dialer;
-import io.quorate.server.security.SecurityLog;
-import io.quorate.server.security.TlsNodeFiles;
-import io.quorate.tls.CertificateAuthority;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -30,19 +26,15 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Runs nodes with production settings until the failover warm-up is over. Meanwhile, it finds their
@@ -50,7 +42,6 @@ import org.slf4j.LoggerFactory;
  */
 @Tag("integration")
 class PlaintextPortsTest {
-  private static final String HOST = "localhost";
   private static final String TLS_REQUIRED = "this port requires TLS";
   private static final Set<Status.Code> NO_RESPONSE =
       Set.of(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED, Status.Code.UNKNOWN);
@@ -58,35 +49,28 @@ class PlaintextPortsTest {
   private static final int WARM_UP_PORTS = 6;
   private static final String LISTEN_STATE = "0A";
 
-  private final CertificateAuthority ca = TlsNodeFiles.newCa();
+  @RegisterExtension final Clusters clusters = new Clusters();
   private final Set<Integer> refusedPlaintext = ConcurrentHashMap.newKeySet();
   private final Set<String> servedPlaintext = ConcurrentHashMap.newKeySet();
 
-  @TempDir Path directory;
-
   @Test
   void membersAndMirrorsThatRequireTlsOpenNoPlaintextPort() throws Exception {
-    List<NodeConfig> configs = twoMembersAndAMirror();
+    Cluster cluster = clusters.create(twoMembersAndAMirror());
     List<Integer> httpPorts =
-        configs.stream().map(it -> it.get(NetworkSettings.HTTP_PORT)).toList();
+        Stream.of("n1", "n2", "m1").map(name -> cluster.node(name).port() + 2).toList();
     Set<Integer> skipped = listeningPorts();
     skipped.addAll(httpPorts);
-    try (var resources = new CloseableStack()) {
-      var logger = (Logger) LoggerFactory.getLogger("io.quorate.server.warmup");
-      logger.setLevel(Level.INFO);
-      resources.add(() -> logger.setLevel(null));
-      var log = resources.add(new SecurityLog(logger.getName()));
-      resources.add(
-          new BackgroundTask("port-scan", () -> probeAllExcept(skipped))
-              .every(Duration.ofMillis(50)));
-      start(configs, resources);
+    try (var _ =
+        new BackgroundTask("port-scan", () -> probeAllExcept(skipped))
+            .every(Duration.ofMillis(50))) {
+      cluster.start("n1", "n2", "m1");
       for (int port : httpPorts) {
         assertRefusesHttp(port);
       }
-      await().atMost(Duration.ofSeconds(100)).until(() -> !log.containing("warm-up").isEmpty());
+      await().atMost(Duration.ofSeconds(100)).until(() -> isLogged(cluster, "failover warm-up"));
 
       assertEquals(Set.of(), servedPlaintext);
-      assertEquals(List.of(), log.containing("failed"));
+      assertFalse(isLogged(cluster, "failover warm-up failed"));
       assertTrue(
           refusedPlaintext.size() >= GRPC_AND_RAFT_PORTS + WARM_UP_PORTS,
           refusedPlaintext::toString);
@@ -107,46 +91,22 @@ class PlaintextPortsTest {
   }
 
   /** The members' certificates name only their advertised host, and not the loopback address. */
-  private List<NodeConfig> twoMembersAndAMirror() throws IOException {
-    var n1 = new TlsNodeFiles(directory, "n1", ca);
-    var n2 = new TlsNodeFiles(directory, "n2", ca);
-    var mirror = new TlsNodeFiles(directory, "m1", ca);
-    n1.write(ca.issueNode("n1", List.of(HOST), TlsNodeFiles.EXPIRY), ca.anchors());
-    n2.write(ca.issueNode("n2", List.of(HOST), TlsNodeFiles.EXPIRY), ca.anchors());
-    mirror.write(ca.issueMirror("m1", List.of(HOST), TlsNodeFiles.EXPIRY), ca.anchors());
-    String members = "n1=" + advertised(n1) + ",n2=" + advertised(n2);
-    return Stream.of(
-            n1.set("members", members),
-            n2.set("members", members),
-            mirror.set("mirror.upstreams", advertised(n1)))
-        .map(node -> node.set("advertise_host", HOST).set("election.warm_up", true))
+  private static ClusterBuilder twoMembersAndAMirror() {
+    return Cluster.named("plaintext-ports")
+        .inProcess()
+        .nodes(2)
+        .mirror("m1", "n1")
+        .tls()
+        .site(_ -> new NodePlacement.Location("localhost", PortAllocator.block(), List.of()))
+        .set("election.warm_up", "true")
         // Only a follower on a disk with ample space warms up, so keep the leader and the space
         // stable.
-        .map(node -> node.set("preset", "wan").set("disk.min_free_bytes", "16MiB"))
-        .map(node -> node.config(TlsMode.REQUIRE))
-        .toList();
+        .preset("wan")
+        .set("disk.min_free_bytes", "16MiB");
   }
 
-  private static String advertised(TlsNodeFiles node) {
-    return node.address().replace("127.0.0.1", HOST);
-  }
-
-  private static void start(List<NodeConfig> configs, CloseableStack resources) throws Exception {
-    List<Callable<ServerNode>> starts = new ArrayList<>();
-    for (NodeConfig config : configs) {
-      ServerNode node = resources.add(ServerNodes.create(config));
-      starts.add(
-          () -> {
-            node.start();
-            return node;
-          });
-    }
-    try (var threads = Executors.newCachedThreadPool()) {
-      for (var started : threads.invokeAll(starts, 1, TimeUnit.MINUTES)) {
-        ServerNode node = started.get();
-        await().atMost(Duration.ofMinutes(1)).until(() -> node.notReadyReason().isEmpty());
-      }
-    }
+  private static boolean isLogged(Cluster cluster, String text) {
+    return cluster.nodes().stream().anyMatch(node -> node.log().contains(text));
   }
 
   private static void assertRefusesHttp(int port) throws Exception {

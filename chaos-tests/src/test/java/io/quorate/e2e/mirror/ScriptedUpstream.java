@@ -1,5 +1,7 @@
-package io.quorate.server.mirror;
+package io.quorate.e2e.mirror;
 
+import io.grpc.Server;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.quorate.proto.internal.v1.LogBatch;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
@@ -13,10 +15,9 @@ import io.quorate.proto.v1.OpenSnapshotRequest;
 import io.quorate.proto.v1.SnapshotManifest;
 import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.proto.v1.StatusRequest;
-import io.quorate.server.grpc.GrpcServer;
-import io.quorate.server.grpc.PlaintextServers;
-import io.quorate.server.rpc.GrpcErrorMapper;
-import java.time.Duration;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -28,28 +29,31 @@ final class ScriptedUpstream extends LogShippingGrpc.LogShippingImplBase impleme
   final AtomicInteger streams = new AtomicInteger();
   volatile ClusterStatus status = ClusterStatus.getDefaultInstance();
 
-  private final GrpcServer server =
-      PlaintextServers.create(0, 1 << 20, new GrpcErrorMapper("fake"));
+  private final Server server;
   private final Function<MirrorStatus, List<TailResponse.Builder>> script;
 
-  /** Creates the upstream. The script receives the position of the mirror that has connected. */
-  ScriptedUpstream(Function<MirrorStatus, List<TailResponse.Builder>> script) {
+  /** Starts the upstream. The script receives the position of the mirror that has connected. */
+  ScriptedUpstream(Function<MirrorStatus, List<TailResponse.Builder>> script) throws IOException {
     this.script = script;
-  }
-
-  /** Opens the port, and returns its address. */
-  String start() {
-    server.add(this);
-    server.add(
+    var snapshots =
         new SnapshotsGrpc.SnapshotsImplBase() {
           @Override
           public void open(OpenSnapshotRequest request, StreamObserver<SnapshotManifest> reply) {
             snapshotRequests.incrementAndGet();
             super.open(request, reply);
           }
-        });
-    server.start();
-    return "127.0.0.1:" + server.port();
+        };
+    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    server =
+        NettyServerBuilder.forAddress(address)
+            .addService(this)
+            .addService(snapshots)
+            .build()
+            .start();
+  }
+
+  String address() {
+    return "127.0.0.1:" + server.getPort();
   }
 
   static LogBatch.Builder batchAfter(MirrorStatus mirror) {
@@ -91,6 +95,6 @@ final class ScriptedUpstream extends LogShippingGrpc.LogShippingImplBase impleme
 
   @Override
   public void close() {
-    server.stop(Duration.ZERO);
+    server.shutdownNow();
   }
 }

@@ -1,12 +1,15 @@
-package io.quorate.server.security;
+package io.quorate.e2e.security;
 
-import static io.quorate.server.security.SecuredCluster.soon;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.TextFormat;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.quorate.chaos.SharedCluster;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.e2e.security.TestClient.Result;
 import io.quorate.proto.v1.AuthGrpc;
 import io.quorate.proto.v1.ChangePolicyReply;
 import io.quorate.proto.v1.KvGrpc;
@@ -14,55 +17,62 @@ import io.quorate.proto.v1.LockGrpc;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.proto.v1.WriteReply;
-import io.quorate.server.security.SecuredCluster.Member;
-import io.quorate.server.security.TestClient.Result;
 import io.quorate.tls.BearerToken;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Checks on a real cluster that each limit is the same for gRPC and HTTP. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(60)
 class TransportLimitsTest {
   private static final int CONNECTIONS = 6;
   private static final String NO_WATCHES = "(?s).*\nquorate_watches_open\\S* 0(\\.0)?\n.*";
 
-  private final SecuredCluster cluster = new SecuredCluster();
-  private final List<AutoCloseable> open = new ArrayList<>();
-  private final List<TestClient> admins = new ArrayList<>();
-  private int names;
+  @RegisterExtension
+  static final SharedCluster SHARED =
+      new SharedCluster(
+          Cluster.named("transport-limits")
+              .inProcess()
+              .nodes(2)
+              .tls()
+              .set("lock.max_waits_per_client", "2")
+              .set("lock.max_waits_per_node", "3")
+              .set("listen.max_connections_per_client", Integer.toString(CONNECTIONS))
+              .set("watch.max_per_client", "2")
+              .set("watch.max_per_node", "3")
+              .set("limits.value_bytes", "64KiB"));
 
-  @BeforeAll
-  void start(@TempDir Path directory) throws Exception {
-    cluster.start(
-        directory,
-        Map.of(
-            "lock.max_waits_per_client", "2",
-            "lock.max_waits_per_node", "3",
-            "listen.max_connections_per_client", Integer.toString(CONNECTIONS),
-            "watch.max_per_client", "2",
-            "watch.max_per_node", "3",
-            "limits.value_bytes", "64KiB"));
-    for (Member member : cluster.members) {
-      admins.add(cluster.connect(member, cluster.clientCertificate("admin")));
+  private static final AtomicInteger NAMES = new AtomicInteger();
+
+  /** The tests share one client for each cluster, because TLS handshakes are slow. */
+  private static final Map<Cluster, TestClient> ADMINS = new HashMap<>();
+
+  private final Cluster cluster = SHARED.get();
+  private final List<AutoCloseable> open = new ArrayList<>();
+  private TestClient admin;
+
+  @BeforeEach
+  void connect() throws Exception {
+    if (!ADMINS.containsKey(cluster)) {
+      TestClient client = TestClient.connectAs(cluster, cluster.node(1), "admin");
+      assertEquals("OK", client.request("PUT /v1/collections/c {'dimension':1}").code());
+      ADMINS.put(cluster, client);
     }
-    soon().ignoreExceptions().untilAsserted(() -> lease(admin()));
-    assertEquals("OK", admin().request("PUT /v1/collections/c {'dimension':1}").code());
+    admin = Objects.requireNonNull(ADMINS.get(cluster));
   }
 
   @AfterEach
@@ -70,13 +80,7 @@ class TransportLimitsTest {
     for (AutoCloseable stream : open) {
       stream.close();
     }
-    open.clear();
-    soon().until(() -> admin().send("GET /metrics").body().matches(NO_WATCHES));
-  }
-
-  @AfterAll
-  void stop() {
-    cluster.close();
+    await().until(() -> admin.send("GET /metrics").body().matches(NO_WATCHES));
   }
 
   @Test
@@ -104,7 +108,7 @@ class TransportLimitsTest {
 
   @Test
   void bothTransportsShareTheLimitsOnLockWaitsWhichLeaveFreeLocksAlone() throws Exception {
-    assertAcquires(admin(), "busy", true);
+    assertAcquires(admin, "busy", true);
     TestClient alice = newUser(1);
     waitOverGrpc(alice);
     waitOverHttp(alice);
@@ -123,7 +127,7 @@ class TransportLimitsTest {
   void eachPortLimitsTheConnectionsOfAClientButServesProbesAndAdministrators() throws Exception {
     List<TestClient> clients = new ArrayList<>();
     while (clients.size() <= CONNECTIONS) {
-      clients.add(cluster.connect(admins.getLast().member(), cluster.clientCertificate("admin")));
+      clients.add(TestClient.connectAs(cluster, cluster.node(2), "admin"));
     }
     for (TestClient client : clients.subList(0, CONNECTIONS)) {
       client.call(KvGrpc.getReadMethod(), "get { key: 'k' }");
@@ -141,15 +145,15 @@ class TransportLimitsTest {
     for (TestClient client : clients.subList(0, CONNECTIONS)) {
       client.disconnect();
     }
-    soon().until(() -> last.call(KvGrpc.getReadMethod(), "get { key: 'k' }").code().equals("OK"));
-    soon().until(() -> last.request("GET /v1/keys").code().equals("OK"));
+    await().until(() -> last.call(KvGrpc.getReadMethod(), "get { key: 'k' }").code().equals("OK"));
+    await().until(() -> last.request("GET /v1/keys").code().equals("OK"));
     last.disconnect();
   }
 
   /** A request for each transport. # is the size, and {@code <text>} repeats that often. */
   record Limit(MethodDescriptor<?, ?> method, String grpc, String http) {}
 
-  Stream<Arguments> sizes() {
+  static Stream<Arguments> sizes() {
     return Stream.of(
         limit("key", 4096, write("put { key: '<k>' }", "PUT /v1/keys/<k> {'value':''}")),
         limit(
@@ -232,7 +236,7 @@ class TransportLimitsTest {
     assertEquals(codes.getFirst(), codes.getLast(), name);
   }
 
-  Stream<Limit> unlimited() {
+  static Stream<Limit> unlimited() {
     return Stream.of(
         read("scan { limit: # }", "GET /v1/keys?limit=#"),
         read("lease_list { limit: # }", "GET /v1/leases?limit=#"),
@@ -246,10 +250,10 @@ class TransportLimitsTest {
   }
 
   private List<String> codes(Limit limit, long size) throws Exception {
-    String lease = lease(admin());
+    String lease = lease(admin);
     return List.of(
-        admin().call(limit.method, expand(limit.grpc, size).replace("LEASE", lease)).code(),
-        admin().request(expand(limit.http, size).replace("LEASE", lease)).code());
+        admin.call(limit.method, expand(limit.grpc, size).replace("LEASE", lease)).code(),
+        admin.request(expand(limit.http, size).replace("LEASE", lease)).code());
   }
 
   private static String expand(String template, long size) {
@@ -278,7 +282,7 @@ class TransportLimitsTest {
   private void watchOverGrpc(TestClient client) {
     var watch = client.open(WatchGrpc.getWatchMethod(), new Metadata()).send("key: 'k'");
     open.add(() -> watch.call.cancel("done", null));
-    soon().until(() -> !watch.messages.isEmpty());
+    await().until(() -> !watch.messages.isEmpty());
   }
 
   private void watchOverHttp(TestClient client) throws Exception {
@@ -300,7 +304,7 @@ class TransportLimitsTest {
     var wait = client.open(LockGrpc.getAcquireMethod(), new Metadata()).send(request);
     wait.call.halfClose();
     open.add(() -> wait.call.cancel("done", null));
-    soon().until(() -> waiters() > before);
+    await().until(() -> waiters() > before);
   }
 
   private void waitOverHttp(TestClient client) {
@@ -308,11 +312,11 @@ class TransportLimitsTest {
     var request = client.build(acquire("busy", lease(client), 60_000));
     var wait = client.http().sendAsync(request, BodyHandlers.discarding());
     open.add(() -> wait.cancel(true));
-    soon().until(() -> waiters() > before);
+    await().until(() -> waiters() > before);
   }
 
   private int waiters() {
-    return admin()
+    return admin
         .call(KvGrpc.getReadMethod(), "scan { start: 'busy/.waiters/' end: 'busy/.waiters0' }")
         .first(ReadReply.class)
         .getScan()
@@ -335,7 +339,7 @@ class TransportLimitsTest {
   }
 
   private void assertLocksWork(TestClient client) throws Exception {
-    String name = "lock-" + names++;
+    String name = "lock-" + NAMES.getAndIncrement();
     assertAcquires(client, name, true);
     assertAcquires(client, name, false);
   }
@@ -360,7 +364,7 @@ class TransportLimitsTest {
 
   /** Creates an administrator, whose requests use the connections of {@link #admin}. */
   private TestClient newUser(int maxStreams) {
-    String name = "user" + names++;
+    String name = "user" + NAMES.getAndIncrement();
     BearerToken token = BearerToken.generate();
     for (String change :
         List.of(
@@ -368,14 +372,10 @@ class TransportLimitsTest {
             "set_limits { name: '%s' limits { max_streams: %d } }".formatted(name, maxStreams),
             "create_token { id: '%s' user: '%s' hash: '%s' }"
                 .formatted(token.id(), name, TextFormat.escapeBytes(token.hash())))) {
-      admin()
+      admin
           .call(AuthGrpc.getChangePolicyMethod(), "change { " + change + " }")
           .first(ChangePolicyReply.class);
     }
-    return admin().with(token);
-  }
-
-  private TestClient admin() {
-    return admins.getFirst();
+    return admin.with(token);
   }
 }

@@ -1,6 +1,6 @@
-package io.quorate.server.http;
+package io.quorate.e2e.http;
 
-import static io.quorate.server.http.OpenApiClient.json;
+import static io.quorate.e2e.http.OpenApiClient.json;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -8,10 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.quorate.server.TestPorts;
-import io.quorate.server.concurrent.CloseableStack;
-import io.quorate.server.config.NodeConfig;
-import io.quorate.server.node.Node;
+import io.quorate.chaos.SharedCluster;
+import io.quorate.chaos.cluster.Cluster;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
@@ -21,18 +19,12 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.FutureTask;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -41,53 +33,21 @@ import org.junit.jupiter.params.provider.CsvSource;
  * this JVM.
  */
 @Timeout(60)
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class KeyApiTest {
-  private final CloseableStack resources = new CloseableStack();
+  @RegisterExtension
+  static final SharedCluster SHARED =
+      new SharedCluster(Cluster.named("key-api").inProcess().nodes(2).primary("async"));
+
   private final HttpClient http = HttpClient.newHttpClient();
-  private String primaryUrl;
-  private String replicaUrl;
-  private OpenApiClient primary;
-  private OpenApiClient replica;
 
-  @BeforeAll
-  void start(@TempDir Path directory) throws Exception {
-    NodeConfig first = startNode(directory, "n1", Map.of("replication.role", "primary"));
-    NodeConfig second =
-        startNode(
-            directory,
-            "n2",
-            Map.of(
-                "replication.role", "replica", "replication.primary_address", first.grpcAddress()));
-    primaryUrl = "http://" + first.httpAddress();
-    replicaUrl = "http://" + second.httpAddress();
-    primary = new OpenApiClient(http, primaryUrl);
-    replica = new OpenApiClient(http, replicaUrl);
-  }
+  private final String primaryUrl = "http://" + SHARED.get().node(1).http();
+  private final String replicaUrl = "http://" + SHARED.get().node(2).http();
+  private final OpenApiClient primary = new OpenApiClient(http, primaryUrl);
+  private final OpenApiClient replica = new OpenApiClient(http, replicaUrl);
 
-  private NodeConfig startNode(Path directory, String name, Map<String, String> role)
-      throws Exception {
-    Map<String, String> settings = new HashMap<>(role);
-    for (String port : List.of("listen.grpc_port", "listen.raft_port", "listen.http_port")) {
-      settings.put(port, Integer.toString(TestPorts.next()));
-    }
-    settings.put("node.name", name);
-    settings.put("node.data_dir", directory.resolve(name).toString());
-    settings.put("replication.mode", "async");
-    settings.put("preset", "ci");
-    settings.put("disk.ballast_bytes", "0");
-    settings.put("election.warm_up", "false");
-    NodeConfig config = NodeConfig.load(null, Map.of(), settings);
-    Node node = resources.add(new Node(config));
-    node.start();
-    await().atMost(Duration.ofSeconds(30)).until(() -> node.notReadyReason().isEmpty());
-    return config;
-  }
-
-  @AfterAll
-  void stop() {
+  @AfterEach
+  void disconnect() {
     http.shutdownNow();
-    resources.close();
   }
 
   @Test

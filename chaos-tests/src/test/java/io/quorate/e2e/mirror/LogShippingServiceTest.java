@@ -1,6 +1,6 @@
-package io.quorate.server.node;
+package io.quorate.e2e.mirror;
 
-import static io.quorate.server.security.SecurityLog.await;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -10,6 +10,9 @@ import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.BlockingClientCall;
+import io.quorate.chaos.SharedCluster;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.command.Limits;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.TailProgress;
@@ -37,32 +40,34 @@ import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.proto.v1.WatchRequest;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.concurrent.CloseableStack;
-import io.quorate.server.config.TlsMode;
+import io.quorate.server.node.ServerNode;
 import io.quorate.server.peer.SnapshotRequester.Kind;
-import io.quorate.server.rpc.Dialer;
 import io.quorate.server.rpc.GrpcErrorMapper;
-import io.quorate.server.security.TlsNodeFiles;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Callable;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.function.Executable;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the LogShipping service of real members, with the test in the role of a mirror. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class LogShippingServiceTest {
-  private record Member(Node node, ManagedChannel channel) {
+  @RegisterExtension
+  static final SharedCluster SHARED =
+      new SharedCluster(
+          Cluster.named("log-shipping")
+              .inProcess()
+              .nodes(2)
+              .beforeStart(it -> it.addNode("n3", "node.role=witness").start()));
+
+  private record Member(ServerNode node, ManagedChannel channel) {
+    Member(ClusterNode member) {
+      this(member.server(), member.direct().channel());
+    }
+
     LogShippingGrpc.LogShippingBlockingStub shipping() {
       return LogShippingGrpc.newBlockingStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS);
     }
@@ -126,64 +131,11 @@ class LogShippingServiceTest {
     }
   }
 
-  private final CloseableStack resources = new CloseableStack();
-  private Member leader;
-  private Member follower;
-  private Member witness;
-  private ClusterStatus cluster;
-
-  @BeforeAll
-  void start(@TempDir Path directory) throws Exception {
-    var ca = TlsNodeFiles.newCa();
-    var files = new ArrayList<TlsNodeFiles>();
-    var addresses = new ArrayList<String>();
-    for (String name : List.of("n1", "n2", "n3")) {
-      files.add(
-          new TlsNodeFiles(directory, name, ca)
-              .set("preset", "ci")
-              .set("membership.bootstrap_delay", "0s"));
-      addresses.add(name + "=" + files.getLast().address());
-    }
-    files.getLast().set("node.role", "witness");
-    var members = new ArrayList<Member>();
-    var starts = new ArrayList<Callable<Node>>();
-    for (TlsNodeFiles settings : files) {
-      Node node =
-          resources.add(
-              new Node(
-                  settings
-                      .set("members", String.join(",", addresses.subList(0, 2)))
-                      .config(TlsMode.DISABLED)));
-      ManagedChannel channel = Dialer.plaintext().dial(settings.address());
-      resources.add(channel::shutdownNow);
-      members.add(new Member(node, channel));
-      starts.add(
-          () -> {
-            node.start();
-            return node;
-          });
-    }
-    try (var starters = Executors.newCachedThreadPool()) {
-      for (var started : starters.invokeAll(starts)) {
-        started.get();
-      }
-    }
-    witness = members.removeLast();
-    await()
-        .until(
-            () ->
-                witness.node.status().getVoter()
-                    && members.stream().allMatch(it -> it.node.notReadyReason().isEmpty())
-                    && witness.status().getHealthy());
-    cluster = witness.status();
-    leader = members.remove(cluster.getLeader().equals("n1") ? 0 : 1);
-    follower = members.getFirst();
-  }
-
-  @AfterAll
-  void close() {
-    resources.close();
-  }
+  private final Member witness = new Member(SHARED.get().node("n3"));
+  private final ClusterStatus cluster = await().until(witness::status, ClusterStatus::getHealthy);
+  private final Member leader = new Member(SHARED.get().node(cluster.getLeader()));
+  private final Member follower =
+      new Member(SHARED.get().node(cluster.getLeader().equals("n1") ? "n2" : "n1"));
 
   private OpenSnapshotRequest snapshotFor(String reader) {
     return OpenSnapshotRequest.newBuilder()

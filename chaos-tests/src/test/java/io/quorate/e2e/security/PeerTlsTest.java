@@ -1,8 +1,6 @@
-package io.quorate.server.node;
+package io.quorate.e2e.security;
 
-import static io.quorate.server.security.SecurityLog.await;
-import static io.quorate.server.security.TlsNodeFiles.EXPIRY;
-import static io.quorate.server.security.TlsNodeFiles.LOOPBACK;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,13 +9,15 @@ import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptors;
-import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.MetadataUtils;
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.harness.local.CertificateDirectory;
 import io.quorate.proto.internal.v1.HelloRequest;
 import io.quorate.proto.internal.v1.Identity;
 import io.quorate.proto.internal.v1.JoinRequest;
@@ -28,13 +28,9 @@ import io.quorate.proto.internal.v1.PeerHello;
 import io.quorate.proto.v1.OpenSnapshotRequest;
 import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.server.concurrent.CloseableStack;
-import io.quorate.server.config.NetworkSettings;
-import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.config.TlsMode;
 import io.quorate.server.peer.SnapshotRequester.Kind;
 import io.quorate.server.rpc.Dialer;
-import io.quorate.server.security.SecurityLog;
-import io.quorate.server.security.TlsNodeFiles;
 import io.quorate.server.security.TransportSecurity;
 import io.quorate.tls.CertificateAuthority;
 import io.quorate.tls.CertifiedKey;
@@ -52,8 +48,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.Extension;
@@ -63,42 +59,44 @@ import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests TLS and node certificates on the gRPC port of real nodes. */
 class PeerTlsTest {
-  private final CertificateAuthority ca = TlsNodeFiles.newCa();
-  private final CloseableStack resources = new CloseableStack();
-  private final SecurityLog log = resources.add(new SecurityLog());
-  private TlsNodeFiles n1;
-  private TlsNodeFiles n2;
+  private static final List<String> LOOPBACK = List.of("127.0.0.1");
 
+  @RegisterExtension final Clusters clusters = new Clusters();
+  private final Instant expiry = Instant.now().plus(Duration.ofDays(365));
+  private final Cluster cluster =
+      clusters.create(
+          Cluster.named("peer-tls")
+              .inProcess()
+              .nodes(2)
+              .certificates()
+              .set("tls.reload_interval", "100ms"));
+  private final CertificateDirectory files = cluster.security().certificates();
+  private final CertificateAuthority ca = files.authority();
+  private final ClusterNode n1 = cluster.node("n1");
+  private final ClusterNode n2 = cluster.node("n2");
+
+  /** Gives each node its own list of trusted CAs. */
   @BeforeEach
-  void issueCertificates(@TempDir Path directory) throws IOException {
-    n1 = new TlsNodeFiles(directory, "n1", ca);
-    n2 = new TlsNodeFiles(directory, "n2", ca);
-    String members = "n1=" + n1.address() + ",n2=" + n2.address();
-    n1.set("members", members);
-    n2.set("members", members);
-  }
-
-  @AfterEach
-  void close() {
-    resources.close();
+  void trustTheCa() throws IOException {
+    renew(n1, ca);
+    renew(n2, ca);
   }
 
   @ParameterizedTest
   @EnumSource
   void eachModeAcceptsItsProtocolsAndExplainsAMismatchOnBothSides(TlsMode mode) throws Exception {
-    listen(n1, mode);
+    listen(mode);
     for (TlsMode dialerMode : TlsMode.values()) {
-      TransportSecurity dialer = n2.security(dialerMode);
+      TransportSecurity dialer = dialer(dialerMode);
       if (dialerMode.dialsTls() ? mode.acceptsTls() : mode.acceptsPlaintext()) {
         ManagedChannel channel = dial(dialer, n1.address());
         assertEquals(Status.OK, hello(channel));
@@ -106,40 +104,40 @@ class PeerTlsTest {
         assertMayDownload(Kind.MIRROR, channel);
       } else if (dialerMode.dialsTls()) {
         awaitFailure(dialer, n1.address(), "it does not use TLS");
-        log.awaitMessage("it uses TLS, but tls.mode is disabled");
+        awaitLogged("it uses TLS, but tls.mode is disabled");
       } else {
         awaitFailure(dialer, n1.address(), "it requires TLS");
-        log.awaitMessage("it does not use TLS, but tls.mode is require");
+        awaitLogged("it does not use TLS, but tls.mode is require");
       }
     }
   }
 
   @Test
   void everyPeerCallRequiresANodeCertificate() throws Exception {
-    listen(n1, TlsMode.PREFER);
+    listen(TlsMode.PREFER);
     ManagedChannel anonymous = connect(null);
-    ManagedChannel client = connect(ca.issueClient("n2", EXPIRY));
+    ManagedChannel client = connect(ca.issueClient("n2", expiry));
     for (MethodDescriptor<?, ?> method : NodeGrpc.getServiceDescriptor().getMethods()) {
       assertEquals(Status.Code.UNAUTHENTICATED, call(anonymous, method, null).getCode());
       assertDenied("is a client certificate", call(client, method, null));
     }
-    log.awaitMessage("refused a node-to-node call from 127.0.0.1:");
+    awaitLogged("refused a node-to-node call from 127.0.0.1:");
   }
 
   @Test
   void aMirrorCertificateIsValidOnlyForLogShipping() throws Exception {
-    listen(n1, TlsMode.REQUIRE);
-    ManagedChannel mirror = connect(ca.issueMirror("n2", LOOPBACK, EXPIRY));
+    listen(TlsMode.REQUIRE);
+    ManagedChannel mirror = connect(ca.issueMirror("n2", LOOPBACK, expiry));
     for (MethodDescriptor<?, ?> method : NodeGrpc.getServiceDescriptor().getMethods()) {
       assertDenied("is a mirror certificate", call(mirror, method, null));
     }
     ManagedChannel anonymous = connect(null);
-    ManagedChannel client = connect(ca.issueClient("admin", EXPIRY));
+    ManagedChannel client = connect(ca.issueClient("admin", expiry));
     for (MethodDescriptor<?, ?> method : LogShippingGrpc.getServiceDescriptor().getMethods()) {
       assertEquals(Status.Code.UNAUTHENTICATED, call(anonymous, method, null).getCode());
       assertDenied("is a client certificate", call(client, method, null));
     }
-    for (ManagedChannel accepted : List.of(mirror, connect(ca.issueNode("n2", LOOPBACK, EXPIRY)))) {
+    for (ManagedChannel accepted : List.of(mirror, connect(ca.issueNode("n2", LOOPBACK, expiry)))) {
       Status status = call(accepted, LogShippingGrpc.getTailMethod(), null);
       assertTrue(status.toString().contains("n1 is not serving"), status.toString());
     }
@@ -147,10 +145,10 @@ class PeerTlsTest {
 
   @Test
   void aFullSyncRequiresTheCertificateOfItsKind() throws Exception {
-    listen(n1, TlsMode.REQUIRE);
+    listen(TlsMode.REQUIRE);
     ManagedChannel anonymous = connect(null);
-    ManagedChannel client = connect(ca.issueClient("admin", EXPIRY));
-    ManagedChannel mirror = connect(ca.issueMirror("n2", LOOPBACK, EXPIRY));
+    ManagedChannel client = connect(ca.issueClient("admin", expiry));
+    ManagedChannel mirror = connect(ca.issueMirror("n2", LOOPBACK, expiry));
     for (MethodDescriptor<?, ?> method : SnapshotsGrpc.getServiceDescriptor().getMethods()) {
       for (Kind kind : List.of(Kind.MEMBER, Kind.MIRROR)) {
         assertEquals(
@@ -172,7 +170,7 @@ class PeerTlsTest {
         assertTrue(status.toString().contains("users and roles"), status.toString());
       }
     }
-    ManagedChannel node = connect(ca.issueNode("n2", LOOPBACK, EXPIRY));
+    ManagedChannel node = connect(ca.issueNode("n2", LOOPBACK, expiry));
     assertMayDownload(Kind.MEMBER, node);
     assertMayDownload(Kind.MIRROR, node);
     assertMayDownload(Kind.MIRROR, mirror);
@@ -180,22 +178,22 @@ class PeerTlsTest {
 
   @Test
   void refusesExpiredAndForeignCertificates() throws Exception {
-    listen(n1, TlsMode.REQUIRE);
+    listen(TlsMode.REQUIRE);
     Instant past = Instant.now().minusSeconds(60);
     assertNotEquals(Status.OK, hello(connect(ca.issueNode("n2", LOOPBACK, past))));
-    log.awaitMessage("expired at");
+    awaitLogged("expired at");
 
-    CertificateAuthority other = TlsNodeFiles.newCa();
-    n2.write(other.issueNode("n2", LOOPBACK, EXPIRY), other.anchors().and(ca.anchors()));
-    awaitFailure(n2.security(TlsMode.REQUIRE), n1.address(), "it rejected the TLS handshake");
-    log.awaitMessage("is not trusted");
+    CertificateAuthority other = newCa();
+    write(n2, other.issueNode("n2", LOOPBACK, expiry), other.anchors().and(ca.anchors()));
+    awaitFailure(dialer(TlsMode.REQUIRE), n1.address(), "it rejected the TLS handshake");
+    awaitLogged("is not trusted");
   }
 
   @Test
   void dialerVerifiesTheHostName() throws Exception {
-    listen(n1, TlsMode.REQUIRE);
+    listen(TlsMode.REQUIRE);
     String unnamedHost = n1.address().replace("127.0.0.1", "localhost");
-    awaitFailure(n2.security(TlsMode.REQUIRE), unnamedHost, "localhost found");
+    awaitFailure(dialer(TlsMode.REQUIRE), unnamedHost, "localhost found");
   }
 
   @ParameterizedTest
@@ -207,23 +205,20 @@ class PeerTlsTest {
   })
   void supportsEachKeyType(String algorithm, int bits, String signature) throws Exception {
     CertifiedKey shared = selfSigned(algorithm, bits, signature, "127.0.0.1");
-    n1.write(shared, new TrustAnchors(shared.chain()));
-    n2.write(shared, new TrustAnchors(shared.chain()));
-    listen(n1, TlsMode.REQUIRE);
-    assertEquals(Status.OK, hello(dial(n2.security(TlsMode.REQUIRE), n1.address())));
+    write(n1, shared, new TrustAnchors(shared.chain()));
+    write(n2, shared, new TrustAnchors(shared.chain()));
+    listen(TlsMode.REQUIRE);
+    assertEquals(Status.OK, hello(dial(dialer(TlsMode.REQUIRE), n1.address())));
   }
 
   @Test
   void aHostCertificateIsValidOnlyAtItsOwnAddress() throws Exception {
     CertifiedKey moved = selfSigned("EC", 256, "SHA256withECDSA", "192.0.2.7");
-    Path peerCa =
-        n1.config(TlsMode.REQUIRE)
-            .get(SecuritySettings.TLS_CA)
-            .orElseThrow()
-            .resolveSibling("peers.pem");
+    Path peerCa = files.certificate("peers");
     Files.writeString(
         peerCa, Pem.encode(ca.anchors().and(new TrustAnchors(moved.chain())).certificates()));
-    listen(n1.set("tls.peer_ca_path", peerCa), TlsMode.REQUIRE);
+    n1.set("tls.peer_ca_path", peerCa);
+    listen(TlsMode.REQUIRE);
     ManagedChannel channel = connect(moved);
     assertDenied("is not valid for node n2", hello(channel));
     var atNewAddress = HelloRequest.newBuilder().setFrom(identity("n2").setGrpc("192.0.2.7:7400"));
@@ -232,51 +227,52 @@ class PeerTlsTest {
 
   @Test
   void aLongLivedChannelFollowsAChangeOfTheCa() throws Exception {
-    listen(n1, TlsMode.REQUIRE);
-    TransportSecurity dialer = n2.security(TlsMode.REQUIRE);
+    listen(TlsMode.REQUIRE);
+    TransportSecurity dialer = dialer(TlsMode.REQUIRE);
     ManagedChannel channel = dial(dialer, n1.address());
     assertEquals(Status.OK, hello(channel));
 
     // The server closes the connection, and the dialer cannot resume its session.
-    CertificateAuthority second = TlsNodeFiles.newCa();
-    n1.renew(second);
+    CertificateAuthority second = newCa();
+    renew(n1, second);
     await().until(() -> !hello(channel).isOk());
     assertNotEquals(Status.OK, hello(channel));
-    n2.renew(second);
+    renew(n2, second);
     dialer.poll();
     await().until(() -> hello(channel).isOk());
 
     // The dialer closes its own connection to a server that it no longer trusts.
-    n2.renew(TlsNodeFiles.newCa());
+    renew(n2, newCa());
     dialer.poll();
-    log.awaitMessage("closed the TLS connection with " + n1.address());
+    awaitLogged("closed the TLS connection with " + n1.address());
     await().until(() -> !hello(channel).isOk());
   }
 
   @Test
   void servesOthersWhile2000HandshakesAreUnfinished() throws Exception {
-    int port = n1.config(TlsMode.REQUIRE).get(NetworkSettings.GRPC_PORT);
-    listen(n1, TlsMode.REQUIRE);
-    for (int i = 0; i < 2000; i++) {
-      var socket = resources.add(new Socket(InetAddress.getLoopbackAddress(), port));
-      socket.getOutputStream().write(0x16);
+    listen(TlsMode.REQUIRE);
+    try (var sockets = new CloseableStack()) {
+      for (int i = 0; i < 2000; i++) {
+        sockets.add(openSocket()).getOutputStream().write(0x16);
+      }
+      awaitLogged("TLS handshakes are open");
+      ManagedChannel channel = dial(dialer(TlsMode.REQUIRE), n1.address());
+      await().until(() -> hello(channel).isOk());
     }
-    log.awaitMessage("TLS handshakes are open");
-    ManagedChannel channel = dial(n2.security(TlsMode.REQUIRE), n1.address());
-    await().until(() -> hello(channel).isOk());
   }
 
   @Test
   void aClusterFormsInMixedModesOnceItsCertificatesMatchAndRefusesImpostors() throws Exception {
-    n2.renew(TlsNodeFiles.newCa());
-    Node first = serve(n1, TlsMode.REQUIRE);
-    Node second = serve(n2, TlsMode.PREFER);
-    await().until(() -> second.notReadyReason().orElse("").contains("is not trusted"));
-    n2.renew(ca);
-    await().until(() -> first.notReadyReason().isEmpty() && second.notReadyReason().isEmpty());
+    renew(n2, newCa());
+    configure(n1, TlsMode.REQUIRE).start();
+    configure(n2, TlsMode.PREFER).start();
+    await().until(() -> n2.server().notReadyReason().orElse("").contains("is not trusted"));
+    renew(n2, ca);
+    cluster.nodes().forEach(ClusterNode::awaitReady);
+    cluster.reconnect(true);
 
-    ManagedChannel n3 = connect(ca.issueNode("n3", LOOPBACK, EXPIRY));
-    String id = second.status().getNodeId();
+    ManagedChannel n3 = connect(ca.issueNode("n3", LOOPBACK, expiry));
+    String id = n2.server().status().getNodeId();
     String denied = "the certificate of n3 is not valid for node n2";
     assertDenied(denied, hello(n3));
     var join = JoinRequest.newBuilder().setFrom(identity("n3").setNodeId(id));
@@ -287,45 +283,56 @@ class PeerTlsTest {
     assertDenied(denied, call(as(Kind.MEMBER, n3), SnapshotsGrpc.getOpenMethod(), open.build()));
   }
 
-  private Node listen(TlsNodeFiles files, TlsMode mode) throws IOException {
-    Node node = resources.add(new Node(files.config(mode)));
-    node.listen();
-    return node;
+  private CertificateAuthority newCa() {
+    return CertificateAuthority.create("test", expiry);
   }
 
-  private Node serve(TlsNodeFiles files, TlsMode mode) throws IOException {
-    Node node = listen(files, mode);
-    var task =
-        new FutureTask<>(
-            () -> {
-              node.serve();
-              return node;
-            });
-    Thread thread = Thread.ofPlatform().daemon().start(task);
-    resources.add(
-        () -> {
-          if (!thread.join(Duration.ofSeconds(5))) {
-            thread.interrupt();
-          }
-        });
-    return node;
+  /** Replaces the certificate of a node and the CA that it trusts. */
+  private void renew(ClusterNode node, CertificateAuthority issuer) throws IOException {
+    write(node, issuer.issueNode(node.name(), LOOPBACK, expiry), issuer.anchors());
+  }
+
+  private void write(ClusterNode node, CertifiedKey pair, TrustAnchors trusted) throws IOException {
+    files.write(node.name(), pair);
+    Files.writeString(files.certificate(node.name() + "-ca"), Pem.encode(trusted.certificates()));
+  }
+
+  private ClusterNode configure(ClusterNode node, TlsMode mode) {
+    var paths = files.nodeSettings(node.name());
+    paths.put("tls.ca_path", files.certificate(node.name() + "-ca").toString());
+    paths.forEach((key, path) -> node.set(key, mode.acceptsTls() ? path : ""));
+    return node.set("tls.mode", mode.name().toLowerCase(Locale.ROOT));
+  }
+
+  /** Starts only n1, which then accepts calls from peers but cannot bootstrap the cluster. */
+  private void listen(TlsMode mode) {
+    cluster.checkSafetyOnly();
+    configure(n1, mode).start();
+    await().ignoreExceptions().untilAsserted(() -> openSocket().close());
+  }
+
+  private Socket openSocket() throws IOException {
+    return new Socket(InetAddress.getLoopbackAddress(), n1.port());
+  }
+
+  /** Returns the TLS state with which n2 would connect to its peers. */
+  private TransportSecurity dialer(TlsMode mode) {
+    return TransportSecurity.load(configure(n2, mode).effectiveConfig());
+  }
+
+  private void awaitLogged(String text) {
+    n1.awaitLogged(text, Duration.ofSeconds(30));
   }
 
   private ManagedChannel dial(TransportSecurity security, String address) {
     ManagedChannel channel = Dialer.of(security).dial(address);
-    resources.add(channel::shutdownNow);
+    cluster.onClose(channel::shutdownNow);
     return channel;
   }
 
   /** Connects to n1 with a certificate that a node would refuse to load. */
   private ManagedChannel connect(@Nullable CertifiedKey pair) {
-    var tls = TlsChannelCredentials.newBuilder().trustManager(ca.anchors().trustManager());
-    if (pair != null) {
-      tls.keyManager(pair.keyManager());
-    }
-    ManagedChannel channel = Grpc.newChannelBuilder(n1.address(), tls.build()).build();
-    resources.add(channel::shutdownNow);
-    return channel;
+    return cluster.connect(n1, pair);
   }
 
   private void awaitFailure(TransportSecurity dialer, String address, String reason) {
@@ -388,7 +395,7 @@ class PeerTlsTest {
     return closed.get(30, TimeUnit.SECONDS);
   }
 
-  private static CertifiedKey selfSigned(String algorithm, int bits, String signature, String ip)
+  private CertifiedKey selfSigned(String algorithm, int bits, String signature, String ip)
       throws Exception {
     var generator = KeyPairGenerator.getInstance(algorithm);
     generator.initialize(bits);
@@ -399,7 +406,7 @@ class PeerTlsTest {
                 name,
                 BigInteger.ONE,
                 Date.from(Instant.EPOCH),
-                Date.from(EXPIRY),
+                Date.from(expiry),
                 name,
                 keys.getPublic())
             .addExtension(

@@ -1,7 +1,8 @@
-package io.quorate.server.security;
+package io.quorate.e2e.security;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
@@ -11,35 +12,42 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Reply;
 import io.quorate.proto.v1.ServerFrame;
 import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.proto.v1.WriteReply;
-import io.quorate.server.config.NetworkSettings;
+import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.tls.BearerToken;
+import io.quorate.tls.CertifiedKey;
+import io.quorate.tls.TrustAnchors;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /** Sends any gRPC call or HTTP request to one node, without retries. */
 record TestClient(
-    SecuredCluster.Member member,
-    ManagedChannel channel,
-    HttpClient http,
-    @Nullable BearerToken token) {
+    ClusterNode node, ManagedChannel channel, HttpClient http, @Nullable BearerToken token) {
 
   /**
    * The result of a call.
@@ -114,6 +122,37 @@ record TestClient(
     }
   }
 
+  /** Connects to a node, with a client certificate unless it is null. */
+  static TestClient connect(Cluster cluster, ClusterNode node, @Nullable CertifiedKey certificate)
+      throws GeneralSecurityException {
+    var trusted = TrustAnchors.load(cluster.security().certificates().ca());
+    SSLContext context = SSLContext.getInstance("TLS");
+    context.init(
+        certificate == null ? new KeyManager[0] : new KeyManager[] {certificate.keyManager()},
+        new TrustManager[] {trusted.trustManager()},
+        null);
+    HttpClient http =
+        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).sslContext(context).build();
+    cluster.onClose(http::shutdownNow);
+    return new TestClient(node, cluster.connect(node, certificate), http, null);
+  }
+
+  /** Connects to a node with one of the cluster's certificates, such as "admin" or "n1". */
+  static TestClient connectAs(Cluster cluster, ClusterNode node, String name)
+      throws GeneralSecurityException {
+    return connect(cluster, node, cluster.security().certificates().read(name));
+  }
+
+  /** Returns the complete records that a node has written to its audit log so far. */
+  static List<JsonNode> audit(ClusterNode node) throws IOException {
+    Path file = node.effectiveConfig().get(SecuritySettings.AUDIT_PATH);
+    String text = Files.exists(file) ? Files.readString(file) : "";
+    return new ObjectMapper()
+        .readerFor(JsonNode.class)
+        .<JsonNode>readValues(text.substring(0, text.lastIndexOf('\n') + 1))
+        .readAll();
+  }
+
   private static Stream<Error> errors(Message message) {
     return switch (message) {
       case ServerFrame frame -> frame.getRepliesList().stream().flatMap(TestClient::errors);
@@ -138,7 +177,7 @@ record TestClient(
   }
 
   TestClient with(@Nullable BearerToken other) {
-    return new TestClient(member, channel, http, other);
+    return new TestClient(node, channel, http, other);
   }
 
   <Q, R> Call<Q, R> open(MethodDescriptor<Q, R> method, Metadata headers) {
@@ -170,10 +209,7 @@ record TestClient(
 
   HttpRequest build(String request) {
     String[] parts = request.split(" ", 3);
-    var builder =
-        HttpRequest.newBuilder(
-            URI.create(
-                "https://127.0.0.1:" + member.config().get(NetworkSettings.HTTP_PORT) + parts[1]));
+    var builder = HttpRequest.newBuilder(URI.create("https://" + node.http() + parts[1]));
     if (parts.length == 3) {
       builder.header("Content-Type", "application/json");
     }

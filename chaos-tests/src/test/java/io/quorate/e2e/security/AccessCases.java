@@ -1,12 +1,12 @@
-package io.quorate.server.security;
+package io.quorate.e2e.security;
 
-import static io.quorate.server.security.AccessCases.Need.ADMIN_CLUSTER;
-import static io.quorate.server.security.AccessCases.Need.ADMIN_COLLECTIONS;
-import static io.quorate.server.security.AccessCases.Need.READ_CLUSTER;
-import static io.quorate.server.security.AccessCases.Need.READ_DOCUMENTS;
-import static io.quorate.server.security.AccessCases.Need.READ_KEYS;
-import static io.quorate.server.security.AccessCases.Need.WRITE_DOCUMENTS;
-import static io.quorate.server.security.AccessCases.Need.WRITE_KEYS;
+import static io.quorate.e2e.security.AccessCases.Need.ADMIN_CLUSTER;
+import static io.quorate.e2e.security.AccessCases.Need.ADMIN_COLLECTIONS;
+import static io.quorate.e2e.security.AccessCases.Need.READ_CLUSTER;
+import static io.quorate.e2e.security.AccessCases.Need.READ_DOCUMENTS;
+import static io.quorate.e2e.security.AccessCases.Need.READ_KEYS;
+import static io.quorate.e2e.security.AccessCases.Need.WRITE_DOCUMENTS;
+import static io.quorate.e2e.security.AccessCases.Need.WRITE_KEYS;
 
 import io.grpc.MethodDescriptor;
 import io.grpc.reflection.v1.ServerReflectionGrpc;

@@ -1,6 +1,5 @@
-package io.quorate.server.node;
+package io.quorate.e2e.keys;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,6 +9,8 @@ import com.google.protobuf.TextFormat;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.chaos.SharedCluster;
+import io.quorate.chaos.cluster.Cluster;
 import io.quorate.proto.v1.AuthGrpc;
 import io.quorate.proto.v1.ChangePolicyRequest;
 import io.quorate.proto.v1.ClusterGrpc;
@@ -20,64 +21,29 @@ import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.proto.v1.ResyncRequest;
 import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.TestPorts;
-import io.quorate.server.concurrent.CloseableStack;
-import io.quorate.server.config.NodeConfig;
-import io.quorate.server.rpc.Dialer;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.function.Executable;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Sends incomplete requests to a node with generated gRPC stubs, which validate nothing. */
 @Timeout(60)
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class UnsetFieldsTest {
-  private final CloseableStack resources = new CloseableStack();
-  private ManagedChannel channel;
-  private long revision;
+  @RegisterExtension
+  static final SharedCluster SHARED =
+      new SharedCluster(Cluster.named("unset-fields").inProcess().nodes(1).primary("semi-sync"));
 
-  @BeforeAll
-  void start(@TempDir Path directory) throws Exception {
-    Map<String, String> settings = new HashMap<>();
-    for (String port : List.of("listen.grpc_port", "listen.raft_port", "listen.http_port")) {
-      settings.put(port, Integer.toString(TestPorts.next()));
-    }
-    settings.put("node.data_dir", directory.toString());
-    settings.put("replication.role", "primary");
-    settings.put("membership.bootstrap_delay", "0s");
-    settings.put("preset", "ci");
-    settings.put("disk.ballast_bytes", "0");
-    settings.put("election.warm_up", "false");
-    NodeConfig config = NodeConfig.load(null, Map.of(), settings);
-    Node node = resources.add(new Node(config));
-    node.start();
-    await().atMost(Duration.ofSeconds(30)).until(() -> node.notReadyReason().isEmpty());
-    channel = Dialer.plaintext().dial(config.grpcAddress());
-    write("create_collection { collection { name: 'c' } }");
-  }
+  private final ManagedChannel channel = SHARED.get().node(1).direct().channel();
+  private long revision;
 
   @BeforeEach
   void writeData() {
+    write("create_collection { collection { name: 'c' } }");
     write("put_documents { collection: 'c' documents { id: 'd' } }");
     revision = write("put { key: 'k' value: 'v' }").getRevision();
-  }
-
-  @AfterAll
-  void stop() {
-    channel.shutdownNow();
-    resources.close();
   }
 
   @Test
