@@ -1,80 +1,64 @@
-package io.quorate.cli.security;
+package io.quorate.e2e.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.InProcessCli;
+import io.quorate.chaos.SharedCluster;
+import io.quorate.chaos.cluster.CliRunner.Result;
+import io.quorate.chaos.cluster.Cluster;
 import io.quorate.cli.ExitCode;
-import io.quorate.cli.FakeCluster;
-import io.quorate.cli.FakeCluster.CliResult;
-import io.quorate.cli.JsonDocument;
 import io.quorate.harness.local.CertificateDirectory;
-import io.quorate.harness.local.ClusterFile;
-import io.quorate.harness.local.LocalCluster;
-import io.quorate.harness.os.PortAllocator;
-import io.quorate.server.config.NodeConfig;
-import io.quorate.server.node.Node;
 import io.quorate.tls.BearerToken;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Runs commands against an in-process node that is configured as by {@code quorate up --tls}. */
+/** Runs commands against a node that requires TLS and enforces access control. */
 class SecuredNodeCommandsTest {
-  @TempDir private static Path directory;
-  private static Node node;
-  private static String endpoint;
-  private static CertificateDirectory tls;
+  @RegisterExtension
+  static final SharedCluster SHARED =
+      new SharedCluster(
+          Cluster.named("secured-commands")
+              .inProcess()
+              .nodes(1)
+              .tls()
+              .set("backup.archive", "true")
+              .set("backup.archive_interval", "200ms")
+              .beforeStart(
+                  it -> {
+                    it.set("backup.repository", it.directory().resolve("archive").toString());
+                    LocalCommands.register(it);
+                  }));
 
-  @BeforeAll
-  static void start() throws Exception {
-    var settings =
-        Map.of(
-            "disk.ballast_bytes", "1MiB",
-            "election.warm_up", "false",
-            "backup.repository", directory.resolve("archive").toString(),
-            "backup.archive", "true",
-            "backup.archive_interval", "200ms");
-    var file = ClusterFile.of(directory, 1, 0, PortAllocator.block(), settings).withTls();
-    var local = LocalCluster.create(file, Map.of()).nodes().getFirst();
-    endpoint = local.grpc();
-    tls = file.certificates();
-    node = new Node(NodeConfig.load(local.config(), Map.of(), Map.of()));
-    node.start();
-    await()
-        .atMost(Duration.ofSeconds(60))
-        .until(() -> run("kv put ready yes --data " + directory).code() == ExitCode.OK);
+  @RegisterExtension final Clusters clusters = new Clusters();
+  private final Cluster cluster = SHARED.get();
+  private final Path directory = cluster.directory();
+  private final CertificateDirectory tls = cluster.security().certificates();
+
+  private Result local(int code, String line) {
+    return LocalCommands.run(cluster, line).expect(code);
   }
 
-  @AfterAll
-  static void stop() {
-    node.close();
+  private JsonNode json(String line) {
+    return local(ExitCode.OK, line + " -o json").json();
   }
 
-  private static CliResult run(String line) {
-    return CliResult.of((line + " --timeout 20s").split(" ", -1));
+  private static String errorCode(Result result) throws IOException {
+    return new ObjectMapper().readTree(result.err()).get("code").asText();
   }
 
-  private static CliResult expect(int code, CliResult result) {
-    assertEquals(code, result.code(), result::toString);
-    return result;
-  }
-
-  private static CliResult local(int code, String line) {
-    return expect(code, run(line + " --data " + directory));
-  }
-
-  private static JsonDocument json(String line) {
-    return JsonDocument.of(local(ExitCode.OK, line + " -o json").out());
+  private String startPlaintextNode() {
+    return clusters.start(Cluster.named("plaintext").inProcess().nodes(1)).node(1).address();
   }
 
   @Test
@@ -83,27 +67,27 @@ class SecuredNodeCommandsTest {
     local(ExitCode.OK, "role create app");
     local(ExitCode.OK, "role grant app read,write --prefix app/ --collection docs*");
     local(ExitCode.OK, "user create orders --role app");
-    var id = json("token create orders --ttl 30d --file " + file).text("id");
+    var id = json("token create orders --ttl 30d --file " + file).get("id").asText();
     assertEquals(PosixFilePermissions.fromString("rw-------"), Files.getPosixFilePermissions(file));
     local(ExitCode.REFUSED, "token create orders --file " + file);
 
     var asOrders = " --token-file " + file;
     var caller = json("auth whoami" + asOrders);
-    assertEquals("orders", caller.text("name"));
-    assertEquals(4, caller.size("grants"));
+    assertEquals("orders", caller.get("name").asText());
+    assertEquals(4, caller.get("grants").size());
     local(ExitCode.OK, "kv put app/a 1" + asOrders);
     var denied = local(ExitCode.FAILED, "kv put other 1 -o json" + asOrders);
-    assertEquals("PERMISSION_DENIED", JsonDocument.of(denied.err()).text("code"));
+    assertEquals("PERMISSION_DENIED", errorCode(denied));
     local(ExitCode.OK, "role revoke app write --prefix app/");
     local(ExitCode.FAILED, "kv put app/a 2" + asOrders);
     local(ExitCode.OK, "kv get app/a" + asOrders);
     assertTrue(local(ExitCode.OK, "role list").out().contains("prefix \"app/\""));
 
-    assertEquals(id, json("token list --user orders").text("tokens.0.id"));
+    assertEquals(id, json("token list --user orders").at("/tokens/0/id").asText());
     var secret = Files.readString(file).strip();
     assertFalse(local(ExitCode.OK, "token revoke " + secret).out().contains(secret));
     var revoked = local(ExitCode.FAILED, "kv get app/a -o json" + asOrders);
-    assertEquals("UNAUTHENTICATED", JsonDocument.of(revoked.err()).text("code"));
+    assertEquals("UNAUTHENTICATED", errorCode(revoked));
   }
 
   @Test
@@ -111,10 +95,12 @@ class SecuredNodeCommandsTest {
     local(ExitCode.OK, "user create batch");
     var token = local(ExitCode.OK, "token create batch --ttl never").out().strip();
     assertTrue(BearerToken.parse(token).isPresent());
-    assertFalse(json("token list --user batch").text("tokens.0").contains("expires"));
+    assertFalse(
+        json("token list --user batch").requiredAt("/tokens/0").toString().contains("expires"));
     local(ExitCode.OK, "user limit batch --max-streams 7");
-    json("user limit batch --requests-per-second 9").get("index");
-    assertTrue(json("user list").text("users").contains("requests_per_second=9, max_streams=7"));
+    assertTrue(json("user limit batch --requests-per-second 9").has("index"));
+    var users = json("user list").get("users").toString();
+    assertTrue(users.contains("\"requests_per_second\":9,\"max_streams\":7"), users);
     local(ExitCode.OK, "user delete batch");
 
     var file = directory.resolve("batch.token");
@@ -124,41 +110,42 @@ class SecuredNodeCommandsTest {
 
   @Test
   void takesCredentialsFromOptionsVariablesAndTheShell() {
+    local(ExitCode.OK, "kv put ready yes");
+    var endpoint = cluster.node(1).address();
     var options =
         "--endpoints https://%s --cacert %s --tls-cert %s --tls-key %s"
             .formatted(endpoint, tls.ca(), tls.certificate("admin"), tls.key("admin"));
-    expect(ExitCode.OK, run(options + " auth status"));
+    InProcessCli.run((options + " auth status --timeout 20s").split(" ", -1)).expect(ExitCode.OK);
     var variables =
         Map.of(
             "QUORATE_ENDPOINTS", endpoint,
             "QUORATE_CACERT", tls.ca().toString(),
             "QUORATE_CLIENT_CERT", tls.certificate("admin").toString(),
             "QUORATE_CLIENT_KEY", tls.key("admin").toString());
-    expect(ExitCode.OK, CliResult.of(variables, new byte[0], "kv", "get", "ready"));
-    var script = "kv get ready\nuser list\n".getBytes(UTF_8);
-    expect(ExitCode.OK, CliResult.of(Map.of(), script, ("shell " + options).split(" ", -1)));
+    InProcessCli.run(variables, "", "kv", "get", "ready").expect(ExitCode.OK);
+    var script = "kv get ready\nuser list\n";
+    InProcessCli.run(Map.of(), script, ("shell " + options).split(" ", -1)).expect(ExitCode.OK);
   }
 
   @Test
-  void anExplicitCaTurnsOffTheLocalAdministratorCertificate() {
+  void anExplicitCaTurnsOffTheLocalAdministratorCertificate() throws IOException {
     var result = local(ExitCode.FAILED, "kv get ready -o json --cacert " + tls.ca());
-    assertEquals("UNAUTHENTICATED", JsonDocument.of(result.err()).text("code"));
+    assertEquals("UNAUTHENTICATED", errorCode(result));
   }
 
   @Test
   void localCertificatesAreNotUsedForOtherEndpoints() {
-    try (var plaintext = new FakeCluster()) {
-      local(ExitCode.OK, "kv put a 1 --endpoints " + plaintext.endpoints());
-    }
+    local(ExitCode.OK, "kv put a 1 --endpoints " + startPlaintextNode());
   }
 
   @Test
   void neverFallsBackToPlaintext() {
-    try (var plaintext = new FakeCluster()) {
-      for (var option : new String[] {"--tls", "--endpoints=https://" + plaintext.address(0)}) {
-        var result = expect(ExitCode.FAILED, plaintext.run(option, "kv", "put", "a", "1"));
-        assertTrue(result.err().contains("does not use TLS"), result::toString);
-      }
+    var address = startPlaintextNode();
+    for (var option : new String[] {"--tls", "--endpoints=https://" + address}) {
+      var result =
+          InProcessCli.run(Map.of("QUORATE_ENDPOINTS", address), "", option, "kv", "put", "a", "1");
+      assertTrue(
+          result.expect(ExitCode.FAILED).err().contains("does not use TLS"), result::toString);
     }
   }
 
@@ -207,19 +194,17 @@ class SecuredNodeCommandsTest {
   @Test
   void aRestoreInPlaceReturnsToThePolicyOfItsPointInTime() {
     local(ExitCode.OK, "user create before");
-    var index = node.status().getAppliedIndex();
+    var index = cluster.node(1).server().status().getAppliedIndex();
     local(ExitCode.OK, "user delete before");
     local(ExitCode.OK, "user create after");
     var restore =
-        "backup restore %s --in-place --index %d --accept-loss --data %s"
-            .formatted(directory.resolve("archive"), index, directory);
-    await()
-        .atMost(Duration.ofSeconds(60))
-        .until(() -> run(restore), result -> result.code() == ExitCode.OK);
+        "backup restore %s --in-place --index %d --accept-loss"
+            .formatted(directory.resolve("archive"), index);
+    await().until(() -> LocalCommands.run(cluster, restore), it -> it.code() == ExitCode.OK);
 
     local(ExitCode.OK, "token create before");
     local(ExitCode.FAILED, "token create after");
-    assertEquals("true", json("auth status").text("enabled"));
+    assertEquals("true", json("auth status").get("enabled").asText());
   }
 
   @Test
@@ -233,6 +218,6 @@ class SecuredNodeCommandsTest {
     local(ExitCode.USAGE, "role grant app read");
     local(ExitCode.USAGE, "role grant app write --cluster");
     local(ExitCode.USAGE, "token create admin --ttl soon");
-    expect(ExitCode.USAGE, run("server --tls"));
+    InProcessCli.run("server", "--tls", "--timeout", "20s").expect(ExitCode.USAGE);
   }
 }
