@@ -1,0 +1,78 @@
+package io.quorate.chaos;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.grpc.StatusRuntimeException;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.proto.v1.Consistency;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * Reads from a deposed leader that has not yet noticed its partition. Ratis' own read index returns
+ * a stale value in this situation, because it confirms leadership only once for each commit index.
+ */
+class StaleReadIT {
+  @RegisterExtension final Clusters clusters = new Clusters();
+
+  @Test
+  void ratisServesStaleReadsWhereTheReadIndexRejectsThem() {
+    var cluster =
+        clusters.start(
+            Cluster.named("stale-read").inProcess().beforeStart(StaleReadIT::delayStepDown));
+    var old = cluster.node("n1");
+    if (cluster.leader() != old) cluster.client().admin().transferLeadership("n1", Cluster.TIMEOUT);
+    cluster.client().kv().put("key", "old");
+    await().until(() -> isolateAtAConfirmedCommitIndex(cluster, old));
+
+    cluster.awaitOtherLeader(old);
+    cluster.leader().direct().put("key", "new", Cluster.TIMEOUT);
+    assertEquals("old", read(old, Consistency.EVENTUAL, Cluster.TIMEOUT));
+    var pending =
+        CompletableFuture.supplyAsync(
+            () -> read(old, Consistency.LINEARIZABLE, Cluster.TIMEOUT), Thread::startVirtualThread);
+    assertThrows(
+        StatusRuntimeException.class,
+        () -> read(old, Consistency.LINEARIZABLE, Duration.ofMillis(500)),
+        "the deposed leader served a linearizable read");
+    assertTrue(old.status().raft().leaderReady(), "inconclusive: n1 has noticed the partition");
+
+    // The responses to the held requests must not confirm the former leader either.
+    cluster.network().heal();
+    assertEquals("new", pending.join());
+  }
+
+  /** Keeps n1 from stepping down during the test if it leads without a majority. */
+  private static void delayStepDown(Cluster cluster) {
+    cluster
+        .node("n1")
+        .set("raft.election_timeout_min", "2m")
+        .set("raft.election_timeout_max", "4m");
+  }
+
+  /**
+   * Reads from the leader, and then holds all of its messages. Returns false if a background task
+   * has committed an entry in the meantime, because even Ratis would confirm the new commit index.
+   */
+  private static boolean isolateAtAConfirmedCommitIndex(Cluster cluster, ClusterNode leader) {
+    cluster.network().heal();
+    var commitIndex = leader.status().raft().commitIndex();
+    assertEquals("old", read(leader, Consistency.LINEARIZABLE, Cluster.TIMEOUT));
+    for (var follower : List.of("n2", "n3")) {
+      cluster.network().link(leader.name(), follower).hold();
+      cluster.network().link(follower, leader.name()).hold();
+    }
+    return leader.status().raft().commitIndex() == commitIndex;
+  }
+
+  private static String read(ClusterNode node, Consistency consistency, Duration timeout) {
+    return node.direct().get("key", consistency, timeout).value().orElseThrow();
+  }
+}
