@@ -6,6 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.common.collect.Iterables;
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterBuilder;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.Consistency;
 import io.quorate.client.DistanceMetric;
@@ -18,13 +22,11 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.ReadPreference;
 import io.quorate.client.RestorePoint;
 import io.quorate.e2e.TestBackups;
-import io.quorate.embedded.EmbeddedNode;
-import io.quorate.embedded.Quorate;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that a scan of a collection returns its entire snapshot or fails. */
@@ -35,7 +37,17 @@ class CollectionScanTest {
 
   private static final String REPLICA = "n2";
 
-  private static DocumentCollection create(EmbeddedNode node, int count) {
+  @RegisterExtension final Clusters clusters = new Clusters();
+
+  /** Returns a cluster whose cursors do not expire during a test. */
+  private static ClusterBuilder withMirror() {
+    return Cluster.named("collection-scan")
+        .inProcess()
+        .mirror("m1", "n1")
+        .set("reads.cursor_timeout", "1m");
+  }
+
+  private static DocumentCollection create(ClusterNode node, int count) {
     var collection = node.client().collection("c");
     collection.create(CollectionOptions.vectors(2, DistanceMetric.DOT));
     collection.upsertAll(
@@ -44,7 +56,7 @@ class CollectionScanTest {
   }
 
   /** Returns the collection as the node has it, once it has the given number of documents. */
-  private static DocumentCollection awaitCount(EmbeddedNode node, int count) {
+  private static DocumentCollection awaitCount(ClusterNode node, int count) {
     var preference = node.name().equals(REPLICA) ? ReadPreference.SECONDARY : ReadPreference.LOCAL;
     var local =
         node.client()
@@ -52,13 +64,12 @@ class CollectionScanTest {
             .withConsistency(Consistency.EVENTUAL)
             .withReadPreference(preference);
     await()
-        .atMost(Duration.ofMinutes(1))
         .ignoreExceptionsInstanceOf(QuorateException.class)
         .until(() -> local.count(Filter.all()) == count);
     return local;
   }
 
-  private static DocumentCursor startScan(EmbeddedNode node) {
+  private static DocumentCursor startScan(ClusterNode node) {
     var cursor = awaitCount(node, COUNT).scan();
     assertEquals(node.name(), cursor.header().node());
     return cursor;
@@ -66,20 +77,23 @@ class CollectionScanTest {
 
   @Test
   void aScanOnAReplicaOrMirrorOutlivesItsCollection() {
-    try (var primary = Quorate.embedded().name("n1").primary().start();
-        var replica = Quorate.embedded().name(REPLICA).replicaOf(primary.address()).start();
-        var mirror = Quorate.embedded().name("m1").mirrorOf(primary.address()).start()) {
-      var collection = create(primary, COUNT);
-      try (var onReplica = startScan(replica);
-          var onMirror = startScan(mirror)) {
-        collection.drop();
-        create(primary, 1);
-        awaitCount(replica, 1);
-        awaitCount(mirror, 1);
-        assertComplete(onReplica);
-        assertComplete(onMirror);
-      }
+    var cluster = clusters.start(withMirror().nodes(2).primary("semi-sync"));
+    cluster.start("m1");
+    var primary = cluster.node("n1");
+    var replica = cluster.node(REPLICA);
+    var mirror = cluster.node("m1");
+    var collection = create(primary, COUNT);
+    try (var onReplica = startScan(replica);
+        var onMirror = startScan(mirror)) {
+      collection.drop();
+      create(primary, 1);
+      awaitCount(replica, 1);
+      awaitCount(mirror, 1);
+      assertComplete(onReplica);
+      assertComplete(onMirror);
     }
+    // The final check would wait for the snapshots, which finished scans keep for 5 s.
+    cluster.stop("m1", REPLICA);
   }
 
   private static void assertComplete(DocumentCursor cursor) {
@@ -89,23 +103,24 @@ class CollectionScanTest {
 
   @Test
   void aRestoreAndTheFullSyncAfterItFailOpenScans(@TempDir Path repository) throws Exception {
-    try (var member = Quorate.embedded().name("n1").start()) {
-      var collection = create(member, 1);
-      var backup = TestBackups.create(member.client(), repository);
-      collection.drop();
-      create(member, COUNT);
-      try (var mirror = Quorate.embedded().name("m1").mirrorOf(member.address()).start();
-          var onMember = startScan(member);
-          var onMirror = startScan(mirror)) {
-        var point =
-            new RestorePoint(repository.toString(), backup.id(), backup.term(), backup.index());
-        var restored = member.client().admin().restore(point, _ -> {});
-        assertTrue(restored.done(), restored::message);
-        awaitCount(member, 1);
-        awaitCount(mirror, 1);
-        assertThrows(PageExpiredException.class, () -> Iterables.size(onMember));
-        assertThrows(PageExpiredException.class, () -> Iterables.size(onMirror));
-      }
+    var cluster = clusters.start(withMirror().nodes(1));
+    var member = cluster.node("n1");
+    var mirror = cluster.node("m1");
+    var collection = create(member, 1);
+    var backup = TestBackups.create(member.client(), repository);
+    collection.drop();
+    create(member, COUNT);
+    cluster.start("m1");
+    try (var onMember = startScan(member);
+        var onMirror = startScan(mirror)) {
+      var point =
+          new RestorePoint(repository.toString(), backup.id(), backup.term(), backup.index());
+      var restored = member.client().admin().restore(point, _ -> {});
+      assertTrue(restored.done(), restored::message);
+      awaitCount(member, 1);
+      awaitCount(mirror, 1);
+      assertThrows(PageExpiredException.class, () -> Iterables.size(onMember));
+      assertThrows(PageExpiredException.class, () -> Iterables.size(onMirror));
     }
   }
 }

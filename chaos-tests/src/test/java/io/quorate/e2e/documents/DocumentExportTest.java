@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.chaos.SharedCluster;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Main;
 import io.quorate.cli.Terminal;
@@ -15,8 +18,6 @@ import io.quorate.client.EmbedderConfig;
 import io.quorate.client.Filter;
 import io.quorate.client.Quantization;
 import io.quorate.client.QuorateClient;
-import io.quorate.embedded.EmbeddedNode;
-import io.quorate.embedded.Quorate;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -28,23 +29,20 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests {@code doc export}, and the import of its output, against an embedded server. */
+/** Tests {@code doc export} and the import of its output. */
 @Timeout(60)
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DocumentExportTest {
-  private final EmbeddedNode node = Quorate.embedded().start();
-  private final QuorateClient client = node.client();
+  @RegisterExtension
+  static final SharedCluster SHARED =
+      new SharedCluster(Cluster.named("document-export").inProcess().nodes(1));
 
-  @AfterAll
-  void stop() {
-    node.close();
-  }
+  private final ClusterNode node = SHARED.get().node(1);
+  private final QuorateClient client = node.client();
 
   /** Runs a command, checks its exit code, and returns its stderr. */
   private String run(int exitCode, String stdin, OutputStream stdout, String... args) {
@@ -54,7 +52,7 @@ class DocumentExportTest {
             new ByteArrayInputStream(stdin.getBytes(UTF_8)),
             new PrintStream(stdout, false, UTF_8),
             new PrintStream(err, true, UTF_8),
-            Map.of("QUORATE_ENDPOINTS", client.topology().nodes().getFirst().address()),
+            Map.of("QUORATE_ENDPOINTS", node.address()),
             false);
     assertEquals(exitCode, Main.run(terminal, args), () -> err.toString(UTF_8));
     return err.toString(UTF_8);
@@ -142,6 +140,9 @@ class DocumentExportTest {
         };
     run(ExitCode.OK, "", out, "doc", "export", "changing");
     assertEquals(documentLines(before), documentLines(out.toString(UTF_8)));
+    // The final check would wait for the snapshots, which finished scans keep for 5 s.
+    SHARED.get().stop("n1");
+    SHARED.get().start("n1");
   }
 
   @Test

@@ -1,12 +1,15 @@
 package io.quorate.e2e.documents;
 
-import static io.quorate.e2e.ReplicatedNodes.soon;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.chaos.SharedCluster;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
@@ -24,8 +27,6 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.ResultTooLargeException;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.Transaction;
-import io.quorate.embedded.EmbeddedNode;
-import io.quorate.embedded.Quorate;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -44,24 +45,25 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Tests that document writes through the Java and HTTP APIs either preserve the user's data or are
  * rejected.
  */
 @Timeout(60)
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DocumentSafetyTest {
   private static final float[] VECTOR = {1, 2};
+  private static final HttpClient HTTP = HttpClient.newHttpClient();
 
-  private final EmbeddedNode node = Quorate.embedded().start();
+  @RegisterExtension
+  static final SharedCluster SHARED =
+      new SharedCluster(Cluster.named("document-safety").inProcess().nodes(1));
+
+  private final ClusterNode node = SHARED.get().node(1);
   private final QuorateClient client = node.client();
-  private final HttpClient http = HttpClient.newHttpClient();
-  private final String base =
-      "http://" + client.admin().localStatus(node.address()).addresses().http().orElseThrow();
-  private DocumentCollection documents = client.collection("none");
+  private DocumentCollection documents;
 
   @BeforeEach
   void create(TestInfo test) {
@@ -71,9 +73,8 @@ class DocumentSafetyTest {
   }
 
   @AfterAll
-  void stop() {
-    http.close();
-    node.close();
+  static void closeHttpClient() {
+    HTTP.close();
   }
 
   private Document stored() {
@@ -98,12 +99,12 @@ class DocumentSafetyTest {
   }
 
   private URI uri(String path) {
-    return URI.create(base + "/v1/collections/" + documents.name() + "/" + path);
+    return URI.create("http://" + node.http() + "/v1/collections/" + documents.name() + "/" + path);
   }
 
   private String send(int status, HttpRequest.Builder request) {
     try {
-      var response = http.send(request.build(), HttpResponse.BodyHandlers.ofString());
+      var response = HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
       assertEquals(status, response.statusCode(), response.body());
       return response.body().replace('"', '\'');
     } catch (IOException | InterruptedException e) {
@@ -245,7 +246,7 @@ class DocumentSafetyTest {
       documents.insert("large" + i, VECTOR, Map.of("text", "x".repeat(900_000)));
     }
     var errors = new CopyOnWriteArrayList<String>();
-    var builder = QuorateClient.builder().endpoints(node.address());
+    var builder = node.clientBuilder();
     try (var other =
         builder
             .requestListener(request -> request.error().ifPresent(code -> errors.add(code.name())))
@@ -273,7 +274,7 @@ class DocumentSafetyTest {
     for (var i = 0; i < times.size(); i++) {
       documents.insert("t" + i, VECTOR, Map.of("indexed", times.get(i), "plain", times.get(i)));
     }
-    soon().until(() -> documents.describe().orElseThrow().buildingIndexes().isEmpty());
+    await().until(() -> documents.describe().orElseThrow().buildingIndexes().isEmpty());
     var midnight = "2024-01-01T01:00:00+01:00";
     for (var field : List.of("indexed", "plain")) {
       assertEquals(1, documents.count(Filter.eq(field, midnight)));

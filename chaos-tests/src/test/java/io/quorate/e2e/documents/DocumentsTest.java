@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.chaos.SharedCluster;
+import io.quorate.chaos.cluster.Cluster;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.Compare;
 import io.quorate.client.DistanceMetric;
@@ -22,38 +24,32 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
 import io.quorate.client.Transaction;
-import io.quorate.embedded.EmbeddedNode;
-import io.quorate.embedded.Quorate;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Tests the client's document API against an embedded server. */
+/** Tests the client's document API. */
 @Timeout(60)
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DocumentsTest {
-  private final EmbeddedNode node = Quorate.embedded().start();
-  private final QuorateClient client = node.client();
-  private DocumentCollection documents = client.collection("none");
+  @RegisterExtension
+  static final SharedCluster SHARED =
+      new SharedCluster(Cluster.named("documents").inProcess().nodes(1));
+
+  private final QuorateClient client = SHARED.get().node(1).client();
+  private DocumentCollection documents;
 
   @BeforeEach
   void create(TestInfo test) {
     documents = client.collection(test.getTestMethod().orElseThrow().getName());
     documents.create(CollectionOptions.vectors(3, DistanceMetric.COSINE).withIndexes("lang"));
-  }
-
-  @AfterAll
-  void stop() {
-    node.close();
   }
 
   private static List<String> ids(List<Document> found) {

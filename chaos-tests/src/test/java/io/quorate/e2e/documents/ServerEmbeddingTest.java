@@ -11,6 +11,9 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.grpc.StatusRuntimeException;
+import io.quorate.chaos.SharedCluster;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Main;
 import io.quorate.cli.Terminal;
@@ -23,20 +26,17 @@ import io.quorate.client.EmbedderFailedException;
 import io.quorate.client.InvalidArgumentException;
 import io.quorate.client.Outcome;
 import io.quorate.client.SearchOptions;
-import io.quorate.embedded.EmbeddedNode;
-import io.quorate.embedded.Quorate;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
-import io.quorate.server.rpc.NodeChannels;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,56 +49,67 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the embedder of a collection. The name of the model selects the service's behavior. */
 @Timeout(120)
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ServerEmbeddingTest {
   private static final String KEY = "test-api-key";
   private static final ObjectMapper JSON = new ObjectMapper();
+  private static final Set<String> PATHS_WITH_KEY = ConcurrentHashMap.newKeySet();
+  private static final Set<String> BROKEN_MODELS = ConcurrentHashMap.newKeySet();
+  private static final AtomicInteger STALLED = new AtomicInteger();
+  private static final CompletableFuture<Void> FINISHED = new CompletableFuture<>();
+  private static final HttpServer SERVICE = startService();
+  private static final String URL = "http://127.0.0.1:" + SERVICE.getAddress().getPort();
 
-  private final HttpServer service =
-      HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-  private final String url = "http://127.0.0.1:" + service.getAddress().getPort();
-  private final Set<String> pathsWithKey = ConcurrentHashMap.newKeySet();
-  private final Set<String> brokenModels = ConcurrentHashMap.newKeySet();
-  private final AtomicInteger stalled = new AtomicInteger();
-  private final CompletableFuture<Void> finished = new CompletableFuture<>();
-  private final EmbeddedNode node;
+  @RegisterExtension
+  static final SharedCluster SHARED =
+      new SharedCluster(
+          Cluster.named("server-embedding")
+              .inProcess()
+              .nodes(1)
+              .mirror("m1", "n1")
+              .beforeStart(ServerEmbeddingTest::configureEmbedder));
 
-  ServerEmbeddingTest(@TempDir Path directory) throws IOException {
-    service.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
-    service.createContext("/", this::respond);
-    service.start();
-    node =
-        Quorate.embedded()
-            .name("n1")
-            .set(
-                "embedder.key_file",
-                Files.writeString(directory.resolve("key"), KEY + "\n").toString())
-            .set("embedder.key_url", url + "/v1")
-            .set("embedder.timeout", "3s")
-            .set("embedder.max_requests", "1")
-            .start();
+  private final ClusterNode node = SHARED.get().node(1);
+
+  private static void configureEmbedder(Cluster cluster) throws IOException {
+    cluster
+        .node(1)
+        .set("embedder.key_file", Files.writeString(cluster.directory().resolve("key"), KEY + "\n"))
+        .set("embedder.key_url", URL + "/v1")
+        .set("embedder.timeout", "3s")
+        .set("embedder.max_requests", 1);
+  }
+
+  private static HttpServer startService() {
+    try {
+      var service =
+          HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+      service.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
+      service.createContext("/", ServerEmbeddingTest::respond);
+      service.start();
+      return service;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   @AfterAll
-  void stop() {
-    finished.complete(null);
-    node.close();
-    service.stop(0);
+  static void stopService() {
+    FINISHED.complete(null);
+    SERVICE.stop(0);
   }
 
   /** Maps a text to its length and 1. */
-  private void respond(HttpExchange exchange) throws IOException {
+  private static void respond(HttpExchange exchange) throws IOException {
     try (exchange) {
       if (("Bearer " + KEY).equals(exchange.getRequestHeaders().getFirst("Authorization"))) {
-        pathsWithKey.add(exchange.getRequestURI().getPath());
+        PATHS_WITH_KEY.add(exchange.getRequestURI().getPath());
       }
       var request = JSON.readTree(exchange.getRequestBody());
       var model = request.get("model").asText();
@@ -113,13 +124,13 @@ class ServerEmbeddingTest {
             case "verbose" -> " ".repeat(1 << 20);
             default -> JSON.writeValueAsString(Map.of("data", data));
           };
-      var denied = model.equals("denied") || brokenModels.contains(model);
-      exchange.getResponseHeaders().set("Location", url + "/v1/elsewhere");
+      var denied = model.equals("denied") || BROKEN_MODELS.contains(model);
+      exchange.getResponseHeaders().set("Location", URL + "/v1/elsewhere");
       exchange.sendResponseHeaders(denied ? 401 : model.equals("moved") ? 307 : 200, 0);
       if (model.equals("stalled")) {
         exchange.getResponseBody().flush();
-        stalled.incrementAndGet();
-        finished.join();
+        STALLED.incrementAndGet();
+        FINISHED.join();
       }
       exchange.getResponseBody().write(body.getBytes(UTF_8));
     }
@@ -134,7 +145,7 @@ class ServerEmbeddingTest {
   }
 
   private DocumentCollection collection(String model) {
-    return collection(model, url + "/v1", "text");
+    return collection(model, URL + "/v1", "text");
   }
 
   private static Document text(String id, int length) {
@@ -154,9 +165,8 @@ class ServerEmbeddingTest {
     assertEquals("d40", nearest(notes, 40));
     assertEquals("own", nearest(notes, 99));
     assertThrows(InvalidArgumentException.class, () -> notes.insert(Document.of("no-text")));
-    try (var mirror = Quorate.embedded().name("m1").mirrorOf(node.address()).start()) {
-      assertEquals("d7", nearest(mirror.client().collection("notes"), 7));
-    }
+    SHARED.get().start("m1");
+    assertEquals("d7", nearest(SHARED.get().node("m1").client().collection("notes"), 7));
   }
 
   /** Runs {@code doc import} on JSONL with single quotes, and returns all of its output. */
@@ -194,14 +204,14 @@ class ServerEmbeddingTest {
   @Test
   void sendsTheKeyOnlyToItsUrl() {
     collection("trusted").insert(text("a", 1));
-    collection("untrusted", url + "/other", "text").insert(text("a", 1));
-    assertTrue(pathsWithKey.contains("/v1/embeddings"));
-    assertFalse(pathsWithKey.contains("/other"));
+    collection("untrusted", URL + "/other", "text").insert(text("a", 1));
+    assertTrue(PATHS_WITH_KEY.contains("/v1/embeddings"));
+    assertFalse(PATHS_WITH_KEY.contains("/other"));
   }
 
   @Test
   void rejectsAnUpdateThatWouldLeaveAStaleVector() {
-    var pages = collection("pages", url + "/v1", "page.body");
+    var pages = collection("pages", URL + "/v1", "page.body");
     pages.insert(Document.of("a").with("page", Map.of("body", "text", "title", "old")));
     pages.updateMetadata("a", Map.of("page.title", "new", "page.body", "text"), List.of());
     assertThrows(
@@ -222,7 +232,7 @@ class ServerEmbeddingTest {
   })
   void reportsAFailureWithoutTheKey(String model, String expected) {
     var notes =
-        collection(model, model.equals("down") ? "http://127.0.0.1:1/v1" : url + "/v1", "text");
+        collection(model, model.equals("down") ? "http://127.0.0.1:1/v1" : URL + "/v1", "text");
     var failure = assertThrows(EmbedderFailedException.class, () -> notes.insert(text("a", 1)));
     assertEquals(Outcome.NOT_APPLIED, failure.outcome());
     assertTrue(failure.toString().contains(expected), failure::toString);
@@ -233,10 +243,10 @@ class ServerEmbeddingTest {
 
   @Test
   void aStalledEmbedderDoesNotDelayOtherRequests() {
-    var slow = collection("stalled", url + "/stalled", "text").withTimeout(Duration.ofMinutes(1));
+    var slow = collection("stalled", URL + "/stalled", "text").withTimeout(Duration.ofMinutes(1));
     var healthy = collection("healthy");
     var waiting = slow.async().insert(text("a", 1));
-    await().until(() -> stalled.get() == 1);
+    await().until(() -> STALLED.get() == 1);
 
     var excess = assertThrows(StatusRuntimeException.class, () -> send(insert("stalled")));
     assertTrue(excess.toString().contains("embedder.max_requests"), excess::toString);
@@ -260,7 +270,7 @@ class ServerEmbeddingTest {
       collection(model);
       var original = send(write);
       assertTrue(original.getResult().hasPutDocuments(), original::toString);
-      brokenModels.add(model);
+      BROKEN_MODELS.add(model);
       var retry = send(write);
       assertTrue(retry.getDuplicate());
       assertEquals(original.getResult(), retry.getResult());
@@ -269,7 +279,7 @@ class ServerEmbeddingTest {
     // A key remains usable after a failure.
     withKey.getIdempotencyKeyBuilder().setKey("second");
     assertThrows(StatusRuntimeException.class, () -> send(withKey));
-    brokenModels.clear();
+    BROKEN_MODELS.clear();
     assertEquals(List.of(2L), send(withKey).getResult().getPutDocuments().getVersionsList());
   }
 
@@ -282,8 +292,6 @@ class ServerEmbeddingTest {
   }
 
   private WriteReply send(WriteRequest.Builder request) {
-    try (var channels = new NodeChannels()) {
-      return KvGrpc.newBlockingStub(channels.to(node.address())).write(request.build());
-    }
+    return KvGrpc.newBlockingStub(node.direct().channel()).write(request.build());
   }
 }

@@ -5,6 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.chaos.SharedCluster;
+import io.quorate.chaos.TestSeed;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
@@ -15,45 +19,34 @@ import io.quorate.client.Filter;
 import io.quorate.client.InvalidArgumentException;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
-import io.quorate.embedded.EmbeddedNode;
-import io.quorate.embedded.Quorate;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.junit.jupiter.api.AfterEach;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests full-text search, both before and after the index has been built. */
 @Timeout(120)
 class TextSearchTest {
-  private final Path dataDir;
-  private EmbeddedNode node;
+  @RegisterExtension
+  static final SharedCluster SHARED =
+      new SharedCluster(Cluster.named("text-search").inProcess().nodes(1));
+
+  private final ClusterNode node = SHARED.get().node(1);
   private DocumentCollection documents;
 
-  TextSearchTest(@TempDir Path dataDir) {
-    this.dataDir = dataDir;
-    this.node = start();
-    this.documents = node.client().collection("documents");
-  }
-
-  private EmbeddedNode start() {
-    return Quorate.embedded().name("n1").dataDir(dataDir).start();
-  }
-
-  @AfterEach
-  void stop() {
-    node.close();
+  @BeforeEach
+  void selectCollection(TestInfo test) {
+    documents = node.client().collection(test.getTestMethod().orElseThrow().getName());
   }
 
   private static List<String> ids(SearchResult found) {
@@ -64,11 +57,14 @@ class TextSearchTest {
     documents.upsert(Document.of(id, new float[0], Map.of("body", text)));
   }
 
-  private boolean isIndexed() throws IOException {
-    try (var files =
-        Files.find(dataDir, 9, (file, attributes) -> file.toString().contains("/text/"))) {
-      return files.anyMatch(file -> file.getFileName().toString().startsWith("_"));
-    }
+  /** Returns whether the collection's index has a Lucene segment. */
+  private boolean isIndexed() {
+    var indexes = node.group().resolve("text").toFile().listFiles();
+    return Stream.ofNullable(indexes)
+        .flatMap(Arrays::stream)
+        .filter(index -> index.getName().contains(documents.name()))
+        .flatMap(index -> Stream.ofNullable(index.list()).flatMap(Arrays::stream))
+        .anyMatch(file -> file.startsWith("_"));
   }
 
   @Test
@@ -183,8 +179,7 @@ class TextSearchTest {
    */
   @Test
   void searchResultsMatchABruteForceModel() {
-    var seed = System.nanoTime();
-    var random = new Random(seed);
+    var random = TestSeed.random("text-search");
     documents.create(CollectionOptions.documents().withTextFields("body"));
     var model = new TreeMap<String, List<String>>();
     for (var round = 0; round < 80; round++) {
@@ -207,9 +202,9 @@ class TextSearchTest {
       documents.delete(deletedId);
       model.remove(deletedId);
       if (round == 50) {
-        node.close();
-        node = start();
-        documents = node.client().collection("documents");
+        SHARED.get().stop("n1");
+        SHARED.get().start("n1");
+        documents = node.client().collection(documents.name());
       }
       var query = List.of("w" + random.nextInt(1, 40), "w" + random.nextInt(1, 40), "w3");
       var minLength = random.nextBoolean() ? 0 : 10;
@@ -217,7 +212,7 @@ class TextSearchTest {
           documents.search(
               String.join(" ", query),
               SearchOptions.nearest(10).where(Filter.of(Map.of("n", Map.of("$gte", minLength)))));
-      assertFound(model, query, minLength, found, "seed " + seed + ", round " + round);
+      assertFound(model, query, minLength, found, "round " + round);
     }
   }
 

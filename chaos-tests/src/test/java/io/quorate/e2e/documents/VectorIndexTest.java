@@ -8,6 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.chaos.SharedCluster;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.Main;
 import io.quorate.cli.Terminal;
@@ -23,14 +26,11 @@ import io.quorate.client.Quantization;
 import io.quorate.client.SearchExplanation;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
-import io.quorate.embedded.EmbeddedNode;
-import io.quorate.embedded.Quorate;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -45,7 +45,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -59,24 +59,17 @@ class VectorIndexTest {
   /** Indexing runs at the lowest CPU priority, so it is very slow while other tests are running. */
   private static final Duration INDEX_TIMEOUT = Duration.ofMinutes(5);
 
+  @RegisterExtension
+  static final SharedCluster SHARED =
+      new SharedCluster(Cluster.named("vector-index").inProcess().nodes(1));
+
   private final Random random = new Random(7);
-  private final Path dataDir;
-  private EmbeddedNode node;
-  private DocumentCollection documents;
-
-  VectorIndexTest(@TempDir Path dataDir) {
-    this.dataDir = dataDir;
-    this.node = start();
-    this.documents = node.client().collection("documents");
-  }
-
-  private EmbeddedNode start() {
-    return Quorate.embedded().name("n1").dataDir(dataDir).start();
-  }
+  private final ClusterNode node = SHARED.get().node(1);
+  private DocumentCollection documents = node.client().collection("documents");
 
   @AfterEach
-  void stop() {
-    node.close();
+  void dropCollection() {
+    documents.drop();
   }
 
   private float[] randomVector() {
@@ -405,18 +398,18 @@ class VectorIndexTest {
   @Test
   void indexSurvivesARestartAndIsRebuiltWhenCorrupted() throws IOException {
     fill(DistanceMetric.COSINE);
-    node.close();
-    node = start();
+    SHARED.get().stop("n1");
+    SHARED.get().start("n1");
     documents = node.client().collection("documents");
     awaitIndex();
     assertTrue(recall(10, Filter.all()) > 0.97);
-    node.close();
-    try (var files = Files.walk(dataDir)) {
+    SHARED.get().stop("n1");
+    try (var files = Files.walk(node.data())) {
       for (var file : files.filter(path -> path.toString().endsWith(".cfs")).toList()) {
         Files.write(file, new byte[100]);
       }
     }
-    node = start();
+    SHARED.get().start("n1");
     documents = node.client().collection("documents");
     assertEquals(10, documents.search(randomVector(), 10).hits().size());
     awaitIndex();
