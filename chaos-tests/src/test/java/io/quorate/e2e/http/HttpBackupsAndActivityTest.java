@@ -1,18 +1,18 @@
 package io.quorate.e2e.http;
 
-import static io.quorate.e2e.ReplicatedNodes.soon;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.quorate.e2e.ReplicatedNodes;
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.ProgressListener;
 import io.quorate.server.backup.restore.BackupFinder;
 import java.io.IOException;
-import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -26,35 +26,39 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the routes that the console needs, through the replica of a primary. */
 @Timeout(60)
 class HttpBackupsAndActivityTest {
+  @RegisterExtension final Clusters clusters = new Clusters();
   private final HttpClient http = HttpClient.newHttpClient();
-  private ReplicatedNodes nodes;
+  private Cluster cluster;
   private Path repository;
 
   @BeforeEach
   void start(@TempDir Path directory) {
     repository = directory.resolve("backups");
-    nodes = new ReplicatedNodes(directory, "async", 2);
-    nodes.set("backup.repository", repository.toString());
-    nodes.startAll();
+    cluster =
+        clusters.start(
+            Cluster.named("http-backups")
+                .inProcess()
+                .nodes(2)
+                .primary("async")
+                .set("backup.repository", repository.toString()));
   }
 
   @AfterEach
-  void stop() {
+  void closeHttpClient() {
     http.close();
-    nodes.close();
   }
 
   /** Sends "METHOD PATH [BODY]" to a node. The body has single instead of double quotes. */
   private JsonNode call(String node, int status, String request)
       throws IOException, InterruptedException {
     String[] parts = request.split(" ", 3);
-    var builder =
-        HttpRequest.newBuilder(URI.create("http://" + nodes.httpAddress(node) + parts[1]));
+    var builder = HttpRequest.newBuilder(cluster.security().uri(cluster.node(node), parts[1]));
     if (parts.length == 3) {
       builder.header("Content-Type", "application/json");
       builder.method(parts[0], BodyPublishers.ofString(parts[2].replace('\'', '"')));
@@ -67,7 +71,7 @@ class HttpBackupsAndActivityTest {
   /** Creates a backup of n2, and returns the listing once the backup has ended. */
   private JsonNode backUp(String body) throws Exception {
     assertEquals("running", call("n2", 200, "POST /v1/backups " + body).get("state").asText());
-    return soon()
+    return await()
         .until(
             () -> call("n2", 200, "GET /v1/backups"),
             list -> !list.at("/current/state").asText().equals("running"));
@@ -75,7 +79,6 @@ class HttpBackupsAndActivityTest {
 
   @Test
   void onlyAConfirmedBackupInitializesTheRepository() throws Exception {
-    soon().until(() -> nodes.readyz("n2").startsWith("200"));
     JsonNode plan = call("n2", 200, "POST /v1/backups {'dry_run':true,'initialize':true}");
     assertEquals("planned", plan.get("state").asText());
     assertTrue(plan.get("initialize").asBoolean());
@@ -94,7 +97,7 @@ class HttpBackupsAndActivityTest {
             .newest()
             .groupId(),
         first.at("/backups/0/group_id").asText());
-    soon()
+    await()
         .until(
             () -> call("n1", 200, "GET /v1/cluster").at("/backup/latest_id").asText(), id::equals);
 
@@ -117,13 +120,14 @@ class HttpBackupsAndActivityTest {
     call("n2", 400, "GET /v1/cluster/activity?window_ms=900001");
     call("n1", 200, "PUT /v1/keys/k {'value':'v'}");
     JsonNode activity =
-        soon()
+        await()
             .until(
                 () -> call("n2", 200, "GET /v1/cluster/activity"),
                 result -> !result.findValues("write_p99_ms").isEmpty());
     assertTrue(activity.get("missing").isEmpty());
 
-    nodes.stop("n1");
+    cluster.stop("n1");
+    cluster.checkSafetyOnly();
     assertEquals("[\"n1\"]", call("n2", 200, "GET /v1/cluster/activity").get("missing").toString());
     assertFalse(call("n2", 200, "GET /v1/cluster").get("writable").asBoolean());
     call("n2", 200, "GET /v1/cluster/elections");

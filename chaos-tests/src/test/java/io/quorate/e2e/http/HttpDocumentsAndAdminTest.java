@@ -1,7 +1,7 @@
 package io.quorate.e2e.http;
 
-import static io.quorate.e2e.ReplicatedNodes.soon;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,7 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
-import io.quorate.e2e.ReplicatedNodes;
+import io.quorate.chaos.SharedCluster;
+import io.quorate.chaos.cluster.Cluster;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -19,34 +20,28 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests the {@code /v1} routes for documents and administration on a primary with one replica. */
 @Timeout(60)
 class HttpDocumentsAndAdminTest {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final HttpClient HTTP = HttpClient.newHttpClient();
-  private static ReplicatedNodes nodes;
 
-  @BeforeAll
-  static void start(@TempDir Path directory) {
-    nodes = new ReplicatedNodes(directory, "async", 2);
-    nodes.startAll();
-  }
+  @RegisterExtension
+  static final SharedCluster SHARED =
+      new SharedCluster(Cluster.named("http-documents").inProcess().nodes(2).primary("async"));
 
   @AfterAll
-  static void stop() {
+  static void closeHttpClient() {
     HTTP.close();
-    nodes.close();
   }
 
   /** Sends "METHOD PATH [BODY]" to the primary. The body has single instead of double quotes. */
@@ -54,7 +49,7 @@ class HttpDocumentsAndAdminTest {
       throws IOException, InterruptedException {
     String[] parts = request.split(" ", 3);
     var builder =
-        HttpRequest.newBuilder(URI.create("http://" + nodes.httpAddress("n1") + parts[1]))
+        HttpRequest.newBuilder(URI.create("http://" + SHARED.get().node("n1").http() + parts[1]))
             .method(parts[0], BodyPublishers.noBody());
     if (parts.length == 3) {
       builder.header("Content-Type", "application/json");
@@ -277,12 +272,12 @@ class HttpDocumentsAndAdminTest {
     assertJson("'n1'", call(200, "GET /v1/nodes/_local").get("id"));
     assertJson("[]", call(200, "GET /v1/nodes/n1/rollbacks").get("rollbacks"));
     assertEquals(
-        Optional.of("http://" + nodes.httpAddress("n2") + "/v1/nodes/n2/resync"),
+        Optional.of("http://" + SHARED.get().node("n2").http() + "/v1/nodes/n2/resync"),
         send(307, "POST /v1/nodes/n2/resync").headers().firstValue("Location"));
     call(404, "GET /v1/nodes/n9");
 
     call(200, "POST /v1/cluster/scrub");
-    soon().until(() -> call(200, "GET /v1/cluster/scrub").get("result").asText().equals("match"));
+    await().until(() -> call(200, "GET /v1/cluster/scrub").get("result").asText().equals("match"));
   }
 
   @Test

@@ -1,33 +1,26 @@
 package io.quorate.e2e.monitoring;
 
-import static io.quorate.e2e.ReplicatedNodes.soon;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.UnknownFieldSet;
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.ResyncStatus;
 import io.quorate.client.WriteConcern;
 import io.quorate.cluster.AppliedConfiguration;
 import io.quorate.command.Bytes;
-import io.quorate.e2e.ReplicatedNodes;
 import io.quorate.engine.Engine;
 import io.quorate.server.replication.consistency.ConfigurationChecker;
 import io.quorate.store.StoreOptions;
 import java.io.IOException;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Tests the alarm for a member whose Raft configuration differs from the leader's. The cluster has
@@ -38,65 +31,67 @@ import org.slf4j.LoggerFactory;
 class ConfigurationMismatchTest {
   private static final String ADVICE = "quorate replication resync n2";
 
-  @TempDir private Path directory;
+  @RegisterExtension final Clusters clusters = new Clusters();
 
   @Test
-  void aDifferingMemberRaisesAnAlarmUntilItIsResynced() throws IOException {
-    var logger = (Logger) LoggerFactory.getLogger(ConfigurationChecker.class);
-    var messages = new ListAppender<ILoggingEvent>();
-    messages.start();
-    logger.addAppender(messages);
-    try (var nodes = new ReplicatedNodes(directory, "async", 3);
-        var client = nodes.client("n1").build()) {
-      var admin = client.admin();
-      // Such a write returns only after the leader has received a new report from every member.
-      var everywhere = client.kv().withWriteConcern(WriteConcern.parse("all:applied"));
+  void aDifferingMemberRaisesAnAlarmUntilItIsResynced() throws Exception {
+    var cluster =
+        clusters.start(
+            Cluster.named("configuration-mismatch")
+                .inProcess()
+                .nodes(2)
+                .laterNodes(1)
+                .primary("async")
+                .allowErrors(ADVICE));
+    var client = cluster.node("n1").client();
+    var admin = client.admin();
+    // Such a write returns only after the leader has received a new report from every member.
+    var everywhere = client.kv().withWriteConcern(WriteConcern.parse("all:applied"));
 
-      // Missing a membership change and then catching up is not a mismatch.
-      nodes.start("n1");
-      nodes.start("n2");
-      nodes.stop("n2");
-      nodes.start("n3");
-      nodes.start("n2");
-      nodes.awaitHealthy("n1");
-      everywhere.put("k", "1");
-      soon().until(() -> admin.status().health().healthy());
-      assertEquals(List.of(), messages.list);
+    // Missing a membership change and then catching up is not a mismatch.
+    cluster.stop("n2");
+    cluster.start("n3");
+    cluster.start("n2");
+    cluster.awaitAllServing();
+    await().until(() -> client.replication().status().connectedReplicas() == 2);
+    everywhere.put("k", "1");
+    await().until(() -> admin.status().health().healthy());
+    assertEquals(0, loggedAlarms(cluster));
 
-      nodes.stop("n2");
-      alterConfiguration("n2");
-      nodes.start("n2");
-      soon().until(() -> admin.status().health().warnings(), it -> it.toString().contains(ADVICE));
-      everywhere.put("k", "2");
-      assertFalse(admin.statusFromAllEndpoints().health().healthy());
-      assertTrue(get(nodes, "n3", "/v1/cluster").contains(ADVICE));
-      assertEquals(1, mismatchMetric(nodes, "n2"));
-      assertEquals(0, mismatchMetric(nodes, "n3"));
-      var refusal = admin.okToStop("n3");
-      assertFalse(refusal.ok());
-      assertTrue(refusal.reason().contains(ADVICE), refusal::reason);
-      assertTrue(admin.okToStop("n2").ok());
+    cluster.stop("n2");
+    alterConfiguration(cluster.node("n2"));
+    cluster.start("n2");
+    await().until(() -> admin.status().health().warnings(), it -> it.toString().contains(ADVICE));
+    everywhere.put("k", "2");
+    assertFalse(admin.statusFromAllEndpoints().health().healthy());
+    assertTrue(cluster.node("n3").httpGet("/v1/cluster").contains(ADVICE));
+    assertEquals(1, mismatchMetric(cluster, "n2"));
+    assertEquals(0, mismatchMetric(cluster, "n3"));
+    var refusal = admin.okToStop("n3");
+    assertFalse(refusal.ok());
+    assertTrue(refusal.reason().contains(ADVICE), refusal::reason);
+    assertTrue(admin.okToStop("n2").ok());
 
-      var _ = admin.startResync("n2");
-      soon().until(() -> admin.resyncStatus("n2").state() == ResyncStatus.State.DONE);
-      everywhere.put("k", "3");
-      soon().until(() -> admin.status().health().healthy());
-      assertTrue(admin.okToStop("n3").ok());
-      assertEquals(0, mismatchMetric(nodes, "n2"));
-      assertEquals(1, messages.list.size(), messages.list::toString);
-    } finally {
-      logger.detachAppender(messages);
-    }
+    var _ = admin.startResync("n2");
+    await().until(() -> admin.resyncStatus("n2").state() == ResyncStatus.State.DONE);
+    everywhere.put("k", "3");
+    await().until(() -> admin.status().health().healthy());
+    assertTrue(admin.okToStop("n3").ok());
+    assertEquals(0, mismatchMetric(cluster, "n2"));
+    assertEquals(1, loggedAlarms(cluster));
+  }
+
+  private static long loggedAlarms(Cluster cluster) {
+    var logger = ConfigurationChecker.class.getSimpleName();
+    return cluster.nodes().stream().mapToLong(node -> node.log().count(logger)).sum();
   }
 
   /** Adds a field that Ratis ignores to the configuration in a stopped node's state. */
-  private void alterConfiguration(String node) throws IOException {
+  private static void alterConfiguration(ClusterNode node) throws IOException {
     var field = UnknownFieldSet.Field.newBuilder().addVarint(1).build();
     var suffix =
         Bytes.wrap(UnknownFieldSet.newBuilder().addField(1000, field).build().toByteArray());
-    try (var groups = Files.list(directory.resolve(node).resolve("groups"));
-        var engine =
-            Engine.open(groups.findAny().orElseThrow().resolve("state"), StoreOptions.SMALL)) {
+    try (var engine = Engine.open(node.group().resolve("state"), StoreOptions.SMALL)) {
       var applied = engine.applied();
       var stored = engine.configuration().orElseThrow();
       engine.configure(
@@ -106,19 +101,15 @@ class ConfigurationMismatchTest {
     }
   }
 
-  private static double mismatchMetric(ReplicatedNodes nodes, String peer) throws IOException {
-    return get(nodes, "n1", "/metrics")
+  private static double mismatchMetric(Cluster cluster, String peer) throws Exception {
+    return cluster
+        .node("n1")
+        .httpGet("/metrics")
         .lines()
         .filter(line -> line.startsWith("quorate_raft_configuration_mismatch{"))
         .filter(line -> line.contains("peer=\"" + peer + "\""))
         .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
         .findAny()
         .orElseThrow();
-  }
-
-  private static String get(ReplicatedNodes nodes, String node, String path) throws IOException {
-    try (var body = URI.create("http://" + nodes.httpAddress(node) + path).toURL().openStream()) {
-      return new String(body.readAllBytes(), StandardCharsets.UTF_8);
-    }
   }
 }

@@ -1,7 +1,7 @@
 package io.quorate.e2e.monitoring;
 
-import static io.quorate.e2e.ReplicatedNodes.soon;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -14,14 +14,15 @@ import io.opentelemetry.context.propagation.ContextPropagators;
 import io.opentelemetry.exporter.otlp.http.trace.OtlpHttpSpanExporter;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.export.BatchSpanProcessor;
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.SharedCluster;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.WriteConcern;
-import io.quorate.e2e.ReplicatedNodes;
 import io.quorate.e2e.monitoring.FakeCollector.ReceivedSpan;
-import io.quorate.embedded.EmbeddedNode;
-import io.quorate.embedded.Quorate;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -37,59 +38,68 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Follows requests from the Java client through a replica that forwards them to its primary. */
 @Timeout(120)
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class TracingTest {
   private static final String PROPOSAL =
       "n1 proposal queue, n1 replicate, n1 apply, n1 write concern";
   private static final String FORWARDED_PUT = "n2 put(n2 forward(n1 put(" + PROPOSAL + ")))";
   private static final String GET = "n2 get(n2 read barrier, n2 execute)";
 
-  private final FakeCollector collector = new FakeCollector();
-  private final SdkTracerProvider application =
+  private static final FakeCollector COLLECTOR = new FakeCollector();
+  private static final SdkTracerProvider APPLICATION =
       SdkTracerProvider.builder()
           .addSpanProcessor(
               BatchSpanProcessor.builder(
                       OtlpHttpSpanExporter.builder()
-                          .setEndpoint(collector.url() + "/v1/traces")
+                          .setEndpoint(COLLECTOR.url() + "/v1/traces")
                           .build())
                   .setScheduleDelay(Duration.ofMillis(50))
                   .build())
           .build();
-  private final Path directory;
-  private final ReplicatedNodes nodes;
-  private final QuorateClient client;
+
+  @RegisterExtension
+  static final SharedCluster SHARED =
+      new SharedCluster(
+          Cluster.named("tracing")
+              .inProcess()
+              .nodes(2)
+              .primary("semi-sync")
+              .set("replication.forward_writes", "true")
+              .set("tracing.endpoint", COLLECTOR.url()));
+
+  @RegisterExtension final Clusters clusters = new Clusters();
+
+  private final ClusterNode replica = SHARED.get().node("n2");
+  private final QuorateClient client =
+      replica
+          .clientBuilder()
+          .discover(false)
+          .openTelemetry(new Telemetry(APPLICATION, ContextPropagators.noop()))
+          .build();
 
   private record Telemetry(TracerProvider getTracerProvider, ContextPropagators getPropagators)
       implements OpenTelemetry {}
 
-  TracingTest(@TempDir Path directory) throws IOException {
-    this.directory = directory;
-    nodes = new ReplicatedNodes(directory, "semi-sync", 2);
-    nodes.set("replication.forward_writes", "true");
-    nodes.set("tracing.endpoint", collector.url());
-    nodes.startAll();
-    var telemetry = new Telemetry(application, ContextPropagators.noop());
-    client = nodes.client("n2").discover(false).openTelemetry(telemetry).build();
+  @AfterEach
+  void closeClient() {
+    client.close();
   }
 
   @AfterAll
-  void stop() {
-    client.close();
-    nodes.close();
-    application.close();
-    collector.close();
+  static void stopTracing() {
+    APPLICATION.close();
+    COLLECTOR.close();
   }
 
   /** Runs the calls in a span of the application, and returns the ID of the trace. */
   private String inTrace(Runnable calls) {
-    Span root = application.get("test").spanBuilder("checkout").startSpan();
+    Span root = APPLICATION.get("test").spanBuilder("checkout").startSpan();
     try (var _ = root.makeCurrent()) {
       calls.run();
     } finally {
@@ -113,11 +123,11 @@ class TracingTest {
   }
 
   private void awaitTree(String expected, String traceId, String parentId) {
-    soon().untilAsserted(() -> assertEquals(expected, tree(collector.trace(traceId), parentId)));
+    await().untilAsserted(() -> assertEquals(expected, tree(COLLECTOR.trace(traceId), parentId)));
   }
 
   private ReceivedSpan span(String traceId, String source, String name) {
-    return collector.trace(traceId).stream()
+    return COLLECTOR.trace(traceId).stream()
         .filter(span -> span.source().equals(source) && span.name().equals(name))
         .findFirst()
         .orElseThrow();
@@ -154,14 +164,14 @@ class TracingTest {
     }
     assertTrue(previousEnd <= span(trace, "n1", "put").endNanos());
 
-    assertTrue(collector.hasReceived("PRECONDITION_FAILED"));
-    assertFalse(collector.hasReceived("private-"), "a span contains a key or a value");
+    assertTrue(COLLECTOR.hasReceived("PRECONDITION_FAILED"));
+    assertFalse(COLLECTOR.hasReceived("private-"), "a span contains a key or a value");
     assertTrue(logContains("private-value"));
     assertFalse(logContains(trace), "the trace context was written to the log");
   }
 
   private boolean logContains(String text) throws IOException {
-    try (var files = Files.walk(directory.resolve("n1/groups"))) {
+    try (var files = Files.walk(SHARED.get().node("n1").group())) {
       for (Path file : files.filter(f -> f.getFileName().toString().startsWith("log_")).toList()) {
         if (Files.readString(file, ISO_8859_1).contains(text)) {
           return true;
@@ -198,7 +208,7 @@ class TracingTest {
               "00-" + unsampled + "-" + parent + "-00",
               "00-" + sampled + "-" + parent + "-01")) {
         var put =
-            HttpRequest.newBuilder(URI.create("http://" + nodes.httpAddress("n2") + "/v1/keys/h"))
+            HttpRequest.newBuilder(URI.create("http://" + replica.http() + "/v1/keys/h"))
                 .header("Content-Type", "application/json")
                 .header("traceparent", header)
                 .PUT(HttpRequest.BodyPublishers.ofString("{\"value\": \"v\"}"));
@@ -207,30 +217,29 @@ class TracingTest {
       }
     }
     awaitTree(FORWARDED_PUT, sampled, parent);
-    assertEquals(List.of(), collector.trace(unsampled));
+    assertEquals(List.of(), COLLECTOR.trace(unsampled));
     assertTrue(
-        collector.all().stream()
+        COLLECTOR.all().stream()
             .noneMatch(span -> span.source().matches("n[12]") && span.parentId().isEmpty()),
         "a node started a trace although tracing.sample_ratio is 0");
   }
 
-  private static EmbeddedNode samplingNode(String endpoint) {
-    return Quorate.embedded()
-        .name("single")
-        .set("tracing.endpoint", endpoint)
-        .set("tracing.sample_ratio", "1")
-        .start();
+  private ClusterNode samplingNode(String endpoint) {
+    var builder = Cluster.named("sampling").inProcess().nodes(1);
+    return clusters
+        .start(builder.set("tracing.endpoint", endpoint).set("tracing.sample_ratio", "1"))
+        .node(1);
   }
 
   @Test
   void aNodeStartsTracesAtItsSampleRatio() {
-    try (var node = samplingNode(collector.url() + "/")) {
-      node.client().kv().put("a", "1");
-      soon()
+    try (var collector = new FakeCollector()) {
+      samplingNode(collector.url() + "/").client().kv().put("a", "1");
+      await()
           .until(
               () ->
                   collector.all().stream()
-                      .filter(span -> span.source().equals("single") && span.parentId().isEmpty())
+                      .filter(span -> span.source().equals("n1") && span.parentId().isEmpty())
                       .anyMatch(span -> span.name().equals("put")));
     }
   }
@@ -247,7 +256,7 @@ class TracingTest {
                   .toArray(CompletableFuture<?>[]::new))
           .join();
       long start = System.nanoTime();
-      node.close();
+      node.terminate();
       Duration stopping = Duration.ofNanos(System.nanoTime() - start);
       assertTrue(stopping.compareTo(Duration.ofSeconds(8)) < 0, stopping.toString());
     }
