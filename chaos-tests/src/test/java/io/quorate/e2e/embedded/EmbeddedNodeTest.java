@@ -12,6 +12,11 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterBuilder;
+import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.client.Admin;
 import io.quorate.client.Bytes;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.Consistency;
@@ -28,9 +33,10 @@ import io.quorate.client.TooLargeException;
 import io.quorate.client.Transaction;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
-import io.quorate.e2e.TestPorts;
 import io.quorate.embedded.EmbeddedNode;
+import io.quorate.embedded.EmbeddedNodeBuilder;
 import io.quorate.embedded.Quorate;
+import io.quorate.harness.os.PortAllocator;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,15 +52,28 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
+/** Tests the embedded API, and basic tasks on a primary and its replicas. */
 @Timeout(120)
 class EmbeddedNodeTest {
   private static final Bytes KEY = Bytes.utf8("user:1");
   private static final Bytes VALUE = Bytes.utf8("Ada");
+
+  @RegisterExtension final Clusters clusters = new Clusters();
+
+  private static ClusterBuilder nodes(int count) {
+    return Cluster.named("embedded-node").inProcess().nodes(count);
+  }
+
+  private static ClusterNode addReplica(Cluster cluster, String name, String primaryAddress) {
+    return cluster.addNode(
+        name, "replication.role=replica", "replication.primary_address=" + primaryAddress);
+  }
 
   @Test
   void singleNodeFormsACluster() {
@@ -84,7 +103,7 @@ class EmbeddedNodeTest {
    * starting.
    */
   @Test
-  void rejectsAnOversizedTransactionBeforeLoggingIt(@TempDir Path dataDir) {
+  void rejectsAnOversizedTransactionBeforeLoggingIt() {
     var half = new byte[1 << 20];
     // Use random bytes, so that compression cannot make the log entry smaller.
     new Random(1).nextBytes(half);
@@ -94,18 +113,18 @@ class EmbeddedNodeTest {
                 Op.put(Bytes.utf8("a"), Bytes.of(Arrays.copyOf(half, half.length - 1))),
                 Op.put(Bytes.utf8("b"), Bytes.of(Arrays.copyOf(half, half.length - 1))));
     var tooLarge = largest.then(Op.put("c", "more"));
-    try (var node = Quorate.embedded().name("n1").dataDir(dataDir).start()) {
-      var term = node.clusterStatus().term();
-      var kv = node.client().kv();
-      kv.transaction(largest);
-      var failure = assertThrows(TooLargeException.class, () -> kv.transaction(tooLarge));
-      assertEquals(Outcome.NOT_APPLIED, failure.outcome());
-      assertEquals(term, node.clusterStatus().term());
-    }
-    try (var node = Quorate.embedded().name("n1").dataDir(dataDir).start()) {
-      assertEquals(half.length - 1, node.client().kv().get("b").value().orElseThrow().size());
-      assertFalse(node.client().kv().get("c").found());
-    }
+    var cluster = clusters.start(nodes(1));
+    var node = cluster.node("n1");
+    var term = node.status().raft().term();
+    var kv = node.client().kv();
+    kv.transaction(largest);
+    var failure = assertThrows(TooLargeException.class, () -> kv.transaction(tooLarge));
+    assertEquals(Outcome.NOT_APPLIED, failure.outcome());
+    assertEquals(term, node.status().raft().term());
+    cluster.stop("n1");
+    cluster.start("n1");
+    assertEquals(half.length - 1, node.client().kv().get("b").value().orElseThrow().size());
+    assertFalse(node.client().kv().get("c").found());
   }
 
   @Test
@@ -140,36 +159,33 @@ class EmbeddedNodeTest {
 
   @Test
   void replicaServesFilteredQueries() {
-    try (var primary = Quorate.embedded().primary().start();
-        var replica = Quorate.embedded().replicaOf(primary.address()).start()) {
-      var users = primary.client().collection("users");
-      users.create(CollectionOptions.documents());
-      users.insert(Document.of("ada").with("status", "active"));
-      users.insert(Document.of("bob").with("status", "retired"));
+    var cluster = clusters.start(nodes(2).primary("semi-sync"));
+    var users = cluster.node("n1").client().collection("users");
+    users.create(CollectionOptions.documents());
+    users.insert(Document.of("ada").with("status", "active"));
+    users.insert(Document.of("bob").with("status", "retired"));
 
-      var onReplica = replica.client().collection("users");
-      var active = Filter.eq("status", "active");
-      var page = onReplica.withReadPreference(ReadPreference.SECONDARY).query(active);
-      assertEquals(List.of("ada"), page.documents().stream().map(Document::id).toList());
-      assertEquals(replica.name(), page.header().node());
-    }
+    var onReplica = cluster.node("n2").client().collection("users");
+    var active = Filter.eq("status", "active");
+    var page = onReplica.withReadPreference(ReadPreference.SECONDARY).query(active);
+    assertEquals(List.of("ada"), page.documents().stream().map(Document::id).toList());
+    assertEquals("n2", page.header().node());
   }
 
   @Test
   void replicaFindsThePrimaryByHostName() {
-    try (var primary = Quorate.embedded().primary().start()) {
-      var address = primary.address().replace("127.0.0.1", "localhost");
-      assertNotEquals(primary.address(), address);
-      try (var replica = Quorate.embedded().replicaOf(address).start()) {
-        assertEquals(Optional.of(primary.name()), replica.currentLeader());
-      }
-    }
+    var cluster = clusters.start(nodes(1).primary("semi-sync"));
+    var address = "localhost:" + cluster.node("n1").port();
+    assertNotEquals(cluster.node("n1").address(), address);
+    var replica = addReplica(cluster, "n2", address);
+    cluster.start("n2");
+    assertEquals(Optional.of("n1"), replica.status().raft().leader());
   }
 
   @Test
   void votersBootstrapFromAStaticListOfMembers() {
-    int port1 = TestPorts.allocate();
-    int port2 = TestPorts.allocate();
+    int port1 = PortAllocator.block();
+    int port2 = PortAllocator.block();
     String[] members = {"n1=127.0.0.1:" + port1, "n2=127.0.0.1:" + port2};
     // Start n1 in the background, because its startup blocks until n2 is running.
     var starting = CompletableFuture.supplyAsync(() -> startVoter("n1", port1, members));
@@ -182,7 +198,12 @@ class EmbeddedNodeTest {
   }
 
   private static EmbeddedNode startVoter(String name, int port, String[] members) {
-    return Quorate.embedded().name(name).listen("127.0.0.1", port).members(members).start();
+    return voter(name).listen("127.0.0.1", port).members(members).start();
+  }
+
+  /** Returns a voter that does not wait long for a successor when it is the last one to stop. */
+  private static EmbeddedNodeBuilder voter(String name) {
+    return Quorate.embedded().name(name).set("election.transfer_timeout", "100ms");
   }
 
   /** Each node picks free ports at startup, so its address changes when it is restarted. */
@@ -201,22 +222,16 @@ class EmbeddedNodeTest {
 
   @Test
   void statusAdvisesANewReplicaAfterTheOnlyOneIsRemoved() {
-    try (var primary = Quorate.embedded().primary().name("p").start()) {
-      try (var _ = Quorate.embedded().replicaOf(primary.address()).name("gone").start()) {
-        await().until(() -> primary.clusterStatus().writeQuorum().orElseThrow().members() == 2);
-      }
-      primary.client().admin().forceRemoveNode("gone");
+    var cluster = clusters.start(nodes(2).primary("semi-sync"));
+    var admin = cluster.node("n1").client().admin();
+    await().until(() -> admin.status().writeQuorum().orElseThrow().members() == 2);
+    cluster.stop("n2");
+    admin.forceRemoveNode("n2");
+    await().until(() -> healthReason(admin), reason -> reason.endsWith("start another replica"));
+  }
 
-      await()
-          .until(
-              () ->
-                  primary
-                      .clusterStatus()
-                      .health()
-                      .reason()
-                      .orElse("")
-                      .endsWith("start another replica"));
-    }
+  private static String healthReason(Admin admin) {
+    return admin.status().health().reason().orElse("");
   }
 
   /**
@@ -226,60 +241,43 @@ class EmbeddedNodeTest {
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void replicaIsReplacedOnceTheOtherReturnsOrIsRemoved(boolean comesBack, @TempDir Path dataDir) {
-    var replaceable = Quorate.embedded().primary().set("membership.replace_after", "1s");
-    try (var primary = replaceable.name("p").start()) {
-      var down = Quorate.embedded().replicaOf(primary.address()).name("down").dataDir(dataDir);
-      var wiped = Quorate.embedded().replicaOf(primary.address()).name("wiped");
-      try (var _ = down.start();
-          var _ = wiped.start()) {
-        awaitSpareReplica(primary);
-      }
-      var admin = primary.client().admin();
-      var kv = primary.client().kv().withTimeout(Duration.ofMinutes(1));
-      await()
-          .until(
-              () ->
-                  primary
-                      .clusterStatus()
-                      .health()
-                      .reason()
-                      .orElse("")
-                      .contains("down, wiped cannot be reached"));
-      assertThrows(UnsafeOperationException.class, () -> admin.removeNode("wiped"));
-      admin.forceRemoveNode("wiped");
-      var starting =
-          CompletableFuture.supplyAsync(wiped::start, Thread.ofPlatform().daemon()::start);
-      await()
-          .atMost(Duration.ofMinutes(1))
-          .until(() -> primary.clusterStatus().nodes().size() == 3);
-      assertThrows(
-          QuorateException.class, () -> kv.withTimeout(Duration.ofSeconds(3)).put(KEY, VALUE));
-      var reason = primary.clusterStatus().health().reason().orElse("");
-      assertTrue(reason.contains("and down cannot be reached"), reason);
-      if (!comesBack) {
-        admin.forceRemoveNode("down");
-      }
-      try (var _ = comesBack ? down.start() : null;
-          var _ = starting.join()) {
-        kv.withWriteConcern(WriteConcern.parse("all:applied")).put(KEY, VALUE);
-      }
-    }
-  }
-
-  /**
-   * Waits until both replicas count toward the write quorum, so that either can stop without
-   * blocking writes.
-   */
-  private static void awaitSpareReplica(EmbeddedNode primary) {
+  void replicaIsReplacedOnceTheOtherReturnsOrIsRemoved(boolean comesBack) {
+    var cluster =
+        clusters.start(nodes(1).primary("semi-sync").set("membership.replace_after", "1s"));
+    var primary = cluster.node("n1");
     var admin = primary.client().admin();
+    var kv = primary.client().kv();
+    addReplica(cluster, "down", primary.address());
+    var wiped = addReplica(cluster, "wiped", primary.address());
+    cluster.start("down");
+    cluster.start("wiped");
+    // Wait until both replicas count toward the write quorum, so that either could stop.
     await()
-        .atMost(Duration.ofMinutes(1))
         .until(
             () ->
-                primary.clusterStatus().writeQuorum().orElseThrow().members() == 2
+                admin.status().writeQuorum().orElseThrow().members() == 2
                     && admin.okToStop("down").ok()
                     && admin.okToStop("wiped").ok());
+    cluster.stop("wiped", "down");
+    await().until(() -> healthReason(admin).contains("down, wiped cannot be reached"));
+    assertThrows(UnsafeOperationException.class, () -> admin.removeNode("wiped"));
+    admin.forceRemoveNode("wiped");
+
+    wiped.wipe();
+    wiped.move();
+    wiped.start();
+    await().until(() -> admin.status().nodes().size() == 3);
+    assertThrows(
+        QuorateException.class, () -> kv.withTimeout(Duration.ofSeconds(3)).put(KEY, VALUE));
+    var reason = healthReason(admin);
+    assertTrue(reason.contains("and down cannot be reached"), reason);
+    if (comesBack) {
+      cluster.start("down");
+    } else {
+      admin.forceRemoveNode("down");
+    }
+    wiped.awaitReady();
+    kv.withWriteConcern(WriteConcern.parse("all:applied")).put(KEY, VALUE);
   }
 
   /**
@@ -288,7 +286,6 @@ class EmbeddedNodeTest {
    */
   private static void awaitVotes(EmbeddedNode primary, Map<String, Boolean> votes) {
     await()
-        .atMost(Duration.ofMinutes(1))
         .untilAsserted(
             () ->
                 assertEquals(
@@ -298,31 +295,29 @@ class EmbeddedNodeTest {
   }
 
   @Test
-  void replicationSettingsTakeEffectOnTheNextStart(@TempDir Path dataDir) {
-    try (var node = Quorate.embedded().primary().dataDir(dataDir).start()) {
-      var replication = node.client().replication();
-      var settings = ReplicationSettings.primary().withLogSize(5000);
-      var response = replication.configure(node.address(), settings);
-      assertTrue(response.contains("restart"), response);
-      assertThrows(
-          InvalidArgumentException.class,
-          () -> replication.configure(node.address(), ReplicationSettings.replicaOf("other:7400")));
-      assertEquals(1_000_000, replication.stats().logSize().orElseThrow());
-    }
-    try (var node = Quorate.embedded().primary().dataDir(dataDir).start()) {
-      assertEquals(5000, node.client().replication().stats().logSize().orElseThrow());
-    }
+  void replicationSettingsTakeEffectOnTheNextStart() {
+    var cluster = clusters.start(nodes(1).primary("semi-sync").set("replication.role", "primary"));
+    var node = cluster.node("n1");
+    var replication = node.client().replication();
+    var settings = ReplicationSettings.primary().withLogSize(5000);
+    var response = replication.configure(node.address(), settings);
+    assertTrue(response.contains("restart"), response);
+    assertThrows(
+        InvalidArgumentException.class,
+        () -> replication.configure(node.address(), ReplicationSettings.replicaOf("other:7400")));
+    assertEquals(1_000_000, replication.stats().logSize().orElseThrow());
+    cluster.stop("n1");
+    cluster.start("n1");
+    assertEquals(5000, node.client().replication().stats().logSize().orElseThrow());
   }
 
   @Test
   void joinedVoterBecomesLeaderAfterAStepDown() {
-    try (var first = Quorate.embedded().name("n1").start();
-        var second = Quorate.embedded().name("n2").join(first.address()).start();
-        var third = Quorate.embedded().name("n3").join(second.address()).start()) {
+    try (var first = voter("n1").start();
+        var second = voter("n2").join(first.address()).start();
+        var third = voter("n3").join(second.address()).start()) {
       first.client().kv().put(KEY, VALUE);
-      await()
-          .atMost(Duration.ofMinutes(1))
-          .until(() -> first.clusterStatus().health().failureTolerance() == 1);
+      await().until(() -> first.clusterStatus().health().failureTolerance() == 1);
       var change = third.stepDown();
       assertEquals("n1", change.previous());
       assertNotEquals("n1", change.leader());
@@ -347,18 +342,17 @@ class EmbeddedNodeTest {
 
   @Test
   void cleanupWorksOnAnInterruptedThread() {
-    try (var node = Quorate.embedded().start()) {
-      var leases = node.client().leases();
-      var ttl = Duration.ofMinutes(10);
-      long lease = leases.grant(ttl).id();
-      var renewed = leases.autoKeepAlive(leases.grant(ttl));
-      var lock = node.client().locks().acquire("lock");
-      assertAll(
-          () -> interrupted(() -> assertEquals(0, leases.revoke(lease))),
-          () -> interrupted(renewed::closeAndRevoke),
-          () -> interrupted(lock::close),
-          () -> assertEquals(List.of(), leases.list()));
-    }
+    var client = clusters.start(nodes(1)).client();
+    var leases = client.leases();
+    var ttl = Duration.ofMinutes(10);
+    long lease = leases.grant(ttl).id();
+    var renewed = leases.autoKeepAlive(leases.grant(ttl));
+    var lock = client.locks().acquire("lock");
+    assertAll(
+        () -> interrupted(() -> assertEquals(0, leases.revoke(lease))),
+        () -> interrupted(renewed::closeAndRevoke),
+        () -> interrupted(lock::close),
+        () -> assertEquals(List.of(), leases.list()));
   }
 
   @Test

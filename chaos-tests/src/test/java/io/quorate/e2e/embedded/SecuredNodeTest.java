@@ -1,5 +1,6 @@
 package io.quorate.e2e.embedded;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -8,6 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.chaos.SharedCluster;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.Auth;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.Compare;
@@ -28,10 +32,10 @@ import io.quorate.client.Transaction;
 import io.quorate.client.UnauthenticatedException;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.internal.ClientImpl;
-import io.quorate.e2e.ReplicatedNodes;
 import io.quorate.embedded.EmbeddedNode;
 import io.quorate.embedded.EmbeddedNodeBuilder;
 import io.quorate.embedded.Quorate;
+import io.quorate.harness.local.CertificateDirectory;
 import io.quorate.proto.v1.AcquireLockRequest;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.LockGrpc;
@@ -50,56 +54,46 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the Java client against embedded nodes that require TLS and authentication. */
+/** Tests the Java client against nodes that require TLS and authentication. */
 @Timeout(120)
 class SecuredNodeTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Instant FUTURE = Instant.parse("2100-01-01T00:00:00Z");
-  private static final CertificateAuthority CA = CertificateAuthority.create("test", FUTURE);
 
-  @TempDir static Path dir;
-  private static EmbeddedNode node;
-  private static Auth auth;
+  @RegisterExtension
+  static final SharedCluster SHARED =
+      new SharedCluster(Cluster.named("secured-node").inProcess().nodes(1).tls());
 
-  @BeforeAll
-  static void start() throws IOException {
-    CA.root().write(dir.resolve("ca.pem"), dir.resolve("ca-key.pem"));
-    node = secured("n1").start();
-    auth = node.client().admin().withTimeout(TIMEOUT).auth();
+  private final ClusterNode node = SHARED.get().node(1);
+  private final CertificateDirectory certificates = SHARED.get().security().certificates();
+  private final Auth auth = node.client().admin().auth();
+  @TempDir private Path dir;
+
+  @BeforeEach
+  void createUserIfAbsent() {
+    if (auth.policy().users().stream().anyMatch(user -> user.name().equals("app"))) return;
     auth.createRole(
         "app",
         List.of(Grant.keys(Permission.ADMIN, "app/"), Grant.collection(Permission.ADMIN, "app-*")));
     auth.createUser("app", List.of("app"));
   }
 
-  @AfterAll
-  static void stop() {
-    node.close();
-  }
-
-  private static EmbeddedNodeBuilder secured(String name) throws IOException {
-    Path certificate = dir.resolve(name + ".pem");
-    Path key = dir.resolve(name + "-key.pem");
-    CA.issueNode(name, List.of("127.0.0.1"), FUTURE).write(certificate, key);
-    return Quorate.embedded().name(name).tls(certificate, key, dir.resolve("ca.pem")).requireAuth();
-  }
-
-  private static QuorateClientBuilder plaintext() {
+  private QuorateClientBuilder plaintext() {
     return QuorateClient.builder().endpoints(node.address()).timeout(TIMEOUT);
   }
 
-  private static QuorateClientBuilder anonymous() {
-    return plaintext().tls(TlsOptions.trusting(dir.resolve("ca.pem")));
+  private QuorateClientBuilder anonymous() {
+    return plaintext().tls(TlsOptions.trusting(certificates.ca()));
   }
 
-  private static QuorateClient app() {
+  private QuorateClient app() {
     return anonymous().token(auth.createToken("app", "test").secret()).build();
   }
 
@@ -156,7 +150,7 @@ class SecuredNodeTest {
       var first = owner.locks().acquire("app/lock");
       var waiter = CompletableFuture.supplyAsync(() -> other.locks().acquire("app/lock"));
       var waiters = ScanOptions.prefix("app/lock/.waiters/");
-      ReplicatedNodes.soon().until(() -> !owner.kv().scanPage(waiters).kvs().isEmpty());
+      await().until(() -> !owner.kv().scanPage(waiters).kvs().isEmpty());
       first.close();
       try (var second = waiter.join()) {
         var lost = new CompletableFuture<LockLoss>();
@@ -223,8 +217,7 @@ class SecuredNodeTest {
         .write(certificate, key);
     assertRefused(
         plaintext()
-            .tls(
-                TlsOptions.trusting(dir.resolve("ca.pem")).withClientCertificate(certificate, key)),
+            .tls(TlsOptions.trusting(certificates.ca()).withClientCertificate(certificate, key)),
         "rejected the client certificate");
   }
 
@@ -246,7 +239,7 @@ class SecuredNodeTest {
 
   @Test
   void onlyAnAdministratorCanDownloadABackup() throws Exception {
-    var status = node.clusterStatus();
+    var status = node.client().admin().status();
     var store = BackupStore.open(dir.resolve("backups").toString(), null, ProgressListener.NONE);
     var from = new BackupJob.Source(status.cluster(), status.groupId(), "n1", node.address(), 1);
     try (var source = new BackupSnapshotDownloader(((ClientImpl) node.client())::openChannel)) {
@@ -262,10 +255,18 @@ class SecuredNodeTest {
 
   @Test
   void aNodeJoinsWithItsOwnCertificate() throws IOException {
-    try (EmbeddedNode first = secured("a").start();
-        EmbeddedNode second = secured("b").join(first.address()).start()) {
+    try (EmbeddedNode first = embedded("a").start();
+        EmbeddedNode second = embedded("b").join(first.address()).start()) {
       second.client().kv().withTimeout(TIMEOUT).put("a", "1");
       assertEquals("node", second.client().admin().auth().whoAmI().method());
     }
+  }
+
+  private EmbeddedNodeBuilder embedded(String name) throws IOException {
+    certificates.createMissing("quorate", Map.of(name, List.of("127.0.0.1")));
+    return Quorate.embedded()
+        .name(name)
+        .tls(certificates.certificate(name), certificates.key(name), certificates.ca())
+        .requireAuth();
   }
 }
