@@ -23,7 +23,7 @@ class StaleReadIT {
   @RegisterExtension final Clusters clusters = new Clusters();
 
   @Test
-  void ratisServesStaleReadsWhereTheReadIndexRejectsThem() {
+  void deposedLeaderServesNoStaleRead() {
     var cluster =
         clusters.start(
             Cluster.named("stale-read").inProcess().beforeStart(StaleReadIT::delayStepDown));

@@ -154,6 +154,11 @@ class EmbeddedNodeTest {
       assertEquals(replica.name(), replicaStatus.name());
       assertEquals(replica.address(), replicaStatus.address());
       await().until(() -> replication.stats().bytesSent() > 0);
+
+      replica.promoteToPrimary();
+      await().until(() -> replica.isLeader() && replication.status().connectedReplicas() == 1);
+      replica.demoteToReplica(primary.name());
+      await().until(primary::isLeader);
     }
   }
 
