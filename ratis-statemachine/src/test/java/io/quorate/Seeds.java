@@ -1,5 +1,6 @@
 package io.quorate;
 
+import io.quorate.testing.TestSeed;
 import java.util.Random;
 import java.util.SplittableRandom;
 
@@ -16,7 +17,7 @@ public final class Seeds {
   }
 
   public static void check(int runs, Property property) {
-    long first = Long.getLong("quorate.seed", System.nanoTime());
+    long first = TestSeed.value();
     for (int i = 0; i < Integer.getInteger("quorate.runs", runs); i++) {
       run(first + i, property);
     }

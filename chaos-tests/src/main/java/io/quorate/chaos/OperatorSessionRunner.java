@@ -1,6 +1,7 @@
 package io.quorate.chaos;
 
 import io.quorate.chaos.operator.SimulatedOperatorSession;
+import io.quorate.testing.TestSeed;
 import java.util.ArrayList;
 import java.util.List;
 

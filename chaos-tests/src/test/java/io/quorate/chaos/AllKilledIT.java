@@ -3,6 +3,7 @@ package io.quorate.chaos;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.load.BackgroundWriters;
+import io.quorate.testing.TestScale;
 import org.junit.jupiter.api.Test;
 
 /** Kills all nodes simultaneously under load and checks that no acknowledged write is lost. */

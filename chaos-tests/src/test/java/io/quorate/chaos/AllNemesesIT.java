@@ -5,6 +5,7 @@ import io.quorate.chaos.scenario.FaultPhase;
 import io.quorate.chaos.scenario.Scenario;
 import io.quorate.chaos.workload.Workload;
 import io.quorate.chaos.workload.Workloads;
+import io.quorate.testing.TestSeed;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;

@@ -15,6 +15,8 @@ import io.quorate.command.Bytes;
 import io.quorate.engine.Engine;
 import io.quorate.store.DurableFiles;
 import io.quorate.store.StoreOptions;
+import io.quorate.testing.TestScale;
+import io.quorate.testing.TestSeed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -11,6 +11,7 @@ import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.client.WrongClusterException;
 import io.quorate.store.DurableFiles;
+import io.quorate.testing.TestScale;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

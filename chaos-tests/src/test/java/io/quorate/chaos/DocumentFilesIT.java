@@ -13,6 +13,7 @@ import io.quorate.client.Document;
 import io.quorate.client.DocumentCollection;
 import io.quorate.client.DocumentQuery;
 import io.quorate.client.Filter;
+import io.quorate.testing.TestSeed;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

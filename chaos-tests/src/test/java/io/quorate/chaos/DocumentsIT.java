@@ -26,6 +26,8 @@ import io.quorate.client.ResyncStatus;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
 import io.quorate.client.TooLargeException;
+import io.quorate.testing.TestScale;
+import io.quorate.testing.TestSeed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

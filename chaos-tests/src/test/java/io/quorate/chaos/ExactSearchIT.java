@@ -11,6 +11,8 @@ import io.quorate.client.Document;
 import io.quorate.client.DocumentCollection;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.SearchOptions;
+import io.quorate.testing.TestScale;
+import io.quorate.testing.TestSeed;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

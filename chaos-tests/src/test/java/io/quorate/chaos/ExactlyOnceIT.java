@@ -7,6 +7,7 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.fault.Fault;
 import io.quorate.chaos.fault.RecurringFault;
 import io.quorate.chaos.load.CounterIncrementer;
+import io.quorate.testing.TestScale;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

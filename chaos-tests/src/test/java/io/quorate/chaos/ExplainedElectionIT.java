@@ -10,6 +10,8 @@ import io.quorate.chaos.fault.VirtualNetwork;
 import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.client.Election;
 import io.quorate.client.Election.Kind;
+import io.quorate.testing.TestScale;
+import io.quorate.testing.TestSeed;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -2,6 +2,7 @@ package io.quorate.chaos;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.testing.TestSeed;
 import com.google.common.collect.Sets;
 import io.quorate.chaos.explorer.FaultExplorer;
 import io.quorate.chaos.explorer.Plan;

@@ -12,6 +12,8 @@ import io.quorate.chaos.fault.RecurringFault;
 import io.quorate.chaos.fault.VirtualNetwork;
 import io.quorate.client.QuorateException;
 import io.quorate.proto.v1.Consistency;
+import io.quorate.testing.TestScale;
+import io.quorate.testing.TestSeed;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;

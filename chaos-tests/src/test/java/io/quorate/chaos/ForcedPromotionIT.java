@@ -15,6 +15,8 @@ import io.quorate.client.RolledBackKey;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteConcern;
 import io.quorate.client.WriteLostException;
+import io.quorate.testing.TestScale;
+import io.quorate.testing.TestSeed;
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.Optional;

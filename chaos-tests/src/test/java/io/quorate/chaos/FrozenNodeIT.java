@@ -6,6 +6,7 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.Kv;
 import io.quorate.client.ReadPreference;
+import io.quorate.testing.TestScale;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.Executors;

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.testing.TestSeed;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -34,7 +35,7 @@ class IdempotencyIT {
   private static final int WRITERS = 8;
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  private final long seed = Long.getLong("quorate.seed", System.nanoTime());
+  private final long seed = TestSeed.value();
   private final AtomicLong acknowledged = new AtomicLong();
 
   /** The number of writes that had been applied although their client had seen no success. */

@@ -5,6 +5,7 @@ import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.chaos.load.FirstWriteTimer;
 import io.quorate.harness.os.Shell;
+import io.quorate.testing.TestScale;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

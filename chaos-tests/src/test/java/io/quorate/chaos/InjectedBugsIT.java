@@ -10,6 +10,7 @@ import io.quorate.chaos.scenario.FaultPhase;
 import io.quorate.chaos.scenario.Scenario;
 import io.quorate.chaos.workload.Workloads;
 import io.quorate.checker.Violation;
+import io.quorate.testing.TestSeed;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Map;

@@ -10,6 +10,8 @@ import io.quorate.chaos.fault.InterruptedSnapshotTransfer;
 import io.quorate.chaos.fault.RecurringFault;
 import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.chaos.load.CounterIncrementer;
+import io.quorate.testing.TestScale;
+import io.quorate.testing.TestSeed;
 import java.time.Duration;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;

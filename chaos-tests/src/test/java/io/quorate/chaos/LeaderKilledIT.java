@@ -6,6 +6,7 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.chaos.load.FirstWriteTimer;
 import io.quorate.client.Election;
+import io.quorate.testing.TestScale;
 import java.time.Duration;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Tag;

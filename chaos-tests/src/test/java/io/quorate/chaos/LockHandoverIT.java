@@ -9,6 +9,7 @@ import io.quorate.client.Kv;
 import io.quorate.client.Lease;
 import io.quorate.client.PutOptions;
 import io.quorate.client.QuorateClient;
+import io.quorate.testing.TestScale;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

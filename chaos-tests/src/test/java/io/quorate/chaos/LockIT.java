@@ -11,6 +11,8 @@ import io.quorate.client.DataLoss;
 import io.quorate.client.DistributedLock;
 import io.quorate.client.LockLoss;
 import io.quorate.client.ScanOptions;
+import io.quorate.testing.TestScale;
+import io.quorate.testing.TestSeed;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;

@@ -10,6 +10,7 @@ import io.quorate.chaos.cluster.NodePlacement;
 import io.quorate.chaos.fault.MemoryCgroup;
 import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.harness.os.PortAllocator;
+import io.quorate.testing.TestScale;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,7 @@
 package io.quorate.chaos;
 
 import io.quorate.chaos.operator.SimulatedOperatorSession;
+import io.quorate.testing.TestSeed;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.client.PromotionResult;
+import io.quorate.testing.TestScale;
+import io.quorate.testing.TestSeed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

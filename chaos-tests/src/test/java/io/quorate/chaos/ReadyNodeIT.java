@@ -6,6 +6,7 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.chaos.load.FirstWriteTimer;
+import io.quorate.testing.TestScale;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

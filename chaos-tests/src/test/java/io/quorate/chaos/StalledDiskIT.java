@@ -11,6 +11,7 @@ import io.quorate.chaos.fault.LoopDisk;
 import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.chaos.load.FirstWriteTimer;
 import io.quorate.client.NodeStatus;
+import io.quorate.testing.TestScale;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -11,6 +11,7 @@ import io.quorate.client.Outcome;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.SessionExpiredException;
+import io.quorate.testing.TestScale;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -8,6 +8,7 @@ import io.quorate.chaos.fault.FaultInjectionPrivileges;
 import io.quorate.chaos.fault.UnwritableDirectory;
 import io.quorate.chaos.load.BackgroundWriters;
 import io.quorate.chaos.load.FirstWriteTimer;
+import io.quorate.testing.TestScale;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

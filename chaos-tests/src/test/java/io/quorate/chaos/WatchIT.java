@@ -24,6 +24,7 @@ import io.quorate.client.Watch;
 import io.quorate.client.WatchBuilder;
 import io.quorate.client.WatchEvent;
 import io.quorate.client.WriteConcern;
+import io.quorate.testing.TestSeed;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

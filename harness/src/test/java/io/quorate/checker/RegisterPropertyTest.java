@@ -9,6 +9,7 @@ import io.quorate.checker.history.OperationDetails;
 import io.quorate.checker.history.Outcome;
 import io.quorate.history.OperationKind;
 import io.quorate.history.Version;
+import io.quorate.testing.TestSeed;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -184,8 +185,7 @@ class RegisterPropertyTest {
   @ParameterizedTest
   @EnumSource
   void acceptsRealExecutions(Workload workload) {
-    long seed = Long.getLong("quorate.seed", System.nanoTime());
-    System.out.println("-Dquorate.seed=" + seed + " for " + workload);
+    long seed = TestSeed.value();
     var random = new Random(seed);
     for (var round = 0; round < ROUNDS; round++) {
       var operations = new Execution(random, workload).operations;
@@ -197,8 +197,7 @@ class RegisterPropertyTest {
   @ParameterizedTest
   @EnumSource
   void agreesWithBruteForceOnMutatedHistories(Workload workload) {
-    long seed = Long.getLong("quorate.seed", System.nanoTime());
-    System.out.println("-Dquorate.seed=" + seed + " for " + workload);
+    long seed = TestSeed.value();
     var random = new Random(seed);
     var violated = 0;
     var linearizable = 0;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.checker.history.Outcome;
 import io.quorate.history.OperationKind;
+import io.quorate.testing.TestSeed;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -178,8 +179,7 @@ class TransactionsTest {
 
   @Test
   void acceptsRandomSerialExecutionsUnlessAnAppendDisappears() {
-    long seed = Long.getLong("quorate.seed", System.nanoTime());
-    System.out.println("-Dquorate.seed=" + seed);
+    long seed = TestSeed.value();
     var random = new Random(seed);
     for (var round = 0; round < 300; round++) {
       var txns = new Txns();

@@ -2,13 +2,13 @@ package io.quorate.chaos.load;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.chaos.Await;
-import io.quorate.chaos.TestScale;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.client.Bytes;
 import io.quorate.client.Kv;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ScanOptions;
+import io.quorate.testing.TestScale;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

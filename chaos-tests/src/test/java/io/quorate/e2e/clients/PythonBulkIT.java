@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.chaos.PythonEnvironment;
-import io.quorate.chaos.TestScale;
 import io.quorate.chaos.Tier;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
@@ -13,6 +12,7 @@ import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.Document;
 import io.quorate.harness.os.Shell;
+import io.quorate.testing.TestScale;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;

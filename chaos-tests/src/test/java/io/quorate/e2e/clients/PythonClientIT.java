@@ -5,12 +5,12 @@ import static java.util.stream.Collectors.joining;
 
 import io.quorate.chaos.PythonEnvironment;
 import io.quorate.chaos.TestLog;
-import io.quorate.chaos.TestSeed;
 import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.harness.local.NodeProcess;
 import io.quorate.harness.os.PortAllocator;
 import io.quorate.harness.os.Shell;
+import io.quorate.testing.TestSeed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

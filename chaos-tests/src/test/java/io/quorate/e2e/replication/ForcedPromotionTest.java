@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.testing.TestSeed;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.chaos.Clusters;
 import io.quorate.chaos.cluster.Cluster;
@@ -58,7 +59,7 @@ class ForcedPromotionTest {
   /** The number of forced promotions, split evenly between async and semi-sync mode. */
   private static final int ROUNDS = Integer.getInteger("quorate.rounds", 2);
 
-  private static final long SEED = Long.getLong("quorate.seed", System.nanoTime());
+  private static final long SEED = TestSeed.value();
   private static final int WRITERS = 4;
   private static final Pattern LOST_ENTRY_COUNT =
       Pattern.compile("writes in (at least )?(\\d+) log entr");

@@ -10,6 +10,7 @@ import io.quorate.server.backup.restore.BackupFinder;
 import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.testing.TestScale;
+import io.quorate.testing.TestSeed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,8 +37,7 @@ class BackupHistoryTest {
   @Test
   void theDefaultIsTheLatestBackupOfTheCurrentTimelineAndSurvivesPruning(@TempDir Path temp)
       throws Exception {
-    long seed = Long.getLong("quorate.seed", System.nanoTime());
-    System.out.println("BackupHistoryTest: -Dquorate.seed=" + seed);
+    long seed = TestSeed.value();
     var random = new Random(seed);
     for (int i = 0; i < HISTORIES; i++) {
       var history = new History(Files.createDirectory(temp.resolve("history" + i)), random);

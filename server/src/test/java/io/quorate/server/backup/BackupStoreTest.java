@@ -20,6 +20,8 @@ import io.quorate.server.config.NodeConfig;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.store.DurableFiles;
 import io.quorate.store.StoreOptions;
+import io.quorate.testing.TestScale;
+import io.quorate.testing.TestSeed;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
@@ -40,7 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class BackupStoreTest {
-  private static final boolean FULL = Boolean.getBoolean("quorate.full");
+  private static final boolean FULL = TestScale.isFull();
   private static final int UNDER_LOAD = FULL ? 100 : 5;
 
   @TempDir Path temp;
@@ -138,7 +140,7 @@ class BackupStoreTest {
   @Test
   void reportsACorruptOrMissingFileAndRestoresNothing() throws Exception {
     BackupManifest backup = backup().backup();
-    long seed = Long.getLong("quorate.seed", System.nanoTime());
+    long seed = TestSeed.value();
     var random = new Random(seed);
     for (BackupManifest.Content file : backup.files()) {
       Path object = repositoryDir.resolve(file.object());
@@ -400,7 +402,7 @@ class BackupStoreTest {
    */
   @Test
   void aChangeOfOnePercentAfterAnImportCopiesATenthAtMost() throws Exception {
-    long seed = Long.getLong("quorate.seed", System.nanoTime());
+    long seed = TestSeed.value();
     var random = new Random(seed);
     int keys = FULL ? 1_000_000 : 50_000;
     try (var filled =

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.server.raft.ModelSearch.Counterexample;
 import io.quorate.testing.TestScale;
+import io.quorate.testing.TestSeed;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
@@ -60,8 +61,7 @@ class EpochModelTest {
    */
   @Test
   void satisfiesTheInvariantsOnRandomWalks() {
-    long seed = Long.getLong("quorate.seed", System.nanoTime());
-    System.out.println("seed " + seed + " (repeat with -Dquorate.seed=" + seed + ")");
+    long seed = TestSeed.value();
     SplittableRandom random = new SplittableRandom(seed);
     long steps = 0;
     for (int round = 0; round < TestScale.of(1, 100); round++) {

@@ -7,6 +7,7 @@ import io.quorate.cluster.TermHistory;
 import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.server.raft.QuorumRules.Configuration;
+import io.quorate.testing.TestSeed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -34,8 +35,7 @@ class QuorumRulesAgreementTest {
   private final SplittableRandom random;
 
   QuorumRulesAgreementTest() {
-    long seed = Long.getLong("quorate.seed", System.nanoTime());
-    System.out.println("seed " + seed + " (repeat with -Dquorate.seed=" + seed + ")");
+    long seed = TestSeed.value();
     random = new SplittableRandom(seed);
   }
 

@@ -1,6 +1,8 @@
 package io.quorate.server.ratis;
 
 import io.quorate.store.DurableFiles;
+import io.quorate.testing.TestScale;
+import io.quorate.testing.TestSeed;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -25,8 +27,7 @@ import org.junit.jupiter.api.io.TempDirFactory;
  * recover.
  */
 class PromotionSimulationTest {
-  private static final int RUNS =
-      Integer.getInteger("quorate.rounds", Boolean.getBoolean("quorate.full") ? 1000 : 30);
+  private static final int RUNS = Integer.getInteger("quorate.rounds", TestScale.of(30, 1000));
 
   private static final int PARALLELISM = 32;
   private static final int STEPS = 80;
@@ -53,8 +54,7 @@ class PromotionSimulationTest {
 
   @Test
   void everyTransitionIsValidAndNoAcknowledgedWriteIsLost() throws Exception {
-    long seed = Long.getLong("quorate.seed", System.nanoTime());
-    System.out.println("seed " + seed + " (repeat with -Dquorate.seed=" + seed + ")");
+    long seed = TestSeed.value();
     try (var threads = Executors.newFixedThreadPool(PARALLELISM)) {
       var runs =
           IntStream.range(0, RUNS)

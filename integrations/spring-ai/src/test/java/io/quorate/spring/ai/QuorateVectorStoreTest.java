@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.quorate.client.DocumentCollection;
 import io.quorate.client.Embedder;
 import io.quorate.client.QuorateClient;
+import io.quorate.testing.TestSeed;
 import io.quorate.testkit.QuorateCluster;
 import java.time.Instant;
 import java.time.OffsetDateTime;
@@ -64,9 +65,7 @@ class QuorateVectorStoreTest extends BaseVectorStoreTests {
 
   @Test
   void randomFiltersMatchTheSameDocumentsAsSimpleVectorStore() {
-    String configured = System.getProperty("quorate.seed", "1");
-    long seed = configured.equals("random") ? new Random().nextLong() : Long.parseLong(configured);
-    System.out.println("seed " + seed);
+    long seed = TestSeed.value();
     var random = new Random(seed);
     var documents = new ArrayList<Document>();
     for (int i = 0; i < 40; i++) {

@@ -7,6 +7,7 @@ import io.quorate.proto.internal.v1.Identity;
 import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.testing.TestScale;
+import io.quorate.testing.TestSeed;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -245,8 +246,7 @@ class BootstrapModelTest {
 
   @RepeatedTest(5)
   void neverProducesTwoLiveClusters(RepetitionInfo repetition) {
-    long seed = Long.getLong("quorate.seed", System.nanoTime());
-    System.out.println("-Dquorate.seed=" + seed);
+    long seed = TestSeed.value();
     long first = seed + (long) RUNS * repetition.getCurrentRepetition();
     for (int run = 0; run < RUNS; run++) {
       simulate(first + run, 3 + 2 * (run % 2), run % 4 * 3);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.testing.TestSeed;
 import io.quorate.command.TermIndex;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.store.DurableFiles;
@@ -302,7 +303,7 @@ class LogVerifierTest {
    */
   @Test
   void recoveryNeverUnderstatesHowFarTheLogReached() throws IOException {
-    long seed = Long.getLong("quorate.seed", System.nanoTime());
+    long seed = TestSeed.value();
     var random = new Random(seed);
     TermIndex end = LogVerifier.verify(log).last();
     for (int round = 0; round < 20; round++) {

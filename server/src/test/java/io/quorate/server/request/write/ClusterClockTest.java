@@ -3,6 +3,7 @@ package io.quorate.server.request.write;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.testing.TestSeed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -37,7 +38,7 @@ class ClusterClockTest {
 
   @Test
   void aLeaseNeverExpiresBeforeItsTtl() {
-    long seed = Long.getLong("quorate.seed", System.nanoTime());
+    long seed = TestSeed.value();
     Random random = new Random(seed);
     for (int run = 0; run < 200; run++) {
       nowMs = 0;

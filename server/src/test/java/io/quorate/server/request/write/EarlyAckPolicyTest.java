@@ -16,6 +16,7 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.TestOperations;
 import io.quorate.session.SessionCapacity;
 import io.quorate.store.StoreOptions;
+import io.quorate.testing.TestSeed;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -38,7 +39,7 @@ class EarlyAckPolicyTest {
   private static final Bytes KEY = Bytes.utf8("key");
   private static final Command PUT = TestOperations.put(KEY, Bytes.utf8("v".repeat(300)));
 
-  private final long seed = Long.getLong("quorate.seed", System.nanoTime());
+  private final long seed = TestSeed.value();
   private final Random random = new Random(seed);
   private final Set<ErrorCode> rejections = EnumSet.noneOf(ErrorCode.class);
   private long session = 1;

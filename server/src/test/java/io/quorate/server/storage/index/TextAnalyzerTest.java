@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.command.Bytes;
 import io.quorate.document.TextQuery;
+import io.quorate.testing.TestSeed;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -46,8 +47,7 @@ class TextAnalyzerTest {
    */
   @Test
   void anyTextCanBeIndexedSearchedForAndHighlighted() throws IOException {
-    long seed = Long.getLong("quorate.seed", System.nanoTime());
-    System.out.println("-Dquorate.seed=" + seed);
+    long seed = TestSeed.value();
     var random = new Random(seed);
 
     var config = new IndexWriterConfig(TextAnalyzer.DOCUMENTS).setCommitOnClose(false);

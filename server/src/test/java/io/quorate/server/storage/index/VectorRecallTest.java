@@ -22,6 +22,7 @@ import io.quorate.proto.v1.Value;
 import io.quorate.proto.v1.Values;
 import io.quorate.server.TestOperations;
 import io.quorate.store.StoreOptions;
+import io.quorate.testing.TestSeed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,7 +46,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("integration")
 class VectorRecallTest {
   private static final String NAME = "shape";
-  private static final long SEED = Long.getLong("quorate.seed", System.nanoTime());
+  private static final long SEED = TestSeed.value();
   private static final int K = 10;
   private static final double MIN_RECALL = 0.95;
 

@@ -1,10 +1,10 @@
-package io.quorate.chaos;
+package io.quorate.testing;
 
 import java.util.SplittableRandom;
 
 /**
- * The seed of all random choices in the tests. The tests print the seed; pass it as {@code
- * -Dquorate.seed=N} to repeat the same choices.
+ * The seed of all random choices in the tests. It is the value of {@code -Dquorate.seed} if that is
+ * a number, and random otherwise. Each use prints it, so that it appears in the test's report.
  */
 public final class TestSeed {
   private static final long VALUE = Long.getLong("quorate.seed", System.nanoTime() & 0xFFFF_FFFFL);
@@ -13,6 +13,7 @@ public final class TestSeed {
 
   /** Returns the seed, for callers that derive their own random generators. */
   public static long value() {
+    System.out.println("To repeat the random choices, use -Dquorate.seed=" + VALUE);
     return VALUE;
   }
 
@@ -21,7 +22,6 @@ public final class TestSeed {
    * the name, not on which other tests run.
    */
   public static SplittableRandom random(String name) {
-    TestLog.line("%s: seed %d (reproduce with -Dquorate.seed=%d)", name, VALUE, VALUE);
-    return new SplittableRandom(VALUE * 31 + name.hashCode());
+    return new SplittableRandom(value() * 31 + name.hashCode());
   }
 }
