@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
  * needs. This table is the specification of access control; it is independent of the server's
  * rules.
  *
- * <p>Requests may contain placeholders, which {@link AccessControlTest} fills in: $LEASE and
- * $SESSION belong to the allowed user, $NEW is an unused name, $OLD is an existing collection,
- * $GROUP is the group's ID, and $SNAPSHOT is an open snapshot.
+ * <p>Requests may contain placeholders, which {@link AccessControlIT} fills in: $LEASE and $SESSION
+ * belong to the allowed user, $NEW is an unused name, $OLD is an existing collection, $GROUP is the
+ * group's ID, and $SNAPSHOT is an open snapshot.
  */
 final class AccessCases {
   /** A permission, and the grant that gives it. */

@@ -74,7 +74,7 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 
 /**
- * Writes the {@link Fixtures} of this version, which {@link FixturesTest} reads. Run it with {@code
+ * Writes the {@link Fixtures} of this version, which {@link FixturesIT} reads. Run it with {@code
  * deploy/release/write-fixtures}. The test also reads the fixtures of all earlier versions, so add
  * to the content here, and do not change it.
  */

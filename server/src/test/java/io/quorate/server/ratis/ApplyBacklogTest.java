@@ -25,10 +25,12 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a follower that appends entries faster than it applies them. */
+@Tag("integration")
 class ApplyBacklogTest {
   private static final int VALUE_BYTES = 200_000;
   private static final int ENTRIES_PER_SEGMENT = 5;

@@ -35,6 +35,7 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests a single node whose state machine can no longer apply entries, for example because its disk
  * is full.
  */
+@Tag("integration")
 class FailedApplyTest {
   private static final Entry ENTRY =
       new Entry(0, 0, List.of(ProposedCommand.of(new Command.Noop())));

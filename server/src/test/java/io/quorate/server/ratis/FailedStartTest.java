@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests a single node whose disk fails while its Ratis division (the local Raft member) is
  * restarting.
  */
+@Tag("integration")
 class FailedStartTest {
   @AutoClose private final StandaloneRaftHost host;
   private final Path log;

@@ -17,12 +17,14 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a follower whose log does not match the leader's. */
 @Timeout(60)
+@Tag("integration")
 class FollowerMismatchTest {
   @AutoClose private final StandaloneRaftHost host;
   private final Path log;

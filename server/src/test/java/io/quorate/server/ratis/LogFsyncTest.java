@@ -10,6 +10,7 @@ import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordingFile;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the fsyncs that a member adds to those of Ratis. A simulated power cut rarely shows that
  * one is missing, because a later fsync often covers it.
  */
+@Tag("integration")
 class LogFsyncTest {
   @AutoClose private final StandaloneRaftHost host;
   private final RatisGroup member;

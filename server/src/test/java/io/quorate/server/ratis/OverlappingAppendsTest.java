@@ -23,6 +23,7 @@ import org.apache.ratis.server.raftlog.segmented.LogBarrier;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests a follower that receives a request while an append from another stream is in progress. */
 @SuppressWarnings("NullAway.Init") // every test calls start()
 @Timeout(60)
+@Tag("integration")
 class OverlappingAppendsTest {
   private static final String BEFORE_APPEND = "RaftServerImpl.appendEntries";
 

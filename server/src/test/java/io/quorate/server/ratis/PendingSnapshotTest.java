@@ -28,6 +28,7 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,6 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests elections and promotions that happen after a member has started to download a snapshot and
  * before it has installed the snapshot.
  */
+@Tag("integration")
 class PendingSnapshotTest implements SnapshotTransfer {
   private static final long FIRST = 100;
   private static final TermIndex FETCHED = new TermIndex(1, 120);

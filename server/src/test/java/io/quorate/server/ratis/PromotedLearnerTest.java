@@ -15,6 +15,7 @@ import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
     value = 60,
     // A separate thread is needed, because a deadlock ignores interrupts.
     threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("integration")
 class PromotedLearnerTest {
   @AutoClose private final StandaloneRaftHost host;
   private final RatisGroup learner;

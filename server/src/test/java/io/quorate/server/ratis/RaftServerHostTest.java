@@ -35,12 +35,14 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests three nodes that each host two groups in one {@code RaftServer}. */
 @Timeout(120)
+@Tag("integration")
 class RaftServerHostTest {
   private static final UUID UNCHANGED = new UUID(1, 1);
   private static final UUID OLD = new UUID(1, 2);

@@ -13,12 +13,14 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests one member of a group with only Ratis and a state machine, without the rest of the server.
  */
+@Tag("integration")
 class RatisGroupTest {
   @AutoClose private final StandaloneRaftHost host;
   private final Semaphore openings = new Semaphore(1);

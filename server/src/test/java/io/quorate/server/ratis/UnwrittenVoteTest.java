@@ -9,12 +9,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a single node that cannot persist its term and vote when it starts an election. */
 @Timeout(60)
+@Tag("integration")
 class UnwrittenVoteTest {
   @Test
   void startsAnotherElectionOnceTheVoteCanBePersisted(@TempDir Path directory) throws IOException {

@@ -27,7 +27,7 @@ import org.slf4j.Logger;
  * acknowledged write. Thread-safe.
  *
  * <p>Tested by {@code DurableAppendInterceptorTest}, {@code OverlappingAppendsTest} and {@code
- * AcknowledgedAppendsTest}.
+ * AcknowledgedAppendsIT}.
  */
 /*
  * Ratis 3.3.0 sends false acknowledgments in three cases (docs/design/ratis-workarounds.md).

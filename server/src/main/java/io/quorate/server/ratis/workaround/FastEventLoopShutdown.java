@@ -9,7 +9,7 @@ import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 /**
  * Speeds up the shutdown of Ratis' Netty event loops when a server closes. Ratis 3.3.0 waits until
  * they have been idle for two seconds, although it has already closed everything that uses them.
- * Tested by {@code SingleVoterTest}. This class can be removed when Ratis uses a shorter quiet
+ * Tested by {@code SingleVoterIT}. This class can be removed when Ratis uses a shorter quiet
  * period.
  */
 public final class FastEventLoopShutdown {

@@ -8,8 +8,8 @@ import org.apache.ratis.server.raftlog.RaftLog;
 
 /**
  * Interrupts the idle log writer thread when its group closes. Ratis 3.3.0 waits up to a second for
- * the thread's queue poll to time out. Tested by {@code PromotionTest}. This class can be removed
- * when Ratis wakes the thread itself.
+ * the thread's queue poll to time out. Tested by {@code PromotionProtocolIT}. This class can be
+ * removed when Ratis wakes the thread itself.
  */
 public final class FastLogWriterShutdown {
   private static final long POLL_INTERVAL_MS = 2;

@@ -190,7 +190,7 @@ public final class PeerConnections {
   /**
    * Closes all connections. Call before closing the server: a Ratis 3.3.0 log appender whose call
    * was rejected never closes one of its two streams, and each such stream would delay the shutdown
-   * of its connection by 3 s (RATIS-2426). Tested by {@code PromotionTest}.
+   * of its connection by 3 s (RATIS-2426). Tested by {@code PromotionProtocolIT}.
    */
   public void closeAll() {
     for (GrpcServerProtocolClient client : clients) {

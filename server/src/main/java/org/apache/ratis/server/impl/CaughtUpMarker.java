@@ -11,8 +11,8 @@ import org.apache.ratis.server.leader.LeaderState;
  * therefore wait for learners, for voters promoted from learners, and for members whose replication
  * thread was restarted (docs/design/membership.md).
  *
- * <p>RATIS-2283 fixed part of the problem. Tested by {@code AddedMemberTest}. This class is in
- * Ratis' package because the flag is not public.
+ * <p>RATIS-2283 fixed part of the problem. Tested by {@code AddedMemberIT}. This class is in Ratis'
+ * package because the flag is not public.
  */
 public final class CaughtUpMarker {
   private CaughtUpMarker() {}

@@ -16,7 +16,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
  * concurrent events, at least one sees both. No method takes a lock of the log or the member.
  *
  * <p>This class is in Ratis' package because the leadership transfer is not public. Tested by
- * {@code ThreadHandoffsTest}.
+ * {@code ThreadHandoffsIT}.
  */
 public final class CommitEventFilter {
   private CommitEventFilter() {}

@@ -11,7 +11,7 @@ import org.apache.ratis.server.leader.LeaderState;
  * request.
  *
  * <p>This class is in Ratis' package because the list of appenders is not public. Tested by {@code
- * AddedMemberTest}.
+ * AddedMemberIT}.
  */
 public final class DuplicateAppender {
   private DuplicateAppender() {}

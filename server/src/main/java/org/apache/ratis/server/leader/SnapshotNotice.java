@@ -14,7 +14,7 @@ import org.apache.ratis.server.protocol.TermIndex;
  * which is blocked on that lock. This class is in Ratis' package because the request builder is not
  * public.
  *
- * <p>Tested by {@code PurgedLogTest}.
+ * <p>Tested by {@code PurgedLogIT}.
  */
 public final class SnapshotNotice {
   private SnapshotNotice() {}

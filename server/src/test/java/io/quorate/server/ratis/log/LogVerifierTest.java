@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.testing.TestSeed;
 import io.quorate.command.TermIndex;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.store.DurableFiles;
+import io.quorate.testing.TestSeed;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -21,6 +21,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests verification and recovery of logs that Ratis wrote and that were then damaged as a crash or
  * a faulty disk would damage them.
  */
+@Tag("integration")
 class LogVerifierTest {
   private static final int SEGMENT_BYTES = 20_000;
   private static final int PAYLOAD_BYTES = 3_000;

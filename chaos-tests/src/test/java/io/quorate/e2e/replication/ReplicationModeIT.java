@@ -1,0 +1,293 @@
+package io.quorate.e2e.replication;
+
+import static io.quorate.e2e.replication.Replicas.addPrimary;
+import static io.quorate.e2e.replication.Replicas.addReplica;
+import static io.quorate.e2e.replication.Replicas.awaitInSync;
+import static io.quorate.e2e.replication.Replicas.startPrimaryAnd;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.client.ClusterStatus;
+import io.quorate.client.Consistency;
+import io.quorate.client.Outcome;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
+import io.quorate.client.ReplicaState;
+import io.quorate.client.WriteConcern;
+import java.io.IOException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Tests changing the replication mode, and how the status reports the mode and the replicas. */
+@Timeout(120)
+class ReplicationModeIT {
+  private static final String PUT = "{\"key\":\"k\",\"value\":\"v\"}";
+
+  @RegisterExtension final Clusters clusters = new Clusters();
+  private final Cluster cluster =
+      clusters.create(Cluster.named("replication-mode").inProcess().nodes(0));
+  private final ClusterNode n1 = addPrimary(cluster);
+  private final ClusterNode n2 = addReplica(cluster, "n2", n1);
+  private final ClusterNode n3 = addReplica(cluster, "n3", n1);
+  @AutoClose private final QuorateClient client = n1.clientBuilder().build();
+  @AutoClose private final HttpClient http = HttpClient.newHttpClient();
+
+  private void start(String mode, String... replicas) {
+    cluster.set("replication.mode", mode);
+    startPrimaryAnd(cluster, replicas);
+  }
+
+  /** Starts a cluster with election timeouts long enough to tolerate stalls of the test machine. */
+  private void startWithStableLeader(String mode, String... replicas) {
+    cluster.set("raft.election_timeout_min", "3s");
+    cluster.set("raft.election_timeout_max", "4s");
+    start(mode, replicas);
+  }
+
+  @Test
+  void modeChangeOverridesTheConfigurationAndSurvivesARestart() throws Exception {
+    start("async", "n2");
+    await()
+        .untilAsserted(() -> assertEquals(List.of(), client.admin().status().health().warnings()));
+    assertResponse(409, "needs 2", post(n2, "/replication/mode", mode("sync", 2)));
+    assertResponse(400, "semi-sync", post(n2, "/replication/mode", "{\"mode\":\"fast\"}"));
+    assertResponse(200, "sync", post(n2, "/replication/mode", mode("sync", 1)));
+    assertEquals(2, client.kv().put("k", "v").write().acknowledgedBy().size());
+
+    cluster.stop("n1");
+    cluster.start("n1");
+    awaitInSync(cluster, "n1");
+    await()
+        .untilAsserted(
+            () -> {
+              var status = client.admin().status();
+              assertEquals("n1 sync", status.leader().orElse("") + " " + mode(status));
+              assertContains(
+                  status.health().warnings(), "n1, n2: replication.mode", "replication mode async");
+            });
+
+    cluster.stop("n2");
+    assertResponse(409, "accept-loss", post(n1, "/replication/mode", "{\"mode\":\"async\"}"));
+    assertResponse(
+        200, "async", post(n1, "/replication/mode", "{\"mode\":\"async\",\"accept_loss\":true}"));
+    assertEquals(List.of("n1"), client.kv().put("k", "w").write().acknowledgedBy());
+  }
+
+  @Test
+  void warnsAboutSettingsThatAreNotInEffectAfterAPromotion() {
+    start("async", "n2");
+    client.replication().promote("n2");
+    cluster.stop("n1");
+    cluster.set("replication.mode", "sync");
+    cluster.set("replication.sync_quorum", "2");
+    cluster.set("replication.auto_failover", "true");
+    cluster.set("session.ttl", "17s");
+    cluster.start("n1");
+    await()
+        .untilAsserted(
+            () ->
+                assertContains(
+                    client.admin().status().health().warnings(),
+                    "quorate replication mode sync --sync-quorum 2",
+                    "quorate replication auto-failover on",
+                    "quorate switchover n1",
+                    "session.ttl"));
+  }
+
+  @Test
+  void syncWithAutomaticFailoverHidesAndRejectsWritesThatLackTheQuorum() throws Exception {
+    cluster.set("replication.sync_quorum", "2");
+    startWithStableLeader("sync", "n2", "n3");
+    client.replication().setAutoFailover(true);
+    client.admin().transferLeadership("n1", Duration.ofSeconds(20));
+    client.kv().withWriteConcern(WriteConcern.parse("all:applied")).put("before", "1");
+    var tolerance = client.admin().status().health().failureTolerance();
+
+    cluster.stop("n3");
+    // The leader has not yet detected that n3 is down, so it usually still accepts this write
+    // and commits it on n1 and n2.
+    var local = client.kv().withWriteConcern(WriteConcern.parse("local"));
+    var failure =
+        assertThrows(
+            QuorateException.class,
+            () -> local.withTimeout(Duration.ofSeconds(3)).put("pending", "1"));
+    await().until(() -> get(n1, "/writable").statusCode() == 503);
+    assertEquals(0, tolerance);
+    assertResponse(503, "n3 cannot be reached", post(n1, "/kv/set", PUT));
+    assertContains(client.admin().status().health().reason().orElse(""), "n3 cannot be reached");
+    assertEquals("sync", mode(client.admin().status()));
+    for (var node : List.of(n1, n2)) {
+      assertResponse(404, "", get(node, "/kv/get/pending?consistency=eventual"));
+      assertResponse(404, "", get(node, "/kv/get/pending"));
+      assertResponse(200, "1", get(node, "/kv/get/before"));
+    }
+
+    // The earlier write still lacks its write quorum, which blocks the state machine. A
+    // replacement for n3 must be able to join nevertheless.
+    n3.wipe();
+    cluster.set("replication.auto_failover", "true");
+    cluster.start("n3");
+    client.kv().put("after", "1");
+    if (failure.outcome() == Outcome.UNKNOWN) {
+      var read = client.kv().withConsistency(Consistency.LINEARIZABLE).get("pending");
+      assertTrue(read.valueString().isPresent());
+    }
+    await().until(() -> voters(client.admin().status()) == 3);
+    // The cluster status lists the new voter before the membership change is committed, so wait
+    // for a write to be applied on all nodes.
+    client.kv().withWriteConcern(WriteConcern.parse("all:applied")).put("joined", "1");
+
+    // Acknowledged writes stay readable after a failover, and the cluster can still switch to a
+    // weaker replication mode.
+    cluster.stop("n1");
+    assertEquals("1", client.kv().get("after").valueString().orElseThrow());
+    assertResponse(200, "semi-sync", post(n2, "/replication/mode", "{\"mode\":\"semi-sync\"}"));
+    assertResponse(200, "", post(n2, "/kv/set", PUT));
+    assertEquals("semi-sync", mode(client.admin().status()));
+  }
+
+  private static long voters(ClusterStatus status) {
+    return status.nodes().stream().filter(node -> node.voter() && node.reachable()).count();
+  }
+
+  @Test
+  void aNewLeaderKeepsTheModeWithWhichTheClusterStarted() throws Exception {
+    cluster.set("replication.mode", "sync");
+    cluster.set("replication.auto_failover", "true");
+    cluster.set("replication.sync_quorum", "2");
+    cluster.start("n1");
+    cluster.set("replication.mode", "async");
+    cluster.set("replication.sync_quorum", "1");
+    cluster.start("n2", "n3");
+    await().until(() -> voters(n2.client().admin().status()) == 3);
+    n2.client().kv().put("before", "1");
+    cluster.stop("n1");
+    await().until(() -> !n2.client().admin().status().leader().orElse("n1").equals("n1"));
+    var rejected = post(n2, "/kv/set", PUT);
+    assertNotEquals(200, rejected.statusCode(), rejected.body());
+
+    // After this restart, no node is configured with the cluster's mode.
+    cluster.start("n1");
+    assertEquals(3, n2.client().kv().put("after", "1").write().acknowledgedBy().size());
+    await()
+        .untilAsserted(
+            () ->
+                assertContains(
+                    n2.client().admin().status().health().warnings(),
+                    "n1, n2, n3: replication.mode is async in the configuration, but sync is in"
+                        + " effect"));
+
+    n2.client().replication().setAutoFailover(false);
+    await().until(() -> mode(n2.client().admin().status()), "sync"::equals);
+  }
+
+  @Test
+  void replicaAcceptsTheReplicaRoleUnderAutomaticFailover() throws Exception {
+    startWithStableLeader("semi-sync", "n2");
+    client.replication().setAutoFailover(true);
+    client.admin().transferLeadership("n1", Duration.ofSeconds(20));
+    var body = "{\"role\":\"replica\",\"master_address\":\"%s\"}".formatted(n1.address());
+    await()
+        .untilAsserted(
+            () -> assertResponse(200, "Replica", post(n2, "/replication/configure", body)));
+  }
+
+  @Test
+  void stoppedReplicaIsReportedAsDisconnectedByEveryApi() throws Exception {
+    start("async", "n2");
+    cluster.stop("n2");
+    // The stopped replica must be detected quickly. A replica that was merely unresponsive would
+    // be detected only after replication.replica_timeout (60 s).
+    await()
+        .until(
+            () -> client.replication().replicas().getFirst().progress().state(),
+            ReplicaState.DISCONNECTED::equals);
+    assertEquals(0, client.replication().status().connectedReplicas());
+    assertResponse(200, "\"connected_replicas\":0", get(n1, "/replication/status"));
+    assertResponse(200, "\"Disconnected\"", get(n1, "/replication/replicas"));
+    assertResponse(200, "\"disconnected\"", get(n1, "/admin/replication/status"));
+    assertTrue(
+        get(n1, "/metrics")
+            .body()
+            .lines()
+            .anyMatch(line -> line.matches("quorate_replication_connected\\{.*} 0.0")));
+
+    cluster.start("n2");
+    await().until(() -> client.replication().status().connectedReplicas() == 1);
+  }
+
+  @Test
+  void replicaWithoutAPrimaryAdvisesAPromotion() throws Exception {
+    var advice = "quorate failover --dry-run";
+    start("semi-sync", "n2");
+    client.kv().put("k", "v");
+    cluster.stop("n1");
+    assertContains(client.admin().status().health().reason().orElse(""), advice);
+    await().untilAsserted(() -> assertResponse(503, advice, post(n2, "/kv/set", PUT)));
+    // Retry until the error message suggests a remedy. If the read's last attempt reaches the
+    // deadline, the error reports only a timeout.
+    await().untilAsserted(() -> assertContains(get(n2, "/kv/get/k").body(), advice));
+    await().untilAsserted(() -> assertResponse(503, advice, get(n2, "/readyz")));
+    assertResponse(409, advice, post(n2, "/replication/mode", "{\"mode\":\"async\"}"));
+    cluster.checkSafetyOnly();
+  }
+
+  @Test
+  void configuringAReplicaAsPrimaryAdvisesAPromotionInsteadOfAWipe() throws Exception {
+    start("async", "n2");
+    var rejection = post(n2, "/replication/configure", "{\"role\":\"master\"}");
+    assertResponse(400, "POST /replication/promote", rejection);
+    assertFalse(rejection.body().contains("empty"), rejection.body());
+  }
+
+  private static String mode(ClusterStatus status) {
+    return status.replication().mode().toString();
+  }
+
+  private static String mode(String mode, int syncQuorum) {
+    return "{\"mode\":\"%s\",\"sync_quorum\":%d}".formatted(mode, syncQuorum);
+  }
+
+  private static void assertContains(Object actual, String... parts) {
+    for (var part : parts) {
+      assertTrue(actual.toString().contains(part), () -> "expected \"" + part + "\" in " + actual);
+    }
+  }
+
+  private static void assertResponse(int status, String part, HttpResponse<String> response) {
+    assertEquals(status, response.statusCode(), response.body());
+    assertContains(response.body(), part);
+  }
+
+  private HttpResponse<String> get(ClusterNode node, String path)
+      throws IOException, InterruptedException {
+    return http.send(request(node, path).build(), HttpResponse.BodyHandlers.ofString());
+  }
+
+  private HttpResponse<String> post(ClusterNode node, String path, String json)
+      throws IOException, InterruptedException {
+    var request =
+        request(node, path)
+            .header("Content-Type", "application/json")
+            .POST(HttpRequest.BodyPublishers.ofString(json));
+    return http.send(request.build(), HttpResponse.BodyHandlers.ofString());
+  }
+
+  private HttpRequest.Builder request(ClusterNode node, String path) {
+    return HttpRequest.newBuilder(cluster.security().uri(node, path));
+  }
+}

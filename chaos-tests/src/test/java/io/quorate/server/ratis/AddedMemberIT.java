@@ -1,0 +1,158 @@
+package io.quorate.server.ratis;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.concurrent.BackgroundTask;
+import io.quorate.server.raft.PeerAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.server.impl.RoleAssignment;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests membership changes in the Raft layer, and replication to the added members. */
+class AddedMemberIT {
+  @RegisterExtension final Clusters clusters = new Clusters();
+
+  @Test
+  void aStoppedLearnerDoesNotBlockTheNextChange() {
+    var cluster = start(1);
+    var leader = RaftMember.of(cluster.leader());
+    RaftMember.addLearner(cluster, "n2").awaitCaughtUpWith(leader);
+    cluster.stop("n2");
+
+    RaftMember.addLearner(cluster, "n3").awaitCaughtUpWith(leader);
+    assertEquals(2, leader.group().membership().learners().size());
+
+    // The leader must still replicate to the learner that was down.
+    cluster.start("n2");
+    RaftMember.of(cluster.node("n2")).awaitCaughtUpWith(leader);
+  }
+
+  /**
+   * Runs with and without write load, because Ratis rechecks a pending membership change only when
+   * a new member acknowledges entries or when the leader is idle.
+   */
+  @ParameterizedTest(name = "one write every {0} ms")
+  @ValueSource(longs = {5, 3_600_000})
+  void anUnresponsiveLearnerDoesNotBlockTheNextChange(long writeIntervalMs) throws Exception {
+    var cluster = start(1);
+    var leader = RaftMember.of(cluster.leader());
+    try (var _ =
+        new BackgroundTask("writes", () -> leader.write().get(10, TimeUnit.SECONDS))
+            .every(Duration.ofMillis(writeIntervalMs))) {
+      changeMembership(leader, List.of(leader.address()), List.of(absent("unresponsive")));
+
+      RaftMember.addLearner(cluster, "n2").awaitCaughtUpWith(leader);
+    }
+  }
+
+  @Test
+  void rejectsAChangeOfSeveralVoters() throws Exception {
+    var cluster = start(2);
+    var leader = RaftMember.of(cluster.leader());
+    var a = leader.address();
+    var b = RaftMember.of(cluster.followers().getFirst()).address();
+    var dead = absent("c");
+    var d = absent("d");
+    changeMembership(leader, List.of(a, b), List.of(dead, d));
+    var outdated = leader.group().membership();
+    changeMembership(leader, List.of(a, b, dead), List.of(d));
+    long index = leader.group().configurationIndex();
+
+    assertRefused(leader.group().setConfiguration(List.of(a, b, d), List.of()));
+    // Compared with the outdated membership, the replacement appears to change only one voter.
+    var requests = new RaftAdminRequestFactory(a.id(), RaftServerHost.id(leader.group().origin()));
+    var server = leader.division().getRaftServer();
+    assertRefused(
+        new RaftAdminClient(server, requests, new RaftExceptionTranslator(() -> ""))
+            .setConfiguration(outdated, List.of(a, b, d), List.of()));
+    assertEquals(index, leader.group().configurationIndex());
+
+    changeMembership(leader, List.of(a, b), List.of(d));
+    changeMembership(leader, List.of(a, b, d), List.of());
+  }
+
+  private static void assertRefused(CompletableFuture<Void> change) {
+    var failure = assertThrows(ExecutionException.class, () -> change.get(30, TimeUnit.SECONDS));
+    assertEquals(
+        ErrorCode.REFUSED,
+        assertInstanceOf(RequestException.class, failure.getCause()).error().getCode());
+  }
+
+  @Test
+  void theNextLeaderCompletesAPromotionOrDemotion() throws Exception {
+    var cluster = start(2);
+    var leader = RaftMember.of(cluster.leader());
+    var a = leader.address();
+    var b = RaftMember.of(cluster.followers().getFirst()).address();
+    var c = absent("c");
+    changeMembership(leader, List.of(a, b), List.of(c));
+
+    changeAcrossAnElection(cluster, List.of(a, b, c), List.of());
+    changeAcrossAnElection(cluster, List.of(a, b), List.of(c));
+  }
+
+  /** The leader steps down before its change commits, and wins again with the longest log. */
+  private static void changeAcrossAnElection(
+      Cluster cluster, List<PeerAddress> voters, List<PeerAddress> learners) {
+    var leader = RaftMember.of(cluster.leader());
+    var link = cluster.network().link(leader.name(), cluster.followers().getFirst().name());
+    var group = leader.group();
+    long index = group.configurationIndex();
+
+    link.drop();
+    var change = group.setConfiguration(voters, learners);
+    await().until(() -> group.configurationIndex() > index);
+    synchronized (leader.division()) {
+      RoleAssignment.stepDown(leader.division());
+    }
+    assertThrows(ExecutionException.class, () -> change.get(30, TimeUnit.SECONDS));
+    link.release();
+    var _ = group.electionControl().start(group.self(), group.currentTerm());
+
+    await("a leader is ready").until(() -> group.leadership().ready());
+    assertEquals(
+        voters.stream().map(PeerAddress::id).sorted().toList(),
+        group.membership().allVoters().sorted().toList());
+  }
+
+  /**
+   * Ratis does not invalidate its cache of the followers' progress when it restarts an appender. In
+   * 3.3.0, this is harmless only because the cache is never used while the leader is a voter.
+   */
+  @Test
+  void aVoterCountsTowardCommitsAfterItsAppenderRestarts() throws Exception {
+    var leader = RaftMember.of(start(2).leader());
+    long term = leader.group().currentTerm();
+
+    leader.restartAppender();
+
+    assertEquals(term, leader.write().get(30, TimeUnit.SECONDS).position().term());
+  }
+
+  private Cluster start(int voters) {
+    return clusters.start(Cluster.named("added-member").inProcess().nodes(voters));
+  }
+
+  private static PeerAddress absent(String id) {
+    return new PeerAddress(id, id, "127.0.0.1:1", "127.0.0.1:1", "");
+  }
+
+  private static void changeMembership(
+      RaftMember leader, List<PeerAddress> voters, List<PeerAddress> learners) throws Exception {
+    leader.group().setConfiguration(voters, learners).get(30, TimeUnit.SECONDS);
+  }
+}

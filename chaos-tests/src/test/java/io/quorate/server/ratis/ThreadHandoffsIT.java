@@ -1,0 +1,135 @@
+package io.quorate.server.ratis;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.command.TermIndex;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.thirdparty.io.netty.util.internal.ThreadExecutorMap;
+import org.apache.ratis.util.TimeDuration;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * Tests with two voters that no work is lost where a thread is not woken up. The election timeout
+ * is so long that Ratis' periodic checks cannot hide a missed event.
+ */
+class ThreadHandoffsIT {
+  @RegisterExtension final Clusters clusters = new Clusters();
+
+  /** For each successful reply to entries, by index, whether it was built on an event loop. */
+  private final Map<Long, Boolean> repliedOnEventLoop = new ConcurrentHashMap<>();
+
+  private RaftMember leader;
+  private RaftMember follower;
+
+  @BeforeEach
+  void start() throws IOException {
+    var cluster =
+        clusters.create(
+            Cluster.named("thread-handoffs")
+                .inProcess()
+                .nodes(2)
+                .set("raft.heartbeat_interval", "50ms")
+                .set("raft.election_timeout_min", "5m")
+                .set("raft.election_timeout_max", "10m"));
+    cluster.node(2).intercept(RaftMember.observer(this::recordReply));
+    cluster.nodes().forEach(ClusterNode::start);
+    leader = RaftMember.of(cluster.node(1));
+    follower = RaftMember.of(cluster.node(2));
+    var server = leader.division().getRaftServer();
+    // Unlike raft.request_timeout, this affects only the appends, and not the only election.
+    RaftServerConfigKeys.Rpc.setRequestTimeout(
+        server.getProperties(), TimeDuration.valueOf(200, TimeUnit.MILLISECONDS));
+    String id = leader.group().self();
+    var groupId = RaftServerHost.id(leader.group().origin());
+    server.startLeaderElection(
+        RatisElectionControl.request(groupId, id, id, 0, new TermIndex(0, 0)));
+    cluster.nodes().forEach(ClusterNode::awaitReady);
+    // Wait for the last entries that a new cluster writes, so that they cannot hide a missed event.
+    await().during(Duration.ofMillis(300)).until(this::isIdle);
+  }
+
+  private boolean isIdle() {
+    return follower.group().commitIndex() == leader.lastIndex();
+  }
+
+  private void recordReply(Object message) {
+    if (message instanceof AppendEntriesReplyProto reply && reply.getMatchIndex() > 0) {
+      repliedOnEventLoop.put(reply.getMatchIndex(), ThreadExecutorMap.currentExecutor() != null);
+    }
+  }
+
+  @Test
+  void commitsWhetherTheLeaderOrTheFollowerFsyncsLast() throws Exception {
+    try (var stall = leader.stallDisk()) {
+      var write = leader.write();
+      await().until(() -> leader.group().matchIndex(follower.group().self()) == leader.lastIndex());
+      assertFalse(write.isDone());
+      stall.end();
+      write.get(30, TimeUnit.SECONDS);
+    }
+    try (var stall = follower.stallDisk()) {
+      var write = leader.write();
+      await().until(() -> leader.division().getRaftLog().getFlushIndex() == leader.lastIndex());
+      assertFalse(write.isDone());
+      stall.end();
+      write.get(30, TimeUnit.SECONDS);
+    }
+  }
+
+  @Test
+  void acknowledgmentThatCommitsNothingContinuesALeadershipTransfer() {
+    try (var _ = leader.stallDisk();
+        var followerStall = follower.stallDisk()) {
+      var _ = leader.write();
+      var _ = leader.group().transferLeadership(follower.group().self(), Duration.ofMinutes(5));
+      followerStall.end();
+      await().until(() -> follower.group().leadership().isLeader());
+    }
+  }
+
+  @Test
+  void unansweredAppendsTimeOut() {
+    try (var _ = follower.stallDisk()) {
+      // The last append can be sent only after an earlier one has timed out.
+      sendAppends(RatisProperties.OUTSTANDING_APPENDS + 1);
+    }
+  }
+
+  /** The reply might block if the follower has more than eight later entries to write. */
+  @Test
+  void followerRepliesOnAnEventLoopUnlessThatMightBlock() {
+    for (int backlog : List.of(0, 9)) {
+      try (var stall = follower.stallDisk()) {
+        sendAppends(1);
+        long index = leader.lastIndex();
+        try (var _ = follower.stallDisk()) {
+          sendAppends(backlog);
+          stall.end();
+          await().until(() -> repliedOnEventLoop.containsKey(index));
+          assertEquals(backlog == 0, repliedOnEventLoop.get(index));
+        }
+      }
+    }
+  }
+
+  private void sendAppends(int count) {
+    for (int i = 0; i < count; i++) {
+      var _ = leader.write();
+      await().until(() -> follower.lastIndex() == leader.lastIndex());
+    }
+  }
+}
