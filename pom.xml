@@ -47,7 +47,10 @@
     <default.locale.check>OFF</default.locale.check>
     <!-- The modules that support Java 17 override this. -->
     <maven.compiler.release>25</maven.compiler.release>
-    <!-- JVM arguments for tests, in addition to the C1-only flag. The Java 17 modules clear this property, because JDK 17 does not
+    <!-- With only C1, the code cache would default to 48 MB, which a JVM that runs many test classes fills. The server's limits derive
+         from the heap size, which must therefore not depend on the machine. -->
+    <test.jvm.base>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -Xmx2g</test.jvm.base>
+    <!-- Further JVM arguments for tests. The Java 17 modules clear this property, because JDK 17 does not
          know the second option. -->
     <test.jvm.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
     <!-- The modules with a public API set this to check their Javadoc. Tags that only repeat a name may be missing. -->
@@ -547,8 +550,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
-          <!-- The server's limits derive from the heap size, which must therefore not depend on the machine. -->
-          <argLine>-XX:TieredStopAtLevel=1 -Xmx2g ${test.jvm.args}</argLine>
+          <argLine>${test.jvm.base} ${test.jvm.args}</argLine>
           <!-- Uses two forks, because the tests spend half of their time waiting for node timeouts. -->
           <forkCount>2</forkCount>
           <!-- Starts with the slow tests of the search indexes, which would otherwise finish alone. -->
@@ -823,6 +825,7 @@
       <properties>
         <quorate.tier>integration</quorate.tier>
         <unit.tags>!soak</unit.tags>
+        <it.forks>3</it.forks>
         <it.tags>!(consensus | primary | storage | nemesis | explorer)</it.tags>
       </properties>
       <build>

@@ -124,7 +124,7 @@
           </execution>
         </executions>
         <configuration>
-          <argLine>-XX:TieredStopAtLevel=1 ${test.jvm.args}</argLine>
+          <argLine>${test.jvm.base} -XX:+UseSerialGC -Xms512m -XX:MetaspaceSize=256m ${test.jvm.args}</argLine>
           <!-- Starts with the console's tests, which are the slowest and would otherwise finish alone. -->
           <runOrder>reversealphabetical</runOrder>
           <skipITs>${skipTests}</skipITs>
@@ -145,7 +145,7 @@
   </build>
 
   <profiles>
-    <!-- This module's two forks use both cores, so the frameworks' test suites must finish first. The dependencies only order a
+    <!-- This module's forks use both cores, so the frameworks' test suites must finish first. The dependencies only order a
          parallel build, and add nothing to the class path. -->
     <profile>
       <id>integration</id>
