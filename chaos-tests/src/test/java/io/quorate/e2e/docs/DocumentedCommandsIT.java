@@ -32,17 +32,16 @@ class DocumentedCommandsIT {
   private static final String PROMPT = "$ ";
   private static final int COMMAND_TIMEOUT_SECONDS = 180;
 
-  @Test
-  void everyCommandOfTheReadmeSucceeds(@TempDir Path directory) throws Exception {
-    runPage("README.md", directory);
-  }
-
-  /** These pages take too long for the integration tier. */
   @ParameterizedTest
-  @ValueSource(strings = {"docs/getting-started.md", "docs/guides/security.md"})
-  @Tag(Tier.CONSENSUS)
+  @ValueSource(strings = {"README.md", "docs/getting-started.md"})
   void everyCommandSucceeds(String page, @TempDir Path directory) throws Exception {
     runPage(page, directory);
+  }
+
+  @Test
+  @Tag(Tier.CONSENSUS)
+  void everyCommandOfTheSecurityGuideSucceeds(@TempDir Path directory) throws Exception {
+    runPage("docs/guides/security.md", directory);
   }
 
   private static void runPage(String page, Path directory) throws Exception {
