@@ -2,11 +2,11 @@ package io.quorate.chaos;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.quorate.testing.TestSeed;
 import com.google.common.collect.Sets;
 import io.quorate.chaos.explorer.FaultExplorer;
 import io.quorate.chaos.explorer.Plan;
 import io.quorate.chaos.invariant.RareState;
+import io.quorate.testing.TestSeed;
 import java.time.Duration;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -33,6 +33,18 @@ class FaultExplorerIT {
     new FaultExplorer().run(Plan.parse(plan), TestSeed.value());
   }
 
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4, 407_012_862, 975_166_721})
+  void survivesThePlanOfASeed(long seed) {
+    run(new FaultExplorer(), seed);
+  }
+
+  private static void run(FaultExplorer explorer, long seed) {
+    var plan = Plan.random(new SplittableRandom(seed));
+    TestLog.line("seed %d: %s", seed, plan);
+    explorer.run(plan, seed);
+  }
+
   @Test
   @Tag(Tier.EXPLORER)
   @Timeout(value = 1, unit = TimeUnit.DAYS)
@@ -41,9 +53,7 @@ class FaultExplorerIT {
     var explorer = new FaultExplorer();
     var start = System.nanoTime();
     for (var seed = TestSeed.value(); System.nanoTime() - start < duration.toNanos(); seed++) {
-      var plan = Plan.random(new SplittableRandom(seed));
-      TestLog.line("seed %d: %s", seed, plan);
-      explorer.run(plan, seed);
+      run(explorer, seed);
     }
     TestLog.line("rare states: %s", explorer.rareStates());
     if (duration.compareTo(LONG_RUN) >= 0) {
