@@ -40,6 +40,15 @@ class GuaranteesPageTest {
   }
 
   @Test
+  void everySafetyWorkaroundLinksToAPatchThatDisablesIt() throws IOException {
+    String page = Files.readString(Path.of("..", "docs", "design", "ratis-workarounds.md"));
+    int start = page.indexOf("## Safety and durability");
+    var rows = ROW.matcher(page.substring(start, page.indexOf("\n## ", start))).results();
+    assertEquals(
+        List.of(), rows.map(row -> row.group()).filter(row -> !row.contains(".patch)")).toList());
+  }
+
+  @Test
   void noTestSkipsItself() throws IOException {
     var skipping = new ArrayList<Path>();
     for (Path source : DocumentationLinksTest.files(".*\\.java")) {
