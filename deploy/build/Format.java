@@ -4,15 +4,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Formats or checks the Java sources, except generated ones: {@code Format check|apply ROOT}. */
 class Format {
   public static void main(String[] args) throws Exception {
     var apply = args[0].equals("apply");
     var root = Path.of(args[1]);
-    var line = new ArrayList<>(List.of(apply ? "--replace" : "--dry-run"));
-    if (!apply) line.add("--set-exit-if-changed");
-    var options = line.size();
     // deploy/build contains sources directly. In a module, format only src/; target/ is generated.
     var directories = new ArrayList<>(List.of(root.resolve("deploy/build")));
     for (var parent : List.of("", "chaos-tests", "deploy", "integrations")) {
@@ -23,15 +21,21 @@ class Format {
             .forEach(directories::add);
       }
     }
+    var sources = new ArrayList<String>();
     for (var directory : directories) {
       try (var files = Files.walk(directory)) {
-        files.map(Path::toString).filter(file -> file.endsWith(".java")).forEach(line::add);
+        files.map(Path::toString).filter(file -> file.endsWith(".java")).forEach(sources::add);
       }
     }
-    if (line.size() == options) return;
     var out = new PrintWriter(System.out, true);
     var err = new PrintWriter(System.err, true);
-    var code = new Main(out, err, System.in).format(line.toArray(String[]::new));
+    var code = 0;
+    // Given several files, the formatter would take all processors from the compiler.
+    for (var source : sources) {
+      var line = apply ? List.of("--replace") : List.of("--dry-run", "--set-exit-if-changed");
+      var arguments = Stream.concat(line.stream(), Stream.of(source)).toArray(String[]::new);
+      code |= new Main(out, err, System.in).format(arguments);
+    }
     if (code != 0 && !apply) {
       err.println(
           "To format these files, run: mvn -pl deploy/build process-sources -Dformat.mode=apply");

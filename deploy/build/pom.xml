@@ -76,4 +76,30 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- The dependency only orders a parallel build. It delays the check until the server compiles, when a processor is idle. -->
+    <profile>
+      <id>beside-the-server</id>
+      <activation>
+        <property>
+          <name>!format.mode</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>io.quorate</groupId>
+          <artifactId>quorate-client</artifactId>
+          <version>${project.version}</version>
+          <type>pom</type>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>
