@@ -460,9 +460,11 @@ class IndexedVectorsTest {
   }
 
   /** Returns the ID of the latest Lucene commit of an index. */
-  private static String commit(Path index) throws IOException {
+  private static List<String> segmentIds(Path index) throws IOException {
     try (var files = FSDirectory.open(index)) {
-      return StringHelper.idToString(SegmentInfos.readLatestCommit(files).getId());
+      return SegmentInfos.readLatestCommit(files).asList().stream()
+          .map(segment -> StringHelper.idToString(segment.info.getId()))
+          .toList();
     }
   }
 
@@ -472,16 +474,11 @@ class IndexedVectorsTest {
       put(engine, List.of(document("a", randomVector(new Random(1), 0, 1))));
       try (var view = engine.view()) {
         var vectors = (DistinctVectors) view.read(IndexedContent::all).getFirst();
-        try (var manager = newManager(engine)) {
-          await()
-              .until(
-                  () ->
-                      manager
-                          .progress(vectors.collection())
-                          .anyMatch(each -> each.getDocuments() == 1));
-        }
         var own = directory.resolve("vectors").resolve(vectors.label());
-        var before = commit(own);
+        try (var _ = newManager(engine)) {
+          await().ignoreExceptions().until(() -> !IndexPosition.of(own).isUnknown());
+        }
+        var before = segmentIds(own);
         var received =
             directory.resolve("received/vectors").resolve(Long.toString(vectors.collection()));
         try (var unfinished = new VectorIndex(vectors, received)) {
@@ -491,7 +488,7 @@ class IndexedVectorsTest {
         try (var _ = newManager(engine)) {
           await().until(() -> !Files.exists(received));
         }
-        assertEquals(before, commit(own));
+        assertEquals(before, segmentIds(own));
       }
     }
   }
