@@ -40,11 +40,11 @@ final class NginxProxy implements AutoCloseable {
     Path directory = Files.createDirectories(cluster.directory().resolve("nginx-" + port));
     String config =
         Files.readString(Path.of("..", "deploy", "nginx", "nginx.conf"))
+            .replace("/run/", directory + "/")
             .replace("listen 443", "listen 127.0.0.1:" + port)
             .replace("quorate.example.com", HOST)
             .replace("/etc/nginx/quorate", cluster.security().certificates().path().toString())
-            .replace("/var/log/nginx", directory.toString())
-            .replace("/run/", directory + "/");
+            .replace("/var/log/nginx", directory.toString());
     for (int i = 0; i < upstreams.size(); i++) {
       config = config.replace("db" + (i + 1) + ".example.com:7402", upstreams.get(i).http());
     }
