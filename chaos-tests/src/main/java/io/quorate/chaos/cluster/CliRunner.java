@@ -2,6 +2,7 @@ package io.quorate.chaos.cluster;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.quorate.harness.local.AotCache;
 import io.quorate.harness.local.NodeJvmOptions;
 import io.quorate.harness.local.NodeProcess;
 import java.io.File;
@@ -72,15 +73,16 @@ public record CliRunner(Path directory, Map<String, String> environment) {
     command.add(ProcessHandle.current().info().command().orElseThrow());
     command.addAll(
         List.of(
-            "--enable-native-access=ALL-UNNAMED",
             "--sun-misc-unsafe-memory-access=allow",
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1",
             // Disable the JVM's performance counter file, which can cause warnings on standard
             // output.
-            "-XX:-UsePerfData",
-            "-jar",
-            ServerProgram.jarUnderTest().toString()));
+            "-XX:-UsePerfData"));
+    var jar = ServerProgram.jarUnderTest();
+    var cache = jar.resolveSibling("commands.aot");
+    if (AotCache.isUsable(cache)) command.addAll(List.of("-XX:AOTCache=" + cache, "-Xlog:disable"));
+    command.addAll(List.of("-jar", jar.toString()));
     command.addAll(List.of(args));
     var builder =
         new ProcessBuilder(command)

@@ -60,7 +60,7 @@ public final class AotCache {
   }
 
   /** Returns whether the ahead-of-time (AOT) cache exists and was built from the current jars. */
-  static boolean isUsable(Path cache) {
+  public static boolean isUsable(Path cache) {
     return Files.exists(cache) && VERIFIED.computeIfAbsent(cache, AotCache::verify);
   }
 
