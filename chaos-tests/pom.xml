@@ -109,6 +109,10 @@
             <configuration>
               <groups>(${it.tags}) &amp; !serial</groups>
               <forkCount>${it.forks}</forkCount>
+              <environmentVariables>
+                <!-- Gives a fork, which may run a whole cluster, the CPU share of three node processes. -->
+                <LAB_NICE>-5</LAB_NICE>
+              </environmentVariables>
             </configuration>
           </execution>
           <!-- The verify goal checks the results of both executions. -->
