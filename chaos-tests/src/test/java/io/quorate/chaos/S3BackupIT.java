@@ -27,7 +27,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the backup commands against two real S3 servers. */
+/**
+ * Runs the backup commands against two real S3 servers. They run as processes, because the AWS SDK
+ * reads the environment.
+ */
 class S3BackupIT {
   private static Cluster cluster;
 
@@ -39,12 +42,22 @@ class S3BackupIT {
    */
   @BeforeAll
   static void start() {
-    cluster = Cluster.named("s3-backup").nodes(1).start();
+    cluster =
+        Cluster.named("s3-backup")
+            .inProcess()
+            .nodes(1)
+            // Flush all values into one file.
+            .set("state.flush_bytes", "32MiB")
+            .set("state.memtable", "64MiB")
+            // The change log would otherwise double the size of the backup.
+            .set("change_log.bytes", "1MiB")
+            .start();
+    var kv = cluster.client().kv().withTimeout(Cluster.TIMEOUT);
     var random = TestSeed.random("s3-backup");
-    for (var i = 0; i < 12; i++) {
+    for (var i = 0; i < 9; i++) {
       var value = new byte[1 << 20];
       random.nextBytes(value);
-      cluster.client().kv().put(Bytes.utf8("large/" + i), Bytes.of(value));
+      kv.put(Bytes.utf8("large/" + i), Bytes.of(value));
     }
   }
 
@@ -76,6 +89,9 @@ class S3BackupIT {
       var ca = certificates.resolve("public.crt").toString();
       roundTrip(quorate(with(server.environment(), "AWS_CA_BUNDLE", ca)), "s3://backups/a+b=c");
       assertFails(quorate(server.environment()), "set AWS_CA_BUNDLE");
+    }
+    try (var files = Files.walk(temp.resolve("minio"))) {
+      assertTrue(files.anyMatch(file -> file.endsWith("part.2")), "no upload had several parts");
     }
   }
 
