@@ -1,11 +1,11 @@
 package io.quorate.chaos;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.load.BackgroundWriters;
@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -41,7 +42,9 @@ class BackupIT {
   // machine.
   @Timeout(value = 60, unit = TimeUnit.MINUTES)
   void restoresAllDataAfterLosingEveryNode() throws Exception {
-    Cluster.named("backup")
+    var builder = Cluster.named("backup");
+    if (!TestScale.isFull()) builder.inProcess();
+    builder
         // Limit the size of the change log (the stored history of recent writes), which would
         // otherwise double the size of each backup.
         .set("change_log.bytes", "16MiB")
@@ -50,28 +53,28 @@ class BackupIT {
 
   private void loseAllNodesAndRestore(Cluster cluster) throws Exception {
     var repository = cluster.directory().resolve("backups");
-    var quorate = new CliRunner(cluster.directory());
     try (var oldClient = cluster.clientBuilder().build();
         var load = BackgroundWriters.start(oldClient, WRITERS, 256)) {
       for (var round = 0; round < ROUNDS; round++) {
         for (var node : cluster.nodes()) {
           load.awaitAcknowledged(50);
           if (node == cluster.node(1 + round % 3)) {
-            killDuringBackup(quorate, cluster, repository, node);
+            killDuringBackup(cluster, repository, node);
           }
           InProcessCli.run(create(cluster, repository, node)).expect(0);
         }
       }
       load.stop();
-      var last = quorate.run(create(cluster, repository, cluster.leader())).expect(0).json();
-      var all = quorate.run("backup", "list", repository.toString(), "-o", "json").expect(0).json();
+      var last = InProcessCli.run(create(cluster, repository, cluster.leader())).expect(0).json();
+      var all =
+          InProcessCli.run("backup", "list", repository.toString(), "-o", "json").expect(0).json();
       for (var backup : all) {
         assertRestorable(cluster, repository, backup);
       }
       cluster.nodes().forEach(ClusterNode::kill);
       cluster.nodes().forEach(ClusterNode::wipe);
       var first = cluster.node(1);
-      var restored = quorate.run(restore(repository, first)).expect(0).json();
+      var restored = InProcessCli.run(restore(repository, first)).expect(0).json();
       assertEquals(last.get("digest"), restored.get("digest"));
       cluster.nodes().forEach(ClusterNode::start);
       cluster.recreateClient().awaitAllServing(START_TIMEOUT);
@@ -86,25 +89,28 @@ class BackupIT {
    * Kills and restarts the source node while a backup is copying from it. That backup may succeed
    * or fail, but every backup in the repository afterward must be restorable.
    */
-  private static void killDuringBackup(
-      CliRunner quorate, Cluster cluster, Path repository, ClusterNode source) throws Exception {
+  private static void killDuringBackup(Cluster cluster, Path repository, ClusterNode source)
+      throws Exception {
     // At this rate, the copy cannot finish before the kill.
     source.kill();
     source.start("snapshot.rate_bytes_per_second=1B");
     cluster.awaitAllServing(START_TIMEOUT);
 
-    var out = cluster.directory().resolve("interrupted").toFile();
-    var backup = quorate.start(out, out, create(cluster, repository, source));
+    var backup =
+        CompletableFuture.supplyAsync(
+            () -> InProcessCli.run(create(cluster, repository, source)),
+            Thread.ofPlatform().daemon()::start);
     Await.until(
         source + " is being backed up",
         Cluster.TIMEOUT,
-        () -> isBeingBackedUp(source) || !backup.isAlive(),
+        () -> isBeingBackedUp(source) || backup.isDone(),
         cluster::describe);
-    assertTrue(backup.isAlive(), "the backup ended early: " + Files.readString(out.toPath()));
+    assertFalse(backup.isDone(), () -> "the backup ended early: " + backup.join());
     source.kill();
     assertTrue(isBeingBackedUp(source), "the backup released its snapshot before the kill");
     source.start();
-    TestLog.line("killed %s; the backup command exited with status %d", source, backup.waitFor());
+    TestLog.line(
+        "killed %s; the backup command exited with status %d", source, backup.get().code());
     cluster.awaitAllServing(START_TIMEOUT);
   }
 

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests through the command line, against a real node, how a backup repository handles encryption
- * keys and timelines (the branches of history that restores create).
+ * Tests through the command line how a backup repository handles encryption keys and timelines (the
+ * branches of history that restores create).
  */
 class BackupTimelineIT {
   private static final String RESTORED_PORT = "16700";
@@ -32,7 +32,7 @@ class BackupTimelineIT {
 
   @BeforeAll
   static void start() {
-    cluster = Cluster.named("backup-timeline").nodes(1).start();
+    cluster = Cluster.named("backup-timeline").inProcess().nodes(1).start();
   }
 
   @AfterAll
@@ -58,11 +58,17 @@ class BackupTimelineIT {
     backup("prune", "--keep", "1").expect(0);
     assertEquals(good, id(backup("restore", "--in-place", "--dry-run", "-o=json")));
 
-    var quorate = new CliRunner(temp);
     var restored = "--endpoints=127.0.0.1:" + RESTORED_PORT;
     try {
-      quorate
-          .run("up", "--nodes=1", "--base-port", RESTORED_PORT, "--restore", repository())
+      new CliRunner(temp)
+          .run(
+              "up",
+              "--nodes=1",
+              "--set=preset=ci",
+              "--base-port",
+              RESTORED_PORT,
+              "--restore",
+              repository())
           .expect(0);
       assertEquals("good", InProcessCli.run("kv", "get", "k", restored).expect(0).out().strip());
       var first = id(InProcessCli.run("backup", "create", repository(), restored, "-o=json"));
@@ -70,7 +76,7 @@ class BackupTimelineIT {
       backup("prune", "--keep", "1").expect(0);
       assertEquals(List.of(first), list().findValuesAsText("id"));
     } finally {
-      quorate.run("down");
+      InProcessCli.run("down", "--data=" + temp.resolve(".quorate"));
     }
   }
 

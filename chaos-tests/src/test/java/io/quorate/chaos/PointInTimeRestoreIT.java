@@ -8,16 +8,20 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Recovers from an accidental delete through the command line, against real nodes. */
+/** Recovers from an accidental delete through the command line. */
 class PointInTimeRestoreIT {
   private static final String RESTORED_PORT = "16800";
+  private static final ConditionFactory POLL =
+      await().atMost(Cluster.TIMEOUT).pollInterval(Duration.ofMillis(200));
 
   @TempDir Path temp;
   private String endpoints = "";
@@ -25,6 +29,7 @@ class PointInTimeRestoreIT {
   @Test
   void findsADeleteRestoresToBeforeItAndUndoesTheRestore() throws Exception {
     Cluster.named("point-in-time")
+        .inProcess()
         .set("backup.repository", repository())
         .set("backup.archive", "true")
         .set("backup.archive_interval", "200ms")
@@ -39,14 +44,14 @@ class PointInTimeRestoreIT {
   }
 
   private void recover() {
-    await().atMost(Cluster.TIMEOUT).until(() -> !backup("list").findValues("to_index").isEmpty());
+    POLL.until(() -> !backup("list").findValues("to_index").isEmpty());
     run("collection", "create", "c", "--dimension", "2");
     run("doc", "insert", "c", "early", "--vector", "[1,0]");
     run("kv", "put", "user:1", "alice");
     run("kv", "delete", "user:1");
     run("doc", "insert", "c", "late", "--vector", "[0,1]");
     run("kv", "put", "user:2", "bob");
-    await().atMost(Cluster.TIMEOUT).until(() -> count(backup("log", "--key=user:2")) == 1);
+    POLL.until(() -> count(backup("log", "--key=user:2")) == 1);
 
     var log = backup("log", "--key=user:1");
     assertEquals(List.of("put", "delete"), log.findValuesAsText("action"));
@@ -65,18 +70,18 @@ class PointInTimeRestoreIT {
     run("kv", "put", "user:3", "carol");
     var betweenRestores = Instant.now();
     run("kv", "put", "user:4", "dave");
-    await().atMost(Cluster.TIMEOUT).until(() -> count(backup("log", "--key=user:4")) == 1);
+    POLL.until(() -> count(backup("log", "--key=user:4")) == 1);
     backup("restore", "--in-place", "--accept-loss", "--at=" + restored.get("undo_at").asText());
     assertState(endpoints, "user:2\tbob", "late");
     assertEquals(2, backup("verify").get("documents").asInt());
     assertEquals(0, count(backup("log", "--key=user:3")));
 
-    var quorate = new CliRunner(temp);
     try {
-      quorate
+      new CliRunner(temp)
           .run(
               "up",
               "--nodes=1",
+              "--set=preset=ci",
               "--base-port=" + RESTORED_PORT,
               "--restore=" + repository(),
               "--at=" + betweenRestores)
@@ -84,7 +89,7 @@ class PointInTimeRestoreIT {
       assertState(
           "--endpoints=127.0.0.1:" + RESTORED_PORT, "user:1\talice\nuser:3\tcarol", "early");
     } finally {
-      quorate.run("down");
+      InProcessCli.run("down", "--data=" + temp.resolve(".quorate"));
     }
   }
 
