@@ -54,21 +54,21 @@ class ArchiveIT {
 
   @Test
   void aRestoreContainsEveryWriteUpToTheReportedRecoveryPoint() throws Exception {
-    killAndRestore(1);
+    killAndRestore(1, 1);
   }
 
   @Test
   @Tag(Tier.STORAGE)
   void theArchiveContinuesAcrossRepeatedOutages() throws Exception {
-    killAndRestore(ROUNDS);
+    killAndRestore(3, ROUNDS);
   }
 
-  private void killAndRestore(int rounds) throws Exception {
+  private void killAndRestore(int nodes, int rounds) throws Exception {
     try (var s3 = S3Server.garage(temp.resolve("garage"))) {
       var quorate = new CliRunner(temp, s3.environment());
       Cluster.named("archive")
+          .nodes(nodes)
           .environment(_ -> s3.environment())
-          .jvm(List.of("-XX:TieredStopAtLevel=1"))
           .set("backup.repository", REPOSITORY)
           .set("backup.archive", "true")
           .set("backup.archive_interval", "200ms")
