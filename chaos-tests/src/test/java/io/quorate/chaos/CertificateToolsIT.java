@@ -67,6 +67,7 @@ class CertificateToolsIT {
   static final SharedCluster SHARED =
       new SharedCluster(
           Cluster.named("certificate-tools")
+              .inProcess()
               .tls()
               .beforeStart(CertificateToolsIT::replaceCertificates));
 

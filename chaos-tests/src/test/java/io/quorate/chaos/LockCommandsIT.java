@@ -25,7 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 class LockCommandsIT {
   @RegisterExtension
-  static final SharedCluster CLUSTER = new SharedCluster(Cluster.named("lock-commands").nodes(1));
+  static final SharedCluster CLUSTER =
+      new SharedCluster(Cluster.named("lock-commands").inProcess().nodes(1));
 
   private final QuorateClient client = CLUSTER.get().client();
   private final List<Process> processes = new ArrayList<>();

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests cascades of mirrors as real processes. */
+/** Tests cascades of mirrors. */
 class MirrorIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
@@ -35,6 +35,7 @@ class MirrorIT {
   void theLeafRecoversUnaidedAndNeverServesAStaleLinearizableRead(@TempDir Path backups)
       throws Exception {
     Cluster.named("mirror-cascade")
+        .inProcess()
         .primary("semi-sync")
         .mirror("m1", "n1")
         .mirror("m2", "m1")

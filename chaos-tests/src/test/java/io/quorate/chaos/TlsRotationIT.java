@@ -24,7 +24,13 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class TlsRotationIT {
   @RegisterExtension
   static final SharedCluster SHARED =
-      new SharedCluster(Cluster.named("tls-rotation").tls().set("tls.reload_interval", "200ms"));
+      new SharedCluster(
+          Cluster.named("tls-rotation")
+              .inProcess()
+              .tls()
+              // Give the leader the default time to hand over when it is restarted.
+              .set("election.transfer_timeout", "5s")
+              .set("tls.reload_interval", "200ms"));
 
   private final Cluster cluster = SHARED.get();
   private final CertificateDirectory files = cluster.security().certificates();
