@@ -34,7 +34,9 @@ class Service {
   /** Runs one instance, whose name is the only argument, until the process is stopped. */
   static void main(String[] args) throws InterruptedException {
     var endpoints = System.getenv().getOrDefault("QUORATE_ENDPOINTS", "127.0.0.1:7400");
-    var client = QuorateClient.builder().endpoints(endpoints.split(",")).build();
+    // On a busy machine, the first connection can take longer than the default timeout.
+    var timeout = Duration.ofSeconds(30);
+    var client = QuorateClient.builder().endpoints(endpoints.split(",")).timeout(timeout).build();
     var service = new Service(client, args[0]);
     Thread.setDefaultUncaughtExceptionHandler(
         (_, failure) -> {
