@@ -267,6 +267,15 @@ public final class ClusterNode {
   }
 
   /**
+   * Starts a node of an in-process cluster in its own process, for this run only. The {@link
+   * Cluster#network} does not control the links to and from the node.
+   */
+  public void startAsProcess(String... overrides) {
+    requireStopped();
+    process = startProcess(allSettings(overrides));
+  }
+
+  /**
    * Starts a node of an in-process cluster that is expected to refuse to start, and returns the
    * reason. The node is stopped afterward.
    */
