@@ -1,15 +1,16 @@
 package io.quorate.e2e.http;
 
+import io.quorate.chaos.Clusters;
 import io.quorate.chaos.InProcessCli;
 import io.quorate.chaos.Privileged;
 import io.quorate.chaos.TestLog;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.harness.os.Shell;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -23,24 +24,31 @@ class OpenApiClientIT {
   private static final Path SCRIPT =
       Path.of("src", "test", "python", "call_every_operation.py").toAbsolutePath();
 
+  @RegisterExtension final Clusters clusters = new Clusters();
   @TempDir Path directory;
 
   @Test
-  void aGeneratedClientCanCallEveryOperationExceptEventStreams() throws Exception {
+  void aGeneratedClientCanCallEveryOperationExceptEventStreams() {
     Privileged.require(
         "a generated OpenAPI client",
         Files.exists(GENERATOR)
             ? Optional.empty()
             : Optional.of("OpenAPI Generator is not installed"));
-    Cluster.named("openapi-client").primary("async").mirror("m1", "n1").run(this::callOperations);
-  }
-
-  private void callOperations(Cluster cluster) throws IOException {
-    cluster.start("m1");
+    var cluster =
+        clusters.create(
+            Cluster.named("openapi-client").inProcess().primary("async").mirror("m1", "n1"));
+    // Only a standalone server can return its log.
+    cluster.node(1).startAsProcess("membership.bootstrap_delay=0s");
+    cluster.node(1).awaitReady();
+    cluster.start("n2", "n3", "m1");
+    cluster.awaitWritable(Cluster.TIMEOUT);
+    cluster.awaitAllServing();
     String http = "http://" + cluster.node(1).http();
     Shell.run(
         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
         "-XX:TieredStopAtLevel=1",
+        "-XX:+UseSerialGC",
+        "-Xms256m",
         "-jar",
         GENERATOR.toString(),
         "generate",
