@@ -51,6 +51,7 @@ class HttpIT {
   static final SharedCluster SHARED =
       new SharedCluster(
           Cluster.named("typed-http")
+              .inProcess()
               // Use a long election timeout, so that no spurious election makes a curl command fail
               // or changes the request counts.
               .set("raft.election_timeout_min", "3s")
@@ -110,7 +111,9 @@ class HttpIT {
 
   @Test
   void timedOutWriteReportsAnUnknownOutcome() throws IOException {
-    replicas.forEach(ClusterNode::pause);
+    for (var from : cluster.nodes()) {
+      cluster.nodes().forEach(to -> cluster.network().link(from.name(), to.name()).hold());
+    }
     try {
       var response =
           runCurl(
@@ -124,7 +127,7 @@ class HttpIT {
       assertEquals("UNKNOWN", failure.path("outcome").asText(), response);
       assertTrue(response.endsWith(" 504"), response);
     } finally {
-      replicas.forEach(ClusterNode::resume);
+      cluster.network().heal();
     }
     cluster.awaitAllServing();
   }
