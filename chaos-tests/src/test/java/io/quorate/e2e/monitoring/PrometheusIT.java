@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -69,9 +70,9 @@ class PrometheusIT {
     // Do not use ClusterBuilder.run, whose final checks need running nodes.
     var cluster =
         Cluster.named("prometheus")
+            .inProcess()
             .tls()
             .mirror("m1", "n1")
-            .jvm(List.of("-XX:TieredStopAtLevel=1"))
             .set("backup.repository", backups.toString())
             .set("backup.archive", "true")
             .start();
@@ -103,7 +104,7 @@ class PrometheusIT {
   /** Degrades an index with too few candidates, and compares the metric with the true recall. */
   private static void checkRecall(Cluster cluster, PrometheusServer prometheus) throws Exception {
     var random = new Random(1);
-    var collection = cluster.client().collection(DEGRADED);
+    var collection = cluster.client().collection(DEGRADED).withTimeout(Cluster.TIMEOUT);
     collection.create(
         CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN).withCandidates(K));
     for (var from = 0; from < DOCUMENTS; from += 1_000) {
@@ -112,7 +113,7 @@ class PrometheusIT {
               .mapToObj(i -> Document.of("d" + i, gaussian(random), Map.of()))
               .toList());
     }
-    Await.until(
+    poll(
         "the index is complete",
         RECALL_TIMEOUT,
         () ->
@@ -122,7 +123,7 @@ class PrometheusIT {
 
     var truth = new DoubleSummaryStatistics();
     String metric = "(quorate_search_recall and quorate_search_recall_samples >= 100)";
-    Await.until(
+    poll(
         "the metric is within 0.05 of the true recall",
         RECALL_TIMEOUT,
         () -> {
@@ -173,6 +174,7 @@ class PrometheusIT {
   }
 
   private static void checkCounts(Cluster cluster, PrometheusServer prometheus) {
+    cluster.client().kv().put("key", "value");
     var leases = cluster.client().leases();
     var _ = leases.grant(Duration.ofMinutes(5));
     var _ = leases.grant(Duration.ofMinutes(10));
@@ -183,8 +185,7 @@ class PrometheusIT {
             "count(quorate_keys > 0) == 4",
             "count(quorate_raft_has_leader == 1) == 3",
             "max(quorate_failure_tolerance) == 1")) {
-      Await.until(
-          condition, TIMEOUT, () -> !prometheus.query(condition).isEmpty(), prometheus::describe);
+      poll(condition, TIMEOUT, () -> !prometheus.query(condition).isEmpty(), prometheus::describe);
     }
   }
 
@@ -197,7 +198,7 @@ class PrometheusIT {
         "label_values(quorate_build_info, cluster)",
         dashboard.at("/templating/list/1/query").asText());
     assertEquals(Set.of("quorate"), prometheus.labelValues("quorate_build_info", "cluster"));
-    Await.until(
+    poll(
         "every query of the dashboard returns a number",
         TIMEOUT,
         () -> {
@@ -250,7 +251,7 @@ class PrometheusIT {
           "alertname!=\"QuorateDiskSpaceLow\", %s=\"%s\"".formatted(label, survivor.name()),
           "alertname");
     }
-    Await.until(
+    poll(
         "the survivor reports no lag",
         TIMEOUT,
         () -> prometheus.query("quorate_replication_lag_seconds").isEmpty(),
@@ -273,10 +274,26 @@ class PrometheusIT {
   private static void awaitAlerts(
       PrometheusServer prometheus, String selector, String label, String... values) {
     String firing = "ALERTS{alertstate=\"firing\", " + selector + "}";
-    Await.until(
+    poll(
         "%s has %s in %s".formatted(firing, label, List.of(values)),
         TIMEOUT,
         () -> prometheus.labelValues(firing, label).equals(Set.of(values)),
         prometheus::describe);
+  }
+
+  /** Like {@link Await#until}, but polls less often, because Prometheus scrapes once a second. */
+  private static void poll(
+      String description,
+      Duration timeout,
+      Await.Probe<Boolean> condition,
+      Supplier<String> state) {
+    Await.until(
+        description,
+        timeout,
+        () -> {
+          Thread.sleep(200);
+          return condition.call();
+        },
+        state);
   }
 }
