@@ -38,6 +38,7 @@ class ProxyIT {
   static final SharedCluster SHARED =
       new SharedCluster(
           Cluster.named("proxy")
+              .inProcess()
               .tls()
               .set("listen.max_connections", "50")
               .set("watch.max_per_client", "60")
@@ -157,18 +158,23 @@ class ProxyIT {
     ClusterNode leader = cluster.leader();
     ClusterNode victim = cluster.followers().getFirst();
     ClusterNode slow = cluster.followers().getLast();
+    // A node in this JVM could still respond over HTTP while it is being killed.
+    victim.terminate();
+    victim.startAsProcess();
+    victim.awaitReady();
+    cluster.awaitAllServing();
     var proxy = proxy(List.of(victim, victim, leader));
     Iterator<String> watch = watch(proxy, "prefix=order/");
     String cursor = nextField(watch, "id");
 
-    slow.pause();
+    cluster.network().link(leader.name(), slow.name()).hold();
     String put = "PUT /v1/keys/order/1?concern=all&timeout_ms=60000 {'value':'v','if_absent':true}";
     var pending = http.sendAsync(request(proxy, put), BodyHandlers.ofString());
     while (!nextField(watch, "event").equals("put")) {
       cursor = nextField(watch, "id");
     }
     victim.kill();
-    slow.resume();
+    cluster.network().heal();
     assertEquals("UNKNOWN", json(504, pending.get()).path("outcome").asText());
     assertEquals(1, call(200, request(proxy, "GET /v1/keys/order/1")).path("version").asInt());
 
