@@ -39,41 +39,6 @@ test("the overview shows a healthy cluster and its traffic within 300 KB", async
   assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 360);
 });
 
-test("the overview follows a failover, and keeps working without a leader", async (open) => {
-  const cluster = await consensusCluster();
-  const { leader, followers } = await cluster.roles();
-  const page = await open(cluster, followers[0]);
-  const orphan = await open(cluster, leader, { failures: ["network"] });
-  await node(page, leader).getByText("Leader", { exact: true }).waitFor();
-  await node(orphan, leader).waitFor();
-
-  cluster.kill(leader);
-  await node(page, leader).getByText("Unreachable").waitFor();
-  const { leader: successor } = await cluster.roles();
-  await node(page, successor).getByText("Leader", { exact: true }).waitFor();
-  await stat(page, "Failure tolerance").getByText("None").waitFor();
-  await health(page).getByText("Degraded").waitFor();
-
-  // The console of the dead node keeps its last state, and links to the other consoles.
-  await orphan.getByRole("alert").getByText("Showing the state as of").waitFor();
-  const link = orphan.getByRole("link", { name: `Open ${successor}` });
-  assert.equal(await link.getAttribute("href"), `${cluster.url(successor)}/console/#/`);
-  await orphan.getByRole("link", { name: "Keys" }).click();
-  await orphan.getByText("The page could not be loaded from the node").waitFor();
-  assert.equal(await orphan.getByRole("button", { name: "Retry" }).count(), 0);
-  await orphan.close();
-
-  cluster.pause(followers[1]);
-  await health(page).getByText("No leader").waitFor();
-  await page.reload();
-  await page.getByRole("alert").getByText("No majority").waitFor();
-  await page.getByRole("region", { name: "Topology" }).getByText("No leader").waitFor();
-  await assertAccessible(page);
-
-  cluster.resume(followers[1]);
-  await stat(page, "Writes").getByText("Available", { exact: true }).waitFor();
-});
-
 test("the overview shows regions and mirror chains, and HTML in names as text", async (open) => {
   const cluster = await consensusCluster();
   const { leader, followers } = await cluster.roles();
@@ -112,4 +77,40 @@ test("the overview shows regions and mirror chains, and HTML in names as text", 
   await node(page, leader).getByText("Halted").waitFor();
   assert.equal(await page.getByText("Learner").count(), 0);
   await page.getByRole("link", { name: `Open ${followers[1]}` }).waitFor();
+});
+
+// This test is the last one, so that the killed node need not be started again.
+test("the overview follows a failover, and keeps working without a leader", async (open) => {
+  const cluster = await consensusCluster();
+  const { leader, followers } = await cluster.roles();
+  const page = await open(cluster, followers[0]);
+  const orphan = await open(cluster, leader, { failures: ["network"] });
+  await node(page, leader).getByText("Leader", { exact: true }).waitFor();
+  await node(orphan, leader).waitFor();
+
+  cluster.kill(leader);
+  await node(page, leader).getByText("Unreachable").waitFor();
+  const { leader: successor } = await cluster.roles();
+  await node(page, successor).getByText("Leader", { exact: true }).waitFor();
+  await stat(page, "Failure tolerance").getByText("None").waitFor();
+  await health(page).getByText("Degraded").waitFor();
+
+  // The console of the dead node keeps its last state, and links to the other consoles.
+  await orphan.getByRole("alert").getByText("Showing the state as of").waitFor();
+  const link = orphan.getByRole("link", { name: `Open ${successor}` });
+  assert.equal(await link.getAttribute("href"), `${cluster.url(successor)}/console/#/`);
+  await orphan.getByRole("link", { name: "Keys" }).click();
+  await orphan.getByText("The page could not be loaded from the node").waitFor();
+  assert.equal(await orphan.getByRole("button", { name: "Retry" }).count(), 0);
+  await orphan.close();
+
+  cluster.pause(followers[1]);
+  await health(page).getByText("No leader").waitFor();
+  await page.reload();
+  await page.getByRole("alert").getByText("No majority").waitFor();
+  await page.getByRole("region", { name: "Topology" }).getByText("No leader").waitFor();
+  await assertAccessible(page);
+
+  cluster.resume(followers[1]);
+  await stat(page, "Writes").getByText("Available", { exact: true }).waitFor();
 });
