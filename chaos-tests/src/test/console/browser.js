@@ -7,9 +7,13 @@ import { TIMEOUT_MS } from "./cluster.js";
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 
-/** Starts the Chromium that is installed on this machine. */
+/** Starts Chromium's headless shell, which does not create a browser window for each context. */
 export function launchBrowser() {
-  return chromium.launch({ executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium" });
+  return chromium.launch({
+    executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium-headless-shell",
+    // Emulating a GPU takes more CPU time than rendering without one.
+    args: ["--disable-gpu"],
+  });
 }
 
 /**

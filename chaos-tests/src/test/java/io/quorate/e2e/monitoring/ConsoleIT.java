@@ -29,7 +29,9 @@ class ConsoleIT {
   }
 
   private static Optional<String> missingTool() {
-    if (Shell.tool("chromium").isEmpty()) return Optional.of("Chromium is not installed");
+    if (Shell.tool("chromium-headless-shell").isEmpty()) {
+      return Optional.of("chromium-headless-shell is not installed");
+    }
     return Files.isDirectory(TESTS.resolve("node_modules"))
         ? Optional.empty()
         : Optional.of("Playwright is not installed");
