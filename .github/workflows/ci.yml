@@ -25,9 +25,10 @@ jobs:
 
       - uses: ./.github/actions/setup
 
-      # The integration tier needs root for namespaces, packet filters and loop devices.
+      # The integration tier needs root for namespaces, packet filters and loop devices. Ubuntu has no package of
+      # Chromium's headless shell, so the tests use the runner's browser.
       - name: Build and test
-        run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" MAVEN_ARGS=--batch-mode .ci/run
+        run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" CHROMIUM=/usr/bin/chromium MAVEN_ARGS=--batch-mode .ci/run
 
       - name: Upload the time of each test class
         if: always()
