@@ -15,8 +15,9 @@ trap finish EXIT
 trap 'echo "$0: line $LINENO failed: $BASH_COMMAND" >&2' ERR
 cd "$directory"
 ln -s "$root/quorate" "$root/quorate-server" .
-# Several short-lived nodes share this machine, so the C2 compiler would only slow them down.
-export QUORATE_JVM_OPTS="-Xmx256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
+# Several short-lived nodes share this machine, so the C2 compiler, the JIT warm-up and a large ballast file would only slow them down.
+export QUORATE_JVM_OPTS="-Xmx256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${QUORATE_JVM_OPTS:-}"
+export QUORATE_ELECTION_WARM_UP=false QUORATE_DISK_BALLAST_BYTES=1MiB
 
 # Retries a command for up to two minutes until it succeeds, and prints its last output.
 eventually() {

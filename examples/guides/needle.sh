@@ -2,8 +2,10 @@
 # Follows Needle's replication guide with embedded nodes. Requires JDK 25 (as `java` or in JAVA_HOME) and a Quorate build (deploy/build/quick cli integrations/embedded).
 . "$(dirname "$0")/lib.sh"
 ./quorate certs create --node primary=127.0.0.1 --node replica=127.0.0.1
-"${JAVA_HOME:+$JAVA_HOME/bin/}java" --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow \
-  -cp "$root/cli/target/quorate.jar:$root/integrations/embedded/target/classes" "$root/examples/guides/Needle.java" 2>needle.log | tee out
+classes=$root/cli/target/quorate.jar:$root/integrations/embedded/target/classes
+"${JAVA_HOME:+$JAVA_HOME/bin/}javac" -J-XX:TieredStopAtLevel=1 -cp "$classes" -d classes "$root/examples/guides/Needle.java"
+"${JAVA_HOME:+$JAVA_HOME/bin/}java" $QUORATE_JVM_OPTS -Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow \
+  -cp "$classes:classes" Needle 2>needle.log | tee out
 grep "Leader: node" out
 grep "Found: doc1" out
 
