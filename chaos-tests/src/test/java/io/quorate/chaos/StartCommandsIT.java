@@ -1,5 +1,6 @@
 package io.quorate.chaos;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -13,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +26,13 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class StartCommandsIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
+
+  /** Each poll starts curl or a client, which takes CPU time from the nodes that are starting. */
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+
+  /** Settings that save CPU time and disk writes in short-lived nodes. */
+  private static final String TEST_SETTINGS =
+      "QUORATE_ELECTION_WARM_UP=false QUORATE_DISK_BALLAST_BYTES=1MiB ";
 
   @TempDir Path tempDir;
   private final int primaryPort = PortAllocator.block();
@@ -37,15 +46,20 @@ class StartCommandsIT {
 
   @Test
   void aServerWithoutSettingsServesAPutAndKeepsItsData() {
-    var cli = new CliRunner(tempDir);
-    try (var _ = startDevelopmentNode()) {
+    // The first start uses the real launcher, and therefore the production JVM options.
+    var launcher =
+        "JAVA_HOME='%s' '%s'"
+            .formatted(
+                System.getProperty("java.home"), Path.of("../quorate-server").toAbsolutePath());
+    try (var _ = startDevelopmentNode(launcher)) {
       assertTrue(log().contains("single development node"), this::log);
       assertTrue(log().contains(tempDir.resolve("quorate-7400").toString()), this::log);
-      cli.run("kv", "put", "greeting", "hello", "--timeout", "60s").expect(0);
+      InProcessCli.run("kv", "put", "greeting", "hello", "--timeout", "60s").expect(0);
     }
-    startDevelopmentNode();
+    startDevelopmentNode("./quorate-server");
     assertEquals(
-        "hello", cli.run("kv", "get", "greeting", "--timeout", "60s").expect(0).out().strip());
+        "hello",
+        InProcessCli.run("kv", "get", "greeting", "--timeout", "60s").expect(0).out().strip());
   }
 
   @Test
@@ -191,7 +205,11 @@ class StartCommandsIT {
   }
 
   private NodeProcess startServer(String line) {
-    var server = new CliRunner(tempDir).runInShell(line, tempDir.resolve("log"));
+    return start(tempDir, TEST_SETTINGS + line);
+  }
+
+  private NodeProcess start(Path directory, String line) {
+    var server = new CliRunner(directory).runInShell(line, tempDir.resolve("log"));
     servers.add(server);
     return server;
   }
@@ -212,11 +230,7 @@ class StartCommandsIT {
                 host == master ? "replica_listen_address" : "master_address",
                 master,
                 primaryPort + 1));
-    var server =
-        new CliRunner(directory)
-            .runInShell("./quorate-server --config synap.yaml", tempDir.resolve("log"));
-    servers.add(server);
-    return server;
+    return start(directory, TEST_SETTINGS + "./quorate-server --config synap.yaml");
   }
 
   /** Repeats an HTTP request to 127.0.0.HOST until it succeeds with the expected text. */
@@ -226,22 +240,18 @@ class StartCommandsIT {
             .formatted(host, primaryPort, path);
     var command = new ArrayList<>(List.of("bash", "-c", curl, "bash"));
     command.addAll(List.of(curlOptions));
-    Await.until(
+    poll(
         "%s from %s on host %d".formatted(expected, path, host),
-        TIMEOUT,
-        () -> Shell.run(command.toArray(String[]::new)).contains(expected),
-        this::log);
+        () -> Shell.run(command.toArray(String[]::new)).contains(expected));
   }
 
   /** Waits for the node's own log, so that the test never writes to another server on its port. */
-  private NodeProcess startDevelopmentNode() {
+  private NodeProcess startDevelopmentNode(String command) {
     var logged = log().lines().filter(line -> line.contains("n1 is up")).count();
-    var server = startServer("./quorate-server");
-    Await.until(
+    var server = start(tempDir, command);
+    poll(
         "a development node",
-        TIMEOUT,
-        () -> log().lines().filter(line -> line.contains("n1 is up")).count() > logged,
-        this::log);
+        () -> log().lines().filter(line -> line.contains("n1 is up")).count() > logged);
     return server;
   }
 
@@ -252,21 +262,16 @@ class StartCommandsIT {
   private CliRunner.Result quorate(int port, String... arguments) {
     var all = new ArrayList<>(List.of("--endpoints", "127.0.0.1:" + port));
     all.addAll(List.of(arguments));
-    return new CliRunner(tempDir).run(all.toArray(String[]::new));
+    return InProcessCli.run(all.toArray(String[]::new));
   }
 
   private void awaitServing(int port) {
-    Await.until(
-        "a writable cluster at " + port,
-        TIMEOUT,
-        () -> quorate(port, "status", "-o", "json").code() == 0,
-        this::log);
+    poll("a writable cluster at " + port, () -> quorate(port, "status", "-o", "json").code() == 0);
   }
 
   private void awaitReplica() {
-    Await.until(
+    poll(
         "a running replica",
-        TIMEOUT,
         () -> {
           var status = quorate("status", "-o", "json");
           if (status.code() != 0) {
@@ -280,8 +285,15 @@ class StartCommandsIT {
             }
           }
           return false;
-        },
-        this::log);
+        });
+  }
+
+  private void poll(String description, Callable<Boolean> condition) {
+    await(description)
+        .atMost(TIMEOUT)
+        .pollInterval(POLL_INTERVAL)
+        .ignoreExceptions()
+        .untilAsserted(() -> assertTrue(condition.call(), this::log));
   }
 
   private String log() {
