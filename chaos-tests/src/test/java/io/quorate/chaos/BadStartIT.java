@@ -56,6 +56,7 @@ class BadStartIT {
   @Test
   void reportsADataDirectoryInUse() throws Exception {
     singleNode()
+        .inProcess()
         .run(
             running -> {
               var data = running.node(1).data().toString();
@@ -66,6 +67,7 @@ class BadStartIT {
   @Test
   void rejectsTheDataDirectoryOfAnotherCluster() throws Exception {
     singleNode()
+        .inProcess()
         .run(
             cluster -> {
               var data = cluster.node(1).data().toString();
