@@ -25,6 +25,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  * backslash continues it on the next line. Each command runs in its own shell, so it cannot set
  * variables for later commands. The test prints a transcript, from which the pages' sample output
  * can be updated.
+ *
+ * <p>The class runs alone because {@code quorate up} uses the preset {@code lan}, most commands
+ * have the default timeout, and the tutorial searches an index and runs a drill.
  */
 @Tag(Tier.SERIAL)
 class DocumentedCommandsIT {
@@ -84,6 +87,8 @@ class DocumentedCommandsIT {
     // A developer's QUORATE_ENDPOINTS must not send these commands to another cluster.
     builder.environment().keySet().removeIf(name -> name.startsWith("QUORATE_"));
     builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+    // The nodes' JIT warm-up would compete with the commands for the CPU.
+    builder.environment().put("QUORATE_ELECTION_WARM_UP", "false");
     var process = builder.start();
     process.getOutputStream().close();
     var exited = process.waitFor(COMMAND_TIMEOUT_SECONDS, TimeUnit.SECONDS);
