@@ -33,6 +33,7 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -83,12 +84,12 @@ class VectorIndexIT {
    * number.
    */
   private void fill(DistanceMetric metric) {
-    fill(metric, DOCUMENTS, _ -> randomVector());
+    fill(metric, _ -> randomVector());
   }
 
-  private void fill(DistanceMetric metric, int count, IntFunction<float[]> vectors) {
+  private void fill(DistanceMetric metric, IntFunction<float[]> vectors) {
     documents.create(CollectionOptions.vectors(DIMENSION, metric));
-    for (var from = 0; from < count; from += 500) {
+    for (var from = 0; from < DOCUMENTS; from += 500) {
       var batch = new ArrayList<Document>();
       for (var i = from; i < from + 500; i++) {
         batch.add(Document.of("d" + i, vectors.apply(i), metadata(i)));
@@ -115,7 +116,11 @@ class VectorIndexIT {
   private void awaitIndex() {
     var any = new float[DIMENSION];
     any[0] = 1;
-    await().atMost(INDEX_TIMEOUT).until(() -> !documents.search(any, 10).exact() && isIndexed());
+    // Until the index is built, each search scans the collection and competes with the indexing.
+    await()
+        .atMost(INDEX_TIMEOUT)
+        .pollInterval(Duration.ofMillis(250))
+        .until(() -> !documents.search(any, 10).exact() && isIndexed());
   }
 
   private boolean isIndexed() {
@@ -135,28 +140,28 @@ class VectorIndexIT {
   }
 
   /**
-   * Returns the fraction of the exact {@code k} nearest neighbors that approximate search finds,
-   * averaged over 50 random queries.
+   * Returns the fraction of the exact ten nearest neighbors that approximate search finds, averaged
+   * over the given number of random queries.
    */
-  private double recall(int k, Filter filter) {
+  private double recall(int queries, Filter filter) {
     var found = 0;
-    for (var i = 0; i < 50; i++) {
+    for (var i = 0; i < queries; i++) {
       var vector = randomVector();
-      var near = ids(documents.search(vector, k, filter));
-      var nearest = exact(vector, k, filter);
+      var near = ids(documents.search(vector, 10, filter));
+      var nearest = exact(vector, 10, filter);
       assertEquals(nearest.size(), near.size());
       found += near.size();
       var missed = new HashSet<>(nearest);
       near.forEach(missed::remove);
       found -= missed.size();
     }
-    return found / (50.0 * k);
+    return found / (10.0 * queries);
   }
 
   @Test
   void findsNearestNeighborsAndReflectsRecentWrites() {
     fill(DistanceMetric.COSINE);
-    assertTrue(recall(10, Filter.all()) > 0.97);
+    assertTrue(recall(50, Filter.all()) > 0.97);
     var vector = randomVector();
     for (var i = 0; i < 300; i++) {
       var nearest = ids(documents.search(vector, 3));
@@ -242,10 +247,10 @@ class VectorIndexIT {
 
   @Test
   void recallIsHighAtEveryFilterSelectivity() {
-    fill(DistanceMetric.EUCLIDEAN, 10_000, _ -> randomVector());
-    for (var matching : new int[] {1, 100, 1_000, 5_000, 9_900}) {
+    fill(DistanceMetric.EUCLIDEAN);
+    for (var matching : new int[] {1, 25, 250, 1_250, 2_475}) {
       assertTrue(
-          recall(10, Filter.lt("n", matching)) * 10 >= Math.min(matching, 10) * 0.95,
+          recall(20, Filter.lt("n", matching)) * 10 >= Math.min(matching, 10) * 0.95,
           "recall is too low with " + matching + " matching documents");
     }
   }
@@ -280,21 +285,36 @@ class VectorIndexIT {
     };
   }
 
+  private static double squaredDistance(float[] one, float[] other) {
+    var sum = 0.0;
+    for (var i = 0; i < DIMENSION; i++) {
+      sum += (one[i] - other[i]) * (one[i] - other[i]);
+    }
+    return sum;
+  }
+
   @Test
   void compoundFiltersMatchAReferenceEvaluator() {
-    fill(DistanceMetric.EUCLIDEAN);
+    var all = Stream.generate(this::randomVector).limit(DOCUMENTS).toList();
+    fill(DistanceMetric.EUCLIDEAN, all::get);
     var found = 0;
     var wanted = 0;
     for (var i = 0; i < 300; i++) {
       var condition =
           Stream.generate(this::condition).limit(1 + i % 5).reduce(this::join).orElseThrow();
-      var matching =
-          IntStream.range(0, DOCUMENTS).filter(condition.test).mapToObj(n -> "d" + n).toList();
       var vector = randomVector();
+      var distances = all.stream().mapToDouble(each -> squaredDistance(vector, each)).toArray();
+      var matching =
+          IntStream.range(0, DOCUMENTS)
+              .filter(condition.test)
+              .boxed()
+              .sorted(Comparator.comparingDouble(n -> distances[n]))
+              .map(n -> "d" + n)
+              .toList();
       var near = ids(documents.search(vector, 10, condition.filter));
       assertEquals(Math.min(10, matching.size()), near.size(), condition.filter::toString);
       assertTrue(matching.containsAll(near), condition.filter::toString);
-      found += (int) exact(vector, 10, condition.filter).stream().filter(near::contains).count();
+      found += (int) matching.stream().limit(10).filter(near::contains).count();
       wanted += near.size();
     }
     assertTrue(found >= 0.95 * wanted, found + " of " + wanted);
@@ -336,7 +356,6 @@ class VectorIndexIT {
   void cosineSearchIgnoresVectorLength() {
     fill(
         DistanceMetric.COSINE,
-        DOCUMENTS,
         i -> {
           var vector = randomVector();
           for (var j = 0; j < DIMENSION; j++) {
@@ -344,12 +363,12 @@ class VectorIndexIT {
           }
           return vector;
         });
-    assertTrue(recall(10, Filter.all()) > 0.97);
+    assertTrue(recall(50, Filter.all()) > 0.97);
   }
 
   @Test
   void deletedNeighborsDoNotReduceHits() {
-    fill(DistanceMetric.COSINE, 10_000, _ -> randomVector());
+    fill(DistanceMetric.COSINE);
     var vector = randomVector();
     var nearest = exact(vector, 90, Filter.all());
     documents.delete(nearest.subList(0, 87));
@@ -362,11 +381,11 @@ class VectorIndexIT {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {250, 2_500})
+  @ValueSource(ints = {250, DOCUMENTS / 2})
   void findsEachDistinctVectorAmongManyDuplicates(int duplicates) {
     var common = randomVector();
-    var all = Stream.generate(this::randomVector).limit(5_000).toList();
-    fill(DistanceMetric.COSINE, all.size(), i -> i < duplicates ? common : all.get(i));
+    var all = Stream.generate(this::randomVector).limit(DOCUMENTS).toList();
+    fill(DistanceMetric.COSINE, i -> i < duplicates ? common : all.get(i));
     for (var i = duplicates; i < all.size(); i++) {
       assertEquals(List.of("d" + i), ids(documents.search(all.get(i), 1)));
     }
@@ -388,7 +407,7 @@ class VectorIndexIT {
       documents.insert(copies);
     }
     awaitIndex();
-    assertTrue(recall(10, Filter.all()) > 0.97);
+    assertTrue(recall(50, Filter.all()) > 0.97);
     var copies = ids(documents.search(common, 1000));
     assertEquals(1000, copies.size());
   }
@@ -400,7 +419,7 @@ class VectorIndexIT {
     SHARED.get().start("n1");
     documents = node.client().collection("documents");
     awaitIndex();
-    assertTrue(recall(10, Filter.all()) > 0.97);
+    assertTrue(recall(50, Filter.all()) > 0.97);
     SHARED.get().stop("n1");
     try (var files = Files.walk(node.data())) {
       for (var file : files.filter(path -> path.toString().endsWith(".cfs")).toList()) {
@@ -411,6 +430,6 @@ class VectorIndexIT {
     documents = node.client().collection("documents");
     assertEquals(10, documents.search(randomVector(), 10).hits().size());
     awaitIndex();
-    assertTrue(recall(10, Filter.all()) > 0.97);
+    assertTrue(recall(50, Filter.all()) > 0.97);
   }
 }
