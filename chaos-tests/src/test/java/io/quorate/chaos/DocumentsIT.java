@@ -65,6 +65,9 @@ class DocumentsIT {
   private static final int DIMENSION = 8;
   private static final int FILLER_DOCUMENTS = 3_000;
 
+  /** The number of documents that are imported repeatedly. Every node must index each round. */
+  private static final int REIMPORTED_DOCUMENTS = TestScale.of(20, FILLER_DOCUMENTS);
+
   /** The number of full-text and hybrid queries that are compared across all nodes at the end. */
   private static final int QUERIES = TestScale.of(50, 1_000);
 
@@ -91,7 +94,8 @@ class DocumentsIT {
   @Test
   @Timeout(value = 1, unit = TimeUnit.HOURS)
   void everyNodeFindsExactlyTheExistingDocuments() throws Exception {
-    Cluster.named("documents")
+    var builder = Cluster.named("documents");
+    (TestScale.isFull() ? builder : builder.inProcess())
         .run(
             cluster -> {
               var documents = cluster.client().collection("documents");
@@ -106,7 +110,8 @@ class DocumentsIT {
                 // Keep importing documents until a leader has been killed, so that the import
                 // overlaps with a failover.
                 while (kills.injections() == 0) {
-                  upsertFiller(documents.withTimeout(Cluster.TIMEOUT), random);
+                  upsertFiller(
+                      documents.withTimeout(Cluster.TIMEOUT), REIMPORTED_DOCUMENTS, random);
                 }
                 fill(documents.withTimeout(Cluster.TIMEOUT), random);
                 var targetKills = kills.injections() + KILLS;
@@ -235,10 +240,11 @@ class DocumentsIT {
     }
   }
 
-  private static void upsertFiller(DocumentCollection documents, SplittableRandom random) {
-    for (var from = 0; from < FILLER_DOCUMENTS; from += 500) {
+  private static void upsertFiller(
+      DocumentCollection documents, int count, SplittableRandom random) {
+    for (var from = 0; from < count; from += 500) {
       var batch = new ArrayList<Document>();
-      for (var i = from; i < from + 500; i++) {
+      for (var i = from; i < Math.min(count, from + 500); i++) {
         var vector = new float[DIMENSION];
         for (var j = 0; j < DIMENSION; j++) {
           vector[j] = -1_000 * random.nextFloat();
@@ -250,7 +256,7 @@ class DocumentsIT {
   }
 
   private static void fill(DocumentCollection documents, SplittableRandom random) {
-    upsertFiller(documents, random);
+    upsertFiller(documents, FILLER_DOCUMENTS, random);
     Await.until(
         "the vector index is built",
         Cluster.TIMEOUT,
