@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterBuilder;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
@@ -24,6 +25,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,16 +40,17 @@ class DocumentFilesIT {
 
   @Test
   void parquetShardsSurviveAnExportToAnotherCluster(@TempDir Path directory) throws Exception {
-    moveShards(directory, 2_500);
+    moveShards(directory, 2_500, name -> Cluster.named(name).inProcess());
   }
 
   @Test
   @Tag(Tier.STORAGE)
   void aLargeDataSetIsMovedWithASmallHeap(@TempDir Path directory) throws Exception {
-    moveShards(directory, 100_000);
+    moveShards(directory, 100_000, Cluster::named);
   }
 
-  private static void moveShards(Path directory, int count) throws Exception {
+  private static void moveShards(
+      Path directory, int count, Function<String, ClusterBuilder> builder) throws Exception {
     Privileged.require(
         "Parquet imports",
         Files.isExecutable(PYTHON) ? Optional.empty() : Optional.of(PYTHON + " is missing"));
@@ -59,7 +62,8 @@ class DocumentFilesIT {
         Long.toString(TestSeed.random("shards").nextLong()));
     var options =
         CollectionOptions.vectors(DIMENSION, DistanceMetric.DOT).withIndexes("source.page");
-    Cluster.named("files-source")
+    builder
+        .apply("files-source")
         .nodes(1)
         .run(
             cluster -> {
@@ -67,7 +71,8 @@ class DocumentFilesIT {
               runCli(cluster, directory, "doc", "import", "c", "shards");
               runCli(cluster, directory, "doc", "export", "c", "c.jsonl");
             });
-    Cluster.named("files-target")
+    builder
+        .apply("files-target")
         .nodes(1)
         .run(
             cluster -> {
