@@ -112,16 +112,29 @@ class IndexedVectorsTest {
   }
 
   /** Runs indexing steps until the index reflects all documents in the given view. */
-  static void catchUp(VectorIndex index, StateView view) throws IOException {
+  private static void catchUp(VectorIndex index, StateView view) throws IOException {
     index.attach(view, 1);
-    do {
-      if (index.nextChangeToRead() > 0 && index.nextChangeToRead() <= view.operations()) {
-        index.onChanges(view.changes(index.nextChangeToRead(), 10_000));
-      }
-    } while (index.step(view) || !index.isComplete());
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .pollInSameThread()
+        .until(
+            () -> {
+              do {
+                if (index.nextChangeToRead() > 0 && index.nextChangeToRead() <= view.operations()) {
+                  index.onChanges(view.changes(index.nextChangeToRead(), 10_000));
+                }
+              } while (index.step(view));
+              return index.isComplete() && !hasPendingUpdates(index, view);
+            });
   }
 
-  /** Lets an index that has all vectors serve searches, without the waits of {@link #catchUp}. */
+  private static boolean hasPendingUpdates(VectorIndex index, StateView view) {
+    try (var searcher = Objects.requireNonNull(index.searcher(1, view.operations()))) {
+      return !searcher.pendingUpdates().isEmpty();
+    }
+  }
+
+  /** Builds a new or unfinished index without the waits of {@link #catchUp}. */
   static void prepare(VectorIndex index, StateView view) throws IOException {
     index.attach(view, 1);
     while (index.isSweeping()) {
@@ -153,7 +166,7 @@ class IndexedVectorsTest {
       put(engine, List.of(document("wide", vector)));
       try (var view = engine.view();
           var index = index(view)) {
-        catchUp(index, view);
+        prepare(index, view);
         try (var searcher = Objects.requireNonNull(index.searcher(1, view.operations()))) {
           assertEquals(1, searcher.nearest(vector, 1, EFFORT, null).size());
         }
@@ -177,7 +190,7 @@ class IndexedVectorsTest {
       try (var before = kept.view();
           var after = ahead.view()) {
         try (var index = index(before)) {
-          catchUp(index, before);
+          prepare(index, before);
           for (var each : index.keys(after, null, 10)) {
             if (index.contains(each)) {
               index.reindex(after, each);
@@ -229,7 +242,7 @@ class IndexedVectorsTest {
       var spokes = putHubAndSpokes(engine, random);
       try (var before = engine.view();
           var index = index(before)) {
-        catchUp(index, before);
+        prepare(index, before);
         assertFalse(unreachable(index, before).isEmpty(), "expected some unreachable vectors");
         // Few enough that Lucene does not rewrite the segment.
         var deleted = spokes.subList(0, 40);
@@ -239,9 +252,7 @@ class IndexedVectorsTest {
             TestOperations.deleteDocuments(
                 NAME, ids, TestOperations.NONE, Fields.getDefaultInstance()));
         try (var view = engine.view()) {
-          while (index.position.changes() < view.operations()) {
-            catchUp(index, view);
-          }
+          catchUp(index, view);
           try (var searcher = Objects.requireNonNull(index.searcher(1, view.operations()))) {
             for (var spoke : spokes) {
               var vector = new float[64];
@@ -291,7 +302,7 @@ class IndexedVectorsTest {
       try (var view = engine.view()) {
         List<Integer> found;
         try (var index = index(view)) {
-          catchUp(index, view);
+          prepare(index, view);
           found = unreachable(index, view);
           assertFalse(found.isEmpty(), "expected some unreachable vectors");
         }
@@ -337,7 +348,7 @@ class IndexedVectorsTest {
       putFrom(engine, 0, new Random(7));
       try (var view = engine.view()) {
         try (var index = index(view)) {
-          catchUp(index, view);
+          prepare(index, view);
         }
         var file = directory.resolve("index/_0.cfs");
         var bytes = Files.readAllBytes(file);
@@ -556,28 +567,18 @@ class IndexedVectorsTest {
       put(engine, List.of(document("first", moved)));
       try (var view = engine.view();
           var index = index(view)) {
-        catchUp(index, view);
+        prepare(index, view);
       }
       var distant = randomVector(new Random(2), 100, 1);
       put(engine, List.of(document("first", distant), document("second", moved)));
       try (var view = engine.view();
           var index = index(view)) {
         catchUp(index, view);
-        // A search would compare a pending document directly.
-        await()
-            .pollInSameThread()
-            .until(() -> !index.step(view) && !hasPendingUpdates(index, view));
         var request = search(moved, false).toBuilder().setK(1).build();
         var found = view.search(request, searchIndex(index), () -> {});
         assertFalse(found.getExact());
         assertEquals("second", found.getHits(0).getDocument().getId());
       }
-    }
-  }
-
-  private static boolean hasPendingUpdates(VectorIndex index, StateView view) {
-    try (var searcher = Objects.requireNonNull(index.searcher(1, view.operations()))) {
-      return !searcher.pendingUpdates().isEmpty();
     }
   }
 
@@ -610,7 +611,7 @@ class IndexedVectorsTest {
       putFrom(engine, 0, random);
       try (var view = engine.view();
           var index = index(view)) {
-        catchUp(index, view);
+        prepare(index, view);
         assertEquals(List.of(false), quantizedSegments(index, view));
       }
       putFrom(engine, 400, random);
@@ -618,7 +619,7 @@ class IndexedVectorsTest {
         var vectors = (DistinctVectors) view.read(IndexedContent::all).getFirst();
         buildInOneMerge(vectors, view, directory.resolve("index"), 0);
         try (var index = index(view)) {
-          catchUp(index, view);
+          prepare(index, view);
           assertEquals(List.of(true), quantizedSegments(index, view));
           var missed = 0;
           for (var i = 0; i < 100; i++) {
@@ -793,9 +794,7 @@ class IndexedVectorsTest {
     try (var view = engine.view()) {
       var vectors = (DistinctVectors) view.read(IndexedContent::all).getFirst();
       try (var index = new VectorIndex(vectors, directory.resolve("index"), 0)) {
-        while (index.position.changes() < view.operations()) {
-          catchUp(index, view);
-        }
+        catchUp(index, view);
         index.writer.forceMerge(1);
       }
       try (var index = index(view)) {
@@ -860,6 +859,7 @@ class IndexedVectorsTest {
           var view = engine.view()) {
         await()
             .atMost(Duration.ofMinutes(1))
+            .pollInterval(Duration.ofMillis(250))
             .pollInSameThread()
             .until(() -> !view.search(search(any, false), indexes.of(1), () -> {}).getExact());
         for (var i = 0; i < 50; i++) {
