@@ -26,7 +26,8 @@ class TestRulesTest {
         .that()
         .haveNameMatching(".*(?<!TestRules)Test(\\$.*)?")
         .should()
-        .dependOnClassesThat(belongToAnyOf(ClusterBuilder.class, Quorate.class))
+        .dependOnClassesThat(
+            belongToAnyOf(ClusterBuilder.class, ReusableCluster.class, Quorate.class))
         .check(TESTS);
   }
 
