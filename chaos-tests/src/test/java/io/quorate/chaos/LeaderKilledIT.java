@@ -26,10 +26,15 @@ class LeaderKilledIT {
 
   @Test
   void losesNoAcknowledgedWriteAndTheClientKeepsWorking() throws Exception {
-    Cluster.named("leader-killed")
-        .preset("lan")
-        .set("election.warm_up", "true")
-        .run(this::killRepeatedly);
+    // Only the full run lasts long enough for the JIT warm-up, which is postponed under load.
+    if (TestScale.isFull()) {
+      Cluster.named("leader-killed")
+          .preset("lan")
+          .set("election.warm_up", "true")
+          .run(this::killRepeatedly);
+    } else {
+      ReusableCluster.LAN.run(this::killRepeatedly);
+    }
   }
 
   private void killRepeatedly(Cluster cluster) {

@@ -15,7 +15,7 @@ class RollingStopIT {
 
   @Test
   void noCallFailsDuringARollingRestart() throws Exception {
-    Cluster.named("rolling-stop").preset("lan").run(this::stopEach);
+    ReusableCluster.LAN.run(this::stopEach);
   }
 
   private void stopEach(Cluster cluster) throws Exception {
