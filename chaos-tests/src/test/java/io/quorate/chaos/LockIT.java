@@ -27,7 +27,6 @@ import org.junit.jupiter.api.Test;
  * waiters acquire it in order. Otherwise, fencing tokens still increase, and a holder whose lock
  * was discarded is notified.
  */
-@Tag(Tier.SERIAL)
 class LockIT {
   private static final int ROUNDS = Integer.getInteger("quorate.rounds", TestScale.of(1, 20));
 
@@ -52,9 +51,8 @@ class LockIT {
 
   @Test
   void locksAreExclusiveAndFairAcrossLeaderKillsAndPauses() throws Exception {
-    Cluster.named("locks-consensus")
-        .preset("lan")
-        .run(cluster -> checkExclusiveAndFair(cluster, List.of(this::kill, this::pause)));
+    ReusableCluster.STANDARD.run(
+        cluster -> checkExclusiveAndFair(cluster, List.of(this::kill, this::pause)));
   }
 
   @Test
@@ -68,6 +66,7 @@ class LockIT {
   @Test
   void fencingTokensIncreaseAcrossForcedPromotionsAndRestores() throws Exception {
     Cluster.named("locks-loss")
+        .inProcess()
         .primary("async")
         .run(
             cluster -> {
@@ -151,7 +150,7 @@ class LockIT {
     var stale = anyReplica(cluster);
     var others = cluster.nodes().stream().filter(node -> node != stale).toList();
     stale.kill();
-    try (var client = cluster.clientBuilder().build();
+    try (var client = cluster.clientBuilder().timeout(Cluster.TIMEOUT).build();
         var older = client.locks().withTtl(LONG_TTL).acquire("promoted")) {
       others.forEach(ClusterNode::kill);
       stale.start();
@@ -165,9 +164,10 @@ class LockIT {
 
   /** Restores a state in which a former holder has the lock, and the current one is waiting. */
   private void restore(Cluster cluster) throws Exception {
-    try (var client = cluster.clientBuilder().build();
+    try (var client = cluster.clientBuilder().timeout(Cluster.TIMEOUT).build();
         var unaffected = client.locks().withTtl(LONG_TTL).acquire("unaffected")) {
-      var first = client.locks().withTtl(Duration.ofSeconds(4)).acquire("restored");
+      // After the restore, the successor waits for this lease to expire.
+      var first = client.locks().withTtl(Duration.ofSeconds(8)).acquire("restored");
       var waiter =
           CompletableFuture.supplyAsync(() -> client.locks().withTtl(LONG_TTL).acquire("restored"));
       Await.until(

@@ -24,7 +24,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Tests that a client can ask the cluster whether a timed-out write was applied, and that the
@@ -41,24 +40,15 @@ class UnknownOutcomeIT {
    */
   private static final Duration BELOW_ELECTION_TIMEOUT = Duration.ofMillis(100);
 
-  /**
-   * The TTL of the client session. The session must outlast a failover, because the test then uses
-   * it to ask whether timed-out writes were applied.
-   */
-  private static final Duration SESSION_TTL = Duration.ofSeconds(10);
-
-  @RegisterExtension
-  static final SharedCluster SHARED =
-      new SharedCluster(
-          Cluster.named("unknown-outcome").set("session.ttl", SESSION_TTL.toSeconds() + "s"));
-
-  private final Cluster cluster = SHARED.get();
-
   @Test
   void resolvedOutcomesMatchTheFinalState() throws Exception {
+    ReusableCluster.STANDARD.run(UnknownOutcomeIT::resolveAcrossPauses);
+  }
+
+  private static void resolveAcrossPauses(Cluster cluster) throws Exception {
     var resolved = new HashMap<String, Boolean>();
     for (var round = 0; round < ROUNDS; round++) {
-      runRound(round, resolved);
+      runRound(cluster, round, resolved);
     }
     cluster.awaitEqualDigests();
     var kv = cluster.client().kv();
@@ -70,7 +60,8 @@ class UnknownOutcomeIT {
     assertTrue(resolved.size() > applied, "inconclusive: no write was resolved as not applied");
   }
 
-  private void runRound(int round, Map<String, Boolean> resolved) throws Exception {
+  private static void runRound(Cluster cluster, int round, Map<String, Boolean> resolved)
+      throws Exception {
     try (var shortTimeoutClient = cluster.clientBuilder().timeout(SHORT_TIMEOUT).build()) {
       shortTimeoutClient.kv().withTimeout(Cluster.TIMEOUT).put("unknown/first", "session opened");
       var leader = cluster.leader();
@@ -79,11 +70,11 @@ class UnknownOutcomeIT {
         unknown = writeDuringFault(shortTimeoutClient, round, leader::pause);
         // Ask the new leader for the outcomes of half of the timed-out writes while the old leader
         // is still paused. Ask about the rest after the old leader resumes.
-        resolve(unknown.subList(0, unknown.size() / 2), resolved);
+        resolve(cluster, unknown.subList(0, unknown.size() / 2), resolved);
       } finally {
         leader.resume();
       }
-      resolve(unknown, resolved);
+      resolve(cluster, unknown, resolved);
     }
   }
 
@@ -132,9 +123,11 @@ class UnknownOutcomeIT {
     }
   }
 
-  private void resolve(List<UnknownWrite> unknown, Map<String, Boolean> resolved) {
+  private static void resolve(
+      Cluster cluster, List<UnknownWrite> unknown, Map<String, Boolean> resolved) {
     for (var write : unknown) {
-      var applied = retryUntilResolved(() -> cluster.client().resolve(write.operation()).applied());
+      var applied =
+          retryUntilResolved(cluster, () -> cluster.client().resolve(write.operation()).applied());
       var before = resolved.put(write.key(), applied);
       assertTrue(
           before == null || before == applied,
@@ -144,7 +137,7 @@ class UnknownOutcomeIT {
 
   private record UnknownWrite(String key, OperationId operation) {}
 
-  private boolean retryUntilResolved(Await.Probe<Boolean> query) {
+  private static boolean retryUntilResolved(Cluster cluster, Await.Probe<Boolean> query) {
     return Await.value(
         "an unknown outcome is resolved",
         Cluster.TIMEOUT,
@@ -153,7 +146,15 @@ class UnknownOutcomeIT {
   }
 
   @Test
-  void resolveFailsAfterTheSessionExpires() {
+  void resolveFailsAfterTheSessionExpires() throws Exception {
+    Cluster.named("expired-session")
+        .inProcess()
+        .nodes(1)
+        .set("session.ttl", "5s")
+        .run(UnknownOutcomeIT::resolveAfterExpiry);
+  }
+
+  private static void resolveAfterExpiry(Cluster cluster) {
     try (var idleClient = cluster.clientBuilder().build()) {
       var operation = idleClient.kv().put("silent", "1").write().operationId();
       // Sessions expire by the timestamps in the log, which advance only when entries are
@@ -163,14 +164,14 @@ class UnknownOutcomeIT {
           Cluster.TIMEOUT,
           () -> {
             cluster.client().kv().put("noise", "x");
-            return isExpired(operation);
+            return isExpired(cluster, operation);
           },
           cluster::describe);
       assertThrows(SessionExpiredException.class, () -> idleClient.resolve(operation));
     }
   }
 
-  private boolean isExpired(OperationId operation) {
+  private static boolean isExpired(Cluster cluster, OperationId operation) {
     try {
       cluster.client().resolve(operation);
       return false;
