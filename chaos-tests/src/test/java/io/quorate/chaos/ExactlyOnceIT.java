@@ -9,20 +9,21 @@ import io.quorate.chaos.fault.RecurringFault;
 import io.quorate.chaos.load.CounterIncrementer;
 import io.quorate.testing.TestScale;
 import java.time.Duration;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests that every increment is applied exactly once while leaders are repeatedly killed. */
-@Tag(Tier.SERIAL)
 class ExactlyOnceIT {
   private static final int COUNT = TestScale.of(200, 10_000);
   private static final int THREADS = 8;
-  private static final Duration BETWEEN_KILLS = Duration.ofSeconds(1);
+
+  /** A fraction of the time that the increments take, so that they cannot finish first. */
+  private static final Duration KILL_DELAY = Duration.ofMillis(200);
+
+  private static final Duration RECOVERY_TIME = Duration.ofSeconds(2);
 
   @RegisterExtension
-  static final SharedCluster SHARED =
-      new SharedCluster(Cluster.named("exactly-once").preset("lan"));
+  static final SharedCluster SHARED = new SharedCluster(Cluster.named("exactly-once").inProcess());
 
   private final Cluster cluster = SHARED.get();
 
@@ -38,7 +39,12 @@ class ExactlyOnceIT {
   }
 
   private void countUnderKills(CounterIncrementer increments) throws Exception {
-    var kills = RecurringFault.start(cluster, BETWEEN_KILLS, Fault.killedLeader());
+    Fault kill =
+        target -> {
+          Fault.killedLeader().injectAndHeal(target);
+          Thread.sleep(RECOVERY_TIME);
+        };
+    var kills = RecurringFault.start(cluster, KILL_DELAY, kill);
     try (kills) {
       increments.run(THREADS);
     }

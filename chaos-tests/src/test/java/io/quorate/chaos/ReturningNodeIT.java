@@ -20,6 +20,7 @@ class ReturningNodeIT {
   static final SharedCluster SHARED =
       new SharedCluster(
           Cluster.named("returning-node")
+              .inProcess()
               .set("raft.log_segment_size", "4MiB")
               .set("raft.log_retention_bytes", "8MiB")
               .set("state.flush_bytes", "1MiB"));

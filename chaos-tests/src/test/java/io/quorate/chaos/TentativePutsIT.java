@@ -32,19 +32,18 @@ import org.junit.jupiter.api.Test;
  * unconditional put as soon as the put is on its own disk. Such a put is called tentative, because
  * it is not committed yet.
  */
-@Tag(Tier.SERIAL)
 class TentativePutsIT {
   private static final int MAX_UNCOMMITTED_ENTRIES = 128;
 
   @Test
   void leaderAcknowledgesPutsBeforeCommitAndTheirLossIsReported() throws Exception {
     Cluster.named("tentative-puts")
+        .inProcess()
         .set("replication.mode", "async")
         .set("replication.auto_failover", "true")
-        // Use a long election timeout, so that the leader does not step down immediately after
-        // it loses its followers.
-        .set("raft.election_timeout_min", "3s")
-        .set("raft.election_timeout_max", "4s")
+        // Without its followers, the leader acknowledges puts for one election timeout.
+        .set("raft.election_timeout_min", "8s")
+        .set("raft.election_timeout_max", "9s")
         .run(
             cluster -> {
               try (var one = cluster.clientBuilder().timeout(Cluster.TIMEOUT).build();
@@ -59,6 +58,7 @@ class TentativePutsIT {
   }
 
   @Test
+  @Tag(Tier.SERIAL)
   void extendedElectionTimeoutsDoNotExtendTentativeAcknowledgments() throws Exception {
     Cluster.named("tentative-adapted")
         .preset("lan")
@@ -92,11 +92,10 @@ class TentativePutsIT {
   private static void assertOnlyPlainPutsSucceedWithoutFollowers(Cluster cluster, Kv kv, Kv other)
       throws Exception {
     var leader = cluster.leader();
-    var followers = cluster.followers();
     kv.withWriteConcern(WriteConcern.ALL).put("key", "0");
     other.withWriteConcern(WriteConcern.ALL).put("key", "0");
     setByHttp(leader);
-    followers.forEach(ClusterNode::pause);
+    holdMessagesFrom(leader, cluster);
 
     var byHttp = setByHttp(leader);
     assertTrue(byHttp.contains("\"tentative\":true") && !byHttp.contains("version"), byHttp);
@@ -120,7 +119,7 @@ class TentativePutsIT {
         RuntimeException.class, () -> leader.direct().put("old", "1", Duration.ofMillis(300)));
     assertFalse(CompletableFuture.anyOf(ownRead, otherRead, conditional, majority).isDone());
 
-    followers.forEach(ClusterNode::resume);
+    cluster.network().heal();
     assertEquals("last", ownRead.join().valueString().orElseThrow());
     assertEquals("last", otherRead.join().valueString().orElseThrow());
     assertTrue(otherRead.join().header().readIndex().orElseThrow() >= put.write().token().index());
@@ -132,10 +131,9 @@ class TentativePutsIT {
 
   private static void assertNoLossIsReportedAfterALosslessFailover(Cluster cluster, Kv kv) {
     var leader = cluster.leader();
-    var followers = cluster.followers();
-    followers.forEach(ClusterNode::pause);
+    holdMessagesFrom(leader, cluster);
     assertTrue(kv.put("key", "kept").tentative());
-    followers.forEach(ClusterNode::resume);
+    cluster.network().heal();
     cluster.awaitEqualDigests();
     cluster.client().kv().withWriteConcern(WriteConcern.ALL).put("behind", "1");
     leader.kill();
@@ -164,7 +162,8 @@ class TentativePutsIT {
     TestLog.line("%d puts acknowledged without followers", acknowledged[0]);
     assertTrue(acknowledged[0] > 1);
     leader.kill();
-    followers.forEach(ClusterNode::start);
+    followers.forEach(
+        node -> node.start("raft.election_timeout_min=1s", "raft.election_timeout_max=2s"));
 
     // This client has already read a write that the new leader does not have, so its next read
     // must report that the write was lost.
@@ -176,6 +175,12 @@ class TentativePutsIT {
     assertEquals("after", reader.kv().get("key").valueString().orElseThrow());
     leader.start();
     cluster.awaitAllServing();
+  }
+
+  private static void holdMessagesFrom(ClusterNode sender, Cluster cluster) {
+    cluster.nodes().stream()
+        .filter(node -> node != sender)
+        .forEach(node -> cluster.network().link(sender.name(), node.name()).hold());
   }
 
   private static <T> CompletableFuture<T> inBackground(Supplier<T> call) {
