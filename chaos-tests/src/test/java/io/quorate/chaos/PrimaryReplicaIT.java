@@ -39,12 +39,12 @@ class PrimaryReplicaIT {
    */
   private static final Duration PENDING_WRITE_TIMEOUT = Duration.ofSeconds(3);
 
-  private static void pauseReplicas(Cluster cluster) {
-    List.of(2, 3).forEach(number -> cluster.node(number).pause());
-  }
-
-  private static void resumeReplicas(Cluster cluster) {
-    List.of(2, 3).forEach(number -> cluster.node(number).resume());
+  /** Delays all messages between the primary and its replicas until the network is healed. */
+  private static void holdReplication(Cluster cluster) {
+    for (var replica : List.of("n2", "n3")) {
+      cluster.network().link("n1", replica).hold();
+      cluster.network().link(replica, "n1").hold();
+    }
   }
 
   private static boolean isVisible(Kv kv, String key) {
@@ -92,16 +92,20 @@ class PrimaryReplicaIT {
   @Test
   void semiSyncHidesAWriteUntilOneReplicaHasIt() throws Exception {
     Cluster.named("semi-sync")
+        .inProcess()
         .primary("semi-sync")
         .set("raft.election_timeout_min", "3s")
         .set("raft.election_timeout_max", "4s")
         .run(
             cluster -> {
-              var kv = cluster.client().kv();
+              // A replica lacks the pending write, so only reads from the primary can expose it.
+              var primary = cluster.node(1).clientBuilder().discover(false).build();
+              cluster.onClose(primary::close);
+              var kv = primary.kv();
               assertTrue(kv.put("held", "yes").write().acknowledgedBy().size() >= 2);
               assertReadOnly(cluster.node(2), cluster.node(1).address());
 
-              pauseReplicas(cluster);
+              holdReplication(cluster);
               var unknown =
                   assertThrows(
                       QuorateException.class,
@@ -131,7 +135,7 @@ class PrimaryReplicaIT {
               assertTrue(!kv.withConsistency(Consistency.EVENTUAL).get("waits").found());
               assertThrows(QuorateException.class, () -> kv.withTimeout(SHORT_TIMEOUT).get("held"));
 
-              resumeReplicas(cluster);
+              cluster.network().heal();
               Await.until(
                   "the pending write is visible",
                   Cluster.TIMEOUT,
@@ -184,13 +188,14 @@ class PrimaryReplicaIT {
   @Test
   void asyncDoesNotWaitForReplicas() throws Exception {
     Cluster.named("async")
+        .inProcess()
         .primary("async")
         .run(
             cluster -> {
-              pauseReplicas(cluster);
+              holdReplication(cluster);
               var put = cluster.client().kv().put("alone", "yes");
               assertEquals(List.of("n1"), put.write().acknowledgedBy());
-              resumeReplicas(cluster);
+              cluster.network().heal();
               cluster.awaitAllServing();
               assertEquals(List.of(), findConflictingObservations(cluster));
             });
@@ -261,7 +266,12 @@ class PrimaryReplicaIT {
 
   @Test
   void syncRejectsWritesUntilItsQuorumHasJoined() throws Exception {
-    var cluster = Cluster.named("sync").primary("sync").set("replication.sync_quorum", "2").build();
+    var cluster =
+        Cluster.named("sync")
+            .inProcess()
+            .primary("sync")
+            .set("replication.sync_quorum", "2")
+            .build();
     try (cluster) {
       cluster.node(1).start();
       cluster.node(2).start();
