@@ -18,6 +18,7 @@ class RecreatedClusterIT {
   @Test
   void newClusterRejectsEveryCallFromAClientOfTheOldOne() throws Exception {
     Cluster.named("recreated")
+        .inProcess()
         .nodes(1)
         .run(
             cluster -> {

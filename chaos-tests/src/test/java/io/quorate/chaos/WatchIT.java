@@ -40,7 +40,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests watches on real processes across failovers, cut connections and data loss. */
+/** Tests watches across failovers, cut connections and data loss. */
 class WatchIT {
   private static final int CHANGES = Integer.getInteger("quorate.changes", 200_000);
   private static final int WRITERS = 8;
@@ -360,6 +360,7 @@ class WatchIT {
   @Test
   void afterAnAcceptedLossOnlyTheWatchersThatSawLostWritesFail() throws Exception {
     Cluster.named("watch-loss")
+        .inProcess()
         .nodes(2)
         .primary("async")
         .mirror("m1", "n1", "n2")

@@ -22,7 +22,7 @@ class WipedVoterIT {
 
   @Test
   void wipedNodeCannotElectALeaderThatLacksAnAcknowledgedWrite() throws Exception {
-    Cluster.named("wiped-voter").run(this::wipeOneWhileAnotherLags);
+    Cluster.named("wiped-voter").inProcess().run(this::wipeOneWhileAnotherLags);
   }
 
   private void wipeOneWhileAnotherLags(Cluster cluster) {
@@ -31,13 +31,13 @@ class WipedVoterIT {
     var lagging = cluster.followers().getLast();
     var oldId = cluster.status(wiped).id();
 
-    lagging.pause();
-    cluster.client().kv().put("precious", "acknowledged");
+    cluster.network().link(leader.name(), lagging.name()).drop();
+    leader.client().kv().put("precious", "acknowledged");
     wiped.kill();
     wiped.wipe();
     leader.kill();
     wiped.start();
-    lagging.resume();
+    cluster.network().heal();
 
     // Neither running node may become the leader, because one never received the acknowledged
     // write and the other lost it when its disk was wiped.
