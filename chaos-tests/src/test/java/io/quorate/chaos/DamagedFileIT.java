@@ -34,7 +34,10 @@ class DamagedFileIT {
 
   @Test
   void nodeWithACorruptedLogKeepsTheSegmentAndCatchesUp() throws Exception {
-    Cluster.named("damaged-log").set("raft.log_segment_size", "4MiB").run(this::damageLog);
+    Cluster.named("damaged-log")
+        .inProcess()
+        .set("raft.log_segment_size", "4MiB")
+        .run(this::damageLog);
   }
 
   private void damageLog(Cluster cluster) throws IOException {
@@ -60,6 +63,7 @@ class DamagedFileIT {
   @Test
   void nodeWithCorruptedStateHaltsAndRecoversAfterAStateWipe() throws Exception {
     Cluster.named("damaged-state")
+        .inProcess()
         .set("state.flush_bytes", "1MiB")
         .allowErrors("could not be applied", "StateMachineUpdater", "(?i)corrupt|damaged|halt")
         .run(this::damageState);

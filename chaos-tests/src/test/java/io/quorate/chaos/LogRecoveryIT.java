@@ -34,6 +34,7 @@ class LogRecoveryIT {
   @Test
   void nodeWithALogHoleDoesNotVoteForACandidateThatLacksTheEntries() throws Exception {
     Cluster.named("log-hole-vote")
+        .inProcess()
         .run(
             cluster -> {
               var leader = cluster.leader();
@@ -66,7 +67,7 @@ class LogRecoveryIT {
 
   @Test
   void clusterWithHolesInAllLogsWaitsForTheOperator() throws Exception {
-    Cluster.named("log-hole-all").run(LogRecoveryIT::damageAllAndRecover);
+    Cluster.named("log-hole-all").inProcess().run(LogRecoveryIT::damageAllAndRecover);
   }
 
   @Test
@@ -122,7 +123,10 @@ class LogRecoveryIT {
   private static void damageAllAndRun(Cluster cluster, String plan, String apply)
       throws IOException {
     write(cluster, "all");
-    cluster.nodes().forEach(ClusterNode::kill);
+    // The leader is killed last, because an election would start a new segment.
+    var leader = cluster.leader();
+    cluster.followers().forEach(ClusterNode::kill);
+    leader.kill();
     var files = new HashMap<ClusterNode, Path>();
     for (var node : cluster.nodes()) {
       files.put(node, FileCorruption.zeroSector(node.group().resolve("current"), OPEN_SEGMENT));
