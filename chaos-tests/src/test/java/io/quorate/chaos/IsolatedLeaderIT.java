@@ -8,8 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.StatusRuntimeException;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
-import io.quorate.chaos.fault.FaultInjectionPrivileges;
-import io.quorate.chaos.fault.VirtualNetwork;
 import io.quorate.client.NodeStatus;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.Outcome;
@@ -29,20 +27,20 @@ class IsolatedLeaderIT {
 
   @Test
   void rejectsWritesAndLinearizableReadsAndReportsStalenessOfEventualReads() throws Exception {
-    Privileged.require("partitioning the leader", FaultInjectionPrivileges.missingForNetworks());
-    try (var network = VirtualNetwork.create()) {
-      Cluster.named("isolated-leader").site(network).run(cluster -> isolate(cluster, network));
-    }
+    Cluster.named("isolated-leader").inProcess().run(this::isolate);
   }
 
-  private void isolate(Cluster cluster, VirtualNetwork network) {
+  private void isolate(Cluster cluster) {
     var old = cluster.leader();
     cluster.client().kv().put("key", "before");
     assertEquals(
         "before",
         old.direct().get("key", Consistency.LINEARIZABLE, Cluster.TIMEOUT).value().orElseThrow());
 
-    network.isolate(old, cluster.nodes());
+    for (var follower : cluster.followers()) {
+      cluster.network().link(old.name(), follower.name()).drop();
+      cluster.network().link(follower.name(), old.name()).drop();
+    }
     var partitionedAt = System.nanoTime();
     // Linearizable reads fail as soon as the partition starts, because the leader must confirm its
     // leadership with a majority for each read.
@@ -78,7 +76,7 @@ class IsolatedLeaderIT {
         () -> "reported staleness is " + bound + " ms after a partition of " + partitionMs + " ms");
     assertNotEquals("leader", stale.header().getRole());
 
-    network.heal();
+    cluster.network().heal();
     Await.until(
         "the former leader catches up",
         Cluster.TIMEOUT,
