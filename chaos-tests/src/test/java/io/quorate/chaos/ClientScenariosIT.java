@@ -93,6 +93,7 @@ class ClientScenariosIT {
   @Order(Integer.MAX_VALUE) // The last test need not restart the node.
   void aNodeDies() throws IOException {
     setAutoFailover(true);
+    clients.allowForFailover();
     var leader = cluster.leader();
     connectWithToken();
     leader.kill();
@@ -102,6 +103,7 @@ class ClientScenariosIT {
   @Test
   void aNodeFreezes() throws IOException {
     setAutoFailover(true);
+    clients.allowForFailover();
     var leader = cluster.leader();
     connectWithToken();
     leader.pause();
@@ -114,6 +116,7 @@ class ClientScenariosIT {
   void thePrimaryIsDemoted() throws IOException {
     // Without automatic failover, a replica rejects writes instead of forwarding them.
     setAutoFailover(false);
+    clients.allowForFailover();
     connectWithToken();
     cluster.client().replication().promote(cluster.followers().getLast().name());
     verifyClients();
@@ -122,6 +125,7 @@ class ClientScenariosIT {
   @Test
   void aNodeFreezesBehindALoadBalancer() throws IOException {
     setAutoFailover(true);
+    clients.allowForFailover();
     var followers = cluster.followers();
     connectThroughRelays(followers.getFirst());
     followers.getFirst().pause();

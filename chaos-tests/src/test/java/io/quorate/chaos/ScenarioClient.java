@@ -27,8 +27,6 @@ interface ScenarioClient extends AutoCloseable {
   /** The timeout of a call. It allows for a failover on a slow machine. */
   Duration TIMEOUT = Duration.ofSeconds(15);
 
-  Duration LOCK_TTL = Duration.ofSeconds(15);
-
   enum Command {
     /** Writes the key, and returns {@code put VERSION}. */
     PUT,
@@ -60,7 +58,7 @@ interface ScenarioClient extends AutoCloseable {
     private final Watch watch;
     private final DistributedLock lock;
 
-    Java(String name, Options options) {
+    Java(String name, Duration lockTtl, Options options) {
       this.name = name;
       var builder =
           QuorateClient.builder()
@@ -71,7 +69,7 @@ interface ScenarioClient extends AutoCloseable {
       var tokenFile = options.tokenFile();
       client = (tokenFile == null ? builder : builder.tokenFile(tokenFile)).build();
       watch = client.kv().watch(name).open();
-      lock = client.locks().withTtl(LOCK_TTL).acquire(name);
+      lock = client.locks().withTtl(lockTtl).acquire(name);
     }
 
     @Override
@@ -113,7 +111,8 @@ interface ScenarioClient extends AutoCloseable {
      * @param python the interpreter
      * @param kind {@code blocking} or {@code asyncio}
      */
-    Python(Path python, String kind, String name, Options options) throws IOException {
+    Python(Path python, String kind, String name, Duration lockTtl, Options options)
+        throws IOException {
       var arguments = new HashMap<String, Object>();
       arguments.put("endpoints", options.endpoints());
       arguments.put("timeout", TIMEOUT.toSeconds());
@@ -128,7 +127,7 @@ interface ScenarioClient extends AutoCloseable {
               PACKAGE.resolve("tests/scenario_client.py").toString(),
               kind,
               name,
-              Long.toString(LOCK_TTL.toSeconds()),
+              Long.toString(lockTtl.toSeconds()),
               new ObjectMapper().writeValueAsString(arguments));
       builder.environment().put("PYTHONPATH", PACKAGE.resolve("src").toString());
       process = builder.start();

@@ -25,8 +25,18 @@ final class ScenarioClients implements AutoCloseable {
 
   private int version;
 
+  /** The clients renew their locks after about a third of this time, which each test waits for. */
+  private Duration lockTtl = Duration.ofSeconds(6);
+
   ScenarioClients(Cluster cluster) {
     this.cluster = cluster;
+  }
+
+  /**
+   * Makes the locks outlast a call that waits for an unavailable node. Call before {@link #start}.
+   */
+  void allowForFailover() {
+    lockTtl = ScenarioClient.TIMEOUT;
   }
 
   /** Starts the clients, and waits until each has its watch and lock, and has written its key. */
@@ -37,9 +47,10 @@ final class ScenarioClients implements AutoCloseable {
     for (var kind : kinds.entrySet()) {
       var name = prefix + kind.getKey();
       clients.put(
-          name, new ScenarioClient.Python(kind.getValue().python(), kind.getKey(), name, http));
+          name,
+          new ScenarioClient.Python(kind.getValue().python(), kind.getKey(), name, lockTtl, http));
     }
-    clients.put(prefix + "java", new ScenarioClient.Java(prefix + "java", grpc));
+    clients.put(prefix + "java", new ScenarioClient.Java(prefix + "java", lockTtl, grpc));
     writeAndWatch(() -> {});
   }
 
