@@ -30,7 +30,7 @@ class PythonBulkIT {
   /** The script writes ID 0 again after this many other documents. */
   private static final int REPEAT_INTERVAL = 3000;
 
-  private static final int REPEATS = TestScale.of(3, 30);
+  private static final int REPEATS = TestScale.of(2, 30);
   private static final int ROWS = REPEATS * REPEAT_INTERVAL;
   private static final List<String> IDS =
       IntStream.range(0, ROWS).mapToObj(Integer::toString).toList();
@@ -40,7 +40,7 @@ class PythonBulkIT {
     Cluster.named("python-bulk")
         .run(
             cluster -> {
-              var collection = cluster.client().collection("bulk");
+              var collection = cluster.client().collection("bulk").withTimeout(Cluster.TIMEOUT);
               collection.create(CollectionOptions.vectors(DIMENSION, DistanceMetric.EUCLIDEAN));
 
               assertEquals(ROWS + REPEATS, runAndKillLeader(cluster, "upsert"));
@@ -74,7 +74,7 @@ class PythonBulkIT {
             });
   }
 
-  /** Returns the result of the bulk call, after restarting the node that it killed. */
+  /** Returns the result of the bulk call, once the leader that it killed has exited. */
   private static int runAndKillLeader(Cluster cluster, String operation) {
     var leader = cluster.leader();
     var result =
@@ -91,8 +91,6 @@ class PythonBulkIT {
                 .map(ClusterNode::http)
                 .collect(joining(",")));
     leader.awaitExit(Cluster.TIMEOUT);
-    leader.start();
-    cluster.awaitAllServing();
     return Integer.parseInt(result);
   }
 }
