@@ -58,9 +58,9 @@ def embedder() -> Iterator[EmbeddingServer]:
         server.shutdown()
 
 
-@pytest.fixture
+@pytest.fixture(scope="session")
 def endpoints() -> list[str]:
-    """The endpoints of the cluster, with the current primary first."""
+    """The endpoints of the cluster, with the primary first."""
     if "QUORATE_TEST_ENDPOINTS" not in os.environ:
         pytest.fail("this test needs a cluster; run deploy/build/quick PythonClientIT")
 

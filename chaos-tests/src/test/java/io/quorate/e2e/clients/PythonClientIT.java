@@ -35,6 +35,7 @@ class PythonClientIT {
         "--prefix=" + temp,
         CLIENT + "[langchain,llama-index]");
     Cluster.named("python-client")
+        .inProcess()
         .primary("semi-sync")
         .tls()
         .run(
