@@ -80,7 +80,7 @@
   <profiles>
     <!-- The dependency only orders a parallel build. It delays the check until the server compiles, when a processor is idle. -->
     <profile>
-      <id>beside-the-server</id>
+      <id>during-server-compilation</id>
       <activation>
         <property>
           <name>!format.mode</name>
