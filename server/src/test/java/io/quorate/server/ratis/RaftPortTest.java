@@ -1,5 +1,6 @@
 package io.quorate.server.ratis;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -75,7 +76,7 @@ class RaftPortTest {
               return host.openState();
             });
 
-    member.start();
+    assertDoesNotThrow(member::start);
 
     assertEquals(Status.Code.UNAVAILABLE, failure.get());
   }
