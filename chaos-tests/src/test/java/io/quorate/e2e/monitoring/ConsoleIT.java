@@ -29,8 +29,9 @@ class ConsoleIT {
   }
 
   private static Optional<String> missingTool() {
-    if (Shell.tool("chromium-headless-shell").isEmpty()) {
-      return Optional.of("chromium-headless-shell is not installed");
+    String browser = System.getenv().getOrDefault("CHROMIUM", "chromium-headless-shell");
+    if (Shell.tool(browser).isEmpty()) {
+      return Optional.of(browser + " is not installed");
     }
     return Files.isDirectory(TESTS.resolve("node_modules"))
         ? Optional.empty()
