@@ -51,3 +51,4 @@ jobs:
             **/target/surefire-reports/
             **/target/failsafe-reports/
             chaos-tests/target/chaos/**/*.log
+            chaos-tests/target/chaos/**/report.txt

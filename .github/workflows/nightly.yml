@@ -66,4 +66,5 @@ jobs:
             !target/nightly/fuzz.log
             chaos-tests/target/failsafe-reports/
             chaos-tests/target/chaos/**/*.log
+            chaos-tests/target/chaos/**/report.txt
             deploy/release/target/tests/*/*.log
