@@ -138,6 +138,7 @@
           <environmentVariables>
             <!-- lab/bin/java starts its search for a JDK here. Failsafe would set the variable to the lab directory. -->
             <JAVA_HOME>${java.home}</JAVA_HOME>
+            <LAB_NICE>0</LAB_NICE>
           </environmentVariables>
           <systemPropertyVariables>
             <quorate.seed>${quorate.seed}</quorate.seed>
