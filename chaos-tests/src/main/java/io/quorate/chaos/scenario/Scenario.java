@@ -189,6 +189,9 @@ public record Scenario(
       workerGroups.forEach(WorkloadRunner::stop);
     }
     workerGroups.forEach(workers -> journal.line("%s: %s", workers.name(), workers.summary()));
+    // The final reads and checks skip nodes that are down.
+    var down = cluster.nodes().stream().filter(node -> !node.isUp()).toList();
+    if (!down.isEmpty()) throw new AssertionError("nodes " + down + " are down after healing");
     workerGroups.forEach(WorkloadRunner::finish);
     cluster.check();
     errors.requireOnlyExpectedIn(FaultPhase.of());
