@@ -9,13 +9,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.function.Consumer;
 
 /**
  * The cluster that a nemesis acts on, and the fault injection resources set up for it. Not
  * thread-safe.
  *
- * @param journal the consumer of messages that a nemesis adds to the test report
  * @param reserved the nodes that an active fault has reserved; initially empty
  */
 public record NemesisContext(
@@ -24,7 +22,6 @@ public record NemesisContext(
     Optional<VirtualNetwork> network,
     Map<ClusterNode, LoopDisk> disks,
     Optional<WallClockSkew> clock,
-    Consumer<String> journal,
     Set<ClusterNode> reserved) {
 
   /**

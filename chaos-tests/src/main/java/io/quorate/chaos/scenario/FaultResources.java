@@ -68,15 +68,8 @@ final class FaultResources implements AutoCloseable {
     }
   }
 
-  NemesisContext nemesisContext(Cluster cluster, SplittableRandom random, ScenarioLog journal) {
-    return new NemesisContext(
-        cluster,
-        random,
-        network,
-        disks,
-        clock,
-        message -> journal.line("%s", message),
-        new HashSet<>());
+  NemesisContext nemesisContext(Cluster cluster, SplittableRandom random) {
+    return new NemesisContext(cluster, random, network, disks, clock, new HashSet<>());
   }
 
   /**

@@ -180,7 +180,7 @@ public record Scenario(
       workerGroups.forEach(WorkloadRunner::start);
       journal.line("workloads started");
       new WorkloadProgressCheck(workerGroups, cluster, minOperations).await(Duration.ZERO);
-      var context = resources.nemesisContext(cluster, new SplittableRandom(seed), journal);
+      var context = resources.nemesisContext(cluster, new SplittableRandom(seed));
       for (var phase : phases) {
         perform(phase, context, workerGroups, journal);
         errors.requireOnlyExpectedIn(phase);
