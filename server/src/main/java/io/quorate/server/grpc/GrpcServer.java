@@ -69,34 +69,6 @@ public final class GrpcServer {
 
   private final HealthStatusManager health = new HealthStatusManager();
 
-  /**
-   * Creates the server without binding its port. While a service is unavailable, its calls fail
-   * with the message that {@code unavailableReason} supplies.
-   *
-   * @param port the port to listen on; 0 picks a free port, for tests
-   * @param messageBytes the maximum size of a client message, in bytes
-   */
-  public GrpcServer(
-      String host,
-      int port,
-      int messageBytes,
-      ClientLimits connections,
-      GrpcErrorMapper errors,
-      Supplier<String> unavailableReason,
-      TransportSecurity security,
-      Authorizer authorizer) {
-    this(
-        host,
-        port,
-        messageBytes,
-        connections,
-        errors,
-        unavailableReason,
-        security,
-        authorizer,
-        List.of());
-  }
-
   /** Creates the server of a node, whose {@link NodeConfig#interceptors} see each call first. */
   public GrpcServer(
       NodeConfig config,
@@ -116,7 +88,14 @@ public final class GrpcServer {
         config.interceptors(ServerInterceptor.class));
   }
 
-  private GrpcServer(
+  /**
+   * Creates the server without binding its port. While a service is unavailable, its calls fail
+   * with the message that {@code unavailableReason} supplies.
+   *
+   * @param port the port to listen on; 0 picks a free port, for tests
+   * @param messageBytes the maximum size of a client message, in bytes
+   */
+  public GrpcServer(
       String host,
       int port,
       int messageBytes,

@@ -38,6 +38,7 @@ import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.PeerVerifier;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -101,7 +102,8 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
             errors,
             () -> "this port is only used to warm up the node",
             verifier.security(),
-            Authorizer.DISABLED);
+            Authorizer.DISABLED,
+            List.of());
     server.addForPeers(
         new NodeGrpc.NodeImplBase() {
           @Override

@@ -4,6 +4,7 @@ import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
+import java.util.List;
 
 /** Creates gRPC servers without TLS or access control. */
 public final class PlaintextServers {
@@ -19,6 +20,7 @@ public final class PlaintextServers {
         errors,
         () -> "this node is starting",
         TransportSecurity.DISABLED,
-        Authorizer.DISABLED);
+        Authorizer.DISABLED,
+        List.of());
   }
 }
