@@ -19,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -91,21 +92,19 @@ class FollowerReadIT {
 
   private void readInWindows(Cluster cluster, Map<String, Fault> faults) throws Exception {
     var random = TestSeed.random("follower-read");
-    window(cluster, "calm", ATTEMPTS / 2, random);
+    window(cluster, "calm", ATTEMPTS / 2, () -> true, random);
     for (var fault : faults.entrySet()) {
       var nemesis = RecurringFault.start(cluster, FAULT_INTERVAL, fault.getValue());
       try (nemesis) {
-        window(cluster, fault.getKey(), ATTEMPTS / 2 / faults.size(), random);
-        Await.until(
-            fault.getKey() + " injected at least once",
-            Cluster.TIMEOUT,
-            () -> nemesis.injections() > 0,
-            () -> "not injected yet");
+        var tries = ATTEMPTS / 2 / faults.size();
+        window(cluster, fault.getKey(), tries, () -> nemesis.injections() > 0, random);
       }
     }
   }
 
-  private void window(Cluster cluster, String name, int tries, SplittableRandom random)
+  /** Reads until {@code healed} is true, and then makes {@code tries} further attempts. */
+  private void window(
+      Cluster cluster, String name, int tries, BooleanSupplier healed, SplittableRandom random)
       throws InterruptedException {
     var tally = new Tally();
     var threads = new Thread[THREADS];
@@ -114,7 +113,7 @@ class FollowerReadIT {
       var key = "fresh/" + name + "/" + i;
       threads[i] =
           Thread.ofPlatform()
-              .start(() -> tryReads(cluster, key, tries / THREADS, threadRandom, tally));
+              .start(() -> tryReads(cluster, key, tries / THREADS, healed, threadRandom, tally));
     }
     for (var thread : threads) {
       thread.join();
@@ -124,13 +123,20 @@ class FollowerReadIT {
         name, tally.tried().get(), tally.succeeded().get(), tally.stale().get());
     assertEquals(0, tally.stale().get(), "stale linearizable reads: " + name);
     assertTrue(
-        tally.succeeded().get() >= MIN_SUCCESS_RATIO * tries,
+        tally.succeeded().get() >= MIN_SUCCESS_RATIO * Math.max(tries, tally.tried().get()),
         () -> "inconclusive, too few reads succeeded: " + name + " " + tally);
   }
 
   private void tryReads(
-      Cluster cluster, String key, int tries, SplittableRandom random, Tally tally) {
-    for (var number = 1; number <= tries; number++) {
+      Cluster cluster,
+      String key,
+      int tries,
+      BooleanSupplier healed,
+      SplittableRandom random,
+      Tally tally) {
+    var remaining = tries;
+    for (var number = 1; remaining > 0; number++) {
+      if (healed.getAsBoolean()) remaining--;
       var value = Integer.toString(number);
       try {
         var leader = cluster.client().kv().put(key, value).write().node();
