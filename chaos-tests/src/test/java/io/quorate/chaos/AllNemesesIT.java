@@ -74,6 +74,11 @@ class AllNemesesIT {
         "demote-and-promote");
   }
 
+  @Test
+  void outcomesAreReportedCorrectlyAcrossLeaderChanges() throws Exception {
+    run("outcomes", List.of(Workloads.named("outcomes")), "step-downs", "kill-and-restart-at-once");
+  }
+
   private static void run(String name, List<Workload> workloads, String... nemeses)
       throws Exception {
     var faults = Stream.of(nemeses).map(Nemeses::named).toList();
