@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-test-support</artifactId>
   <name>Quorate: test support</name>
-  <description>The seeds, counts and timeouts that the tests of all modules share</description>
+  <description>The seeds, counts, timeouts and HTTP checks that the tests of all modules share</description>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
@@ -26,6 +26,16 @@
     <dependency>
       <groupId>org.junit.platform</groupId>
       <artifactId>junit-platform-launcher</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter-api</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
       <scope>provided</scope>
     </dependency>
   </dependencies>

@@ -1,4 +1,4 @@
-/** The seeds, counts and timeouts that the tests of all modules share; see docs/testing.md. */
+/** The seeds, counts, timeouts and HTTP checks that all tests share; see docs/testing.md. */
 @NullMarked
 package io.quorate.testing;
 

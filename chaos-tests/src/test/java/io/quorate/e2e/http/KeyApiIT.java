@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.quorate.chaos.SharedCluster;
 import io.quorate.chaos.cluster.Cluster;
+import io.quorate.testing.EventReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;

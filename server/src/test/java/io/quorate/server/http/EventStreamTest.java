@@ -17,6 +17,7 @@ import io.quorate.proto.v1.WatchResponse;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WatchApi.WatchStream;
+import io.quorate.testing.EventReader;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.testing.Schema;
 import java.io.IOException;
 import java.net.URI;
 import org.junit.jupiter.api.Test;

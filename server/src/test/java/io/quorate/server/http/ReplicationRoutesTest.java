@@ -10,6 +10,7 @@ import com.google.protobuf.ByteString;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.api.KvApi;
+import io.quorate.testing.Schema;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

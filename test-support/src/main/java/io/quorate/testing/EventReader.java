@@ -1,4 +1,4 @@
-package io.quorate.e2e.http;
+package io.quorate.testing;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -16,10 +16,10 @@ import java.util.List;
 import java.util.Map;
 
 /** Reads the server-sent events of a watch. */
-final class EventReader implements AutoCloseable {
+public final class EventReader implements AutoCloseable {
   private final BufferedReader lines;
 
-  EventReader(HttpClient http, HttpRequest.Builder request)
+  public EventReader(HttpClient http, HttpRequest.Builder request)
       throws IOException, InterruptedException {
     var response = http.send(request.build(), BodyHandlers.ofInputStream());
     assertEquals(200, response.statusCode());
@@ -28,7 +28,7 @@ final class EventReader implements AutoCloseable {
   }
 
   /** Returns the data of the next event, after checking that its name and ID agree with it. */
-  private JsonNode next() throws IOException {
+  public JsonNode next() throws IOException {
     Map<String, String> fields = new LinkedHashMap<>();
     for (String line = lines.readLine(); !line.isEmpty(); line = lines.readLine()) {
       String[] field = line.split(": ", 2);
@@ -45,12 +45,16 @@ final class EventReader implements AutoCloseable {
   }
 
   /** Returns the data of the next event that is not a progress mark. */
-  JsonNode nextChange() throws IOException {
+  public JsonNode nextChange() throws IOException {
     JsonNode data = next();
     while (data.path("type").asText().equals("progress")) {
       data = next();
     }
     return data;
+  }
+
+  public boolean isAtEnd() throws IOException {
+    return lines.readLine() == null;
   }
 
   @Override

@@ -1,4 +1,4 @@
-package io.quorate.e2e.http;
+package io.quorate.testing;
 
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 
 /** Validates JSON against the subset of JSON Schema that the OpenAPI document uses. */
-final class Schema {
+public final class Schema {
   private Schema() {}
 
   /**
@@ -15,7 +15,7 @@ final class Schema {
    *
    * @param document the OpenAPI document, in which references are resolved
    */
-  static void check(JsonNode document, JsonNode schema, JsonNode value, String path) {
+  public static void check(JsonNode document, JsonNode schema, JsonNode value, String path) {
     if ((value.isNull() && schema.path("nullable").asBoolean())
         || (schema.isObject() && !schema.has("type") && !schema.has("$ref"))) {
       return;
