@@ -144,8 +144,7 @@ class InjectedBugsIT {
                 workloads,
                 phases,
                 phases.isEmpty() ? UNDISTURBED_OPERATIONS : OPERATIONS,
-                InjectedBugs.server(bug),
-                Map.of())
+                InjectedBugs.server(bug))
             .check();
     for (var result : results) {
       var found = result.violations().stream().map(Violation::kind).collect(Collectors.toSet());

@@ -202,13 +202,6 @@ public final class ClusterNode {
     return this;
   }
 
-  /** Removes a key that a test has set, from the node's next start. */
-  @CanIgnoreReturnValue
-  public ClusterNode unset(String key) {
-    settings.remove(key);
-    return this;
-  }
-
   /**
    * Adds an {@linkplain NodeConfig#withInterceptors interceptor} to a node of an in-process
    * cluster, from its next start.

@@ -28,7 +28,6 @@ import java.util.stream.Collectors;
  * @param seed the seed of all random choices that workloads and nemeses make
  * @param minOperations the number of operations that each workload must complete in each observed
  *     period, such as while a fault is active; workloads with slow operations require fewer
- * @param settings additional node settings
  */
 public record Scenario(
     String name,
@@ -37,8 +36,7 @@ public record Scenario(
     List<Workload> workloads,
     List<FaultPhase> phases,
     int minOperations,
-    ServerProgram program,
-    Map<String, String> settings) {
+    ServerProgram program) {
   private static final Path BASE = Path.of("target", "chaos").toAbsolutePath();
 
   /**
@@ -55,20 +53,11 @@ public record Scenario(
   public Scenario {
     workloads = List.copyOf(workloads);
     phases = List.copyOf(phases);
-    settings = Map.copyOf(settings);
   }
 
   public Scenario(
       String name, int nodes, long seed, List<Workload> workloads, List<FaultPhase> phases) {
-    this(
-        name,
-        nodes,
-        seed,
-        workloads,
-        phases,
-        DEFAULT_MIN_OPERATIONS,
-        ServerProgram.RELEASED,
-        Map.of());
+    this(name, nodes, seed, workloads, phases, DEFAULT_MIN_OPERATIONS, ServerProgram.RELEASED);
   }
 
   /** Returns the directory that receives the histories, logs and report of this run. */
@@ -132,7 +121,6 @@ public record Scenario(
             .set("raft.log_retention_bytes", "8MiB")
             .set("state.flush_bytes", "256KiB")
             .set("snapshot.rate_bytes_per_second", "2MiB");
-    settings.forEach(builder::set);
     nemeses().forEach(nemesis -> builder.allowErrors(nemesis.errors().toArray(String[]::new)));
     resources.configure(builder);
     var cluster = builder.start();

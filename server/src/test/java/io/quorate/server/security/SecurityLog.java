@@ -10,17 +10,13 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.slf4j.LoggerFactory;
 
-/** Records the log messages of a package until it is closed. */
+/** Records the log messages of this package until it is closed. */
 public final class SecurityLog extends AppenderBase<ILoggingEvent> implements AutoCloseable {
   private final Logger logger;
   private final List<String> messages = new CopyOnWriteArrayList<>();
 
   public SecurityLog() {
-    this(SecurityLog.class.getPackageName());
-  }
-
-  public SecurityLog(String packageName) {
-    logger = (Logger) LoggerFactory.getLogger(packageName);
+    logger = (Logger) LoggerFactory.getLogger(SecurityLog.class.getPackageName());
     start();
     logger.addAppender(this);
   }

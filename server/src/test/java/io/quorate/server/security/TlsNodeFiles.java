@@ -1,6 +1,5 @@
 package io.quorate.server.security;
 
-import io.quorate.server.TestPorts;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.TlsMode;
 import io.quorate.tls.CertificateAuthority;
@@ -25,14 +24,11 @@ public final class TlsNodeFiles {
   private final Path directory;
   private final Map<String, String> settings = new HashMap<>();
 
-  /** Issues a node certificate, and picks free ports. */
+  /** Issues a node certificate. */
   public TlsNodeFiles(Path parent, String name, CertificateAuthority ca) throws IOException {
     this.name = name;
     this.directory = Files.createTempDirectory(parent, name);
     renew(ca);
-    set("listen.grpc_port", TestPorts.next());
-    set("listen.raft_port", TestPorts.next());
-    set("listen.http_port", TestPorts.next());
     set("node.name", name).set("node.data_dir", directory.resolve("data"));
     set("election.warm_up", false).set("disk.ballast_bytes", 0).set("tls.reload_interval", "100ms");
   }
@@ -57,11 +53,7 @@ public final class TlsNodeFiles {
     return this;
   }
 
-  public String address() {
-    return "127.0.0.1:" + settings.get("listen.grpc_port");
-  }
-
-  public NodeConfig config(TlsMode mode) {
+  public TransportSecurity security(TlsMode mode) {
     var all = new HashMap<>(settings);
     all.put("tls.mode", mode.name().toLowerCase(Locale.ROOT));
     if (mode.acceptsTls()) {
@@ -69,10 +61,6 @@ public final class TlsNodeFiles {
         all.put("tls." + file + "_path", directory.resolve(file + ".pem").toString());
       }
     }
-    return NodeConfig.load(null, Map.of(), all);
-  }
-
-  public TransportSecurity security(TlsMode mode) {
-    return TransportSecurity.load(config(mode));
+    return TransportSecurity.load(NodeConfig.load(null, Map.of(), all));
   }
 }
