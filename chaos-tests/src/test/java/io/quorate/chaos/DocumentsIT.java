@@ -94,8 +94,7 @@ class DocumentsIT {
   @Test
   @Timeout(value = 1, unit = TimeUnit.HOURS)
   void everyNodeFindsExactlyTheExistingDocuments() throws Exception {
-    var builder = Cluster.named("documents");
-    (TestScale.isFull() ? builder : builder.inProcess())
+    Cluster.named("documents")
         .run(
             cluster -> {
               var documents = cluster.client().collection("documents");
