@@ -213,6 +213,20 @@ class EmbeddedNodeIT {
 
   /** Each node picks free ports at startup, so its address changes when it is restarted. */
   @Test
+  @SuppressWarnings("try") // closes the primary early
+  void witnessLetsTwoDataNodesSurviveAFailure() {
+    try (var primary = Quorate.embedded().primary().start();
+        var replica = Quorate.embedded().replicaOf(primary.address()).start();
+        var witness = Quorate.embedded().witnessOf(primary.address()).start()) {
+      await().until(() -> primary.clusterStatus().health().failureTolerance() == 1);
+      witness.client().kv().withTimeout(Cluster.TIMEOUT).put(KEY, VALUE);
+      primary.close();
+      await().until(replica::isLeader);
+      assertEquals(Optional.of(VALUE), witness.client().kv().get(KEY).value());
+    }
+  }
+
+  @Test
   void nodesKeepTheirRolesAfterAnAddressChange(@TempDir Path dataDir) {
     var first = Quorate.embedded().primary().dataDir(dataDir.resolve("p"));
     var second = Quorate.embedded().dataDir(dataDir.resolve("r"));
