@@ -60,7 +60,7 @@ public final class SharedCluster
   private void check() {
     try {
       get().check();
-    } catch (AssertionError e) {
+    } catch (RuntimeException | AssertionError e) {
       fail(e);
       throw e;
     }
