@@ -265,6 +265,8 @@ final class Operator implements AutoCloseable {
     if (!members.contains(node) || !canSpare(node, MIN_MEMBERS + 1)) return skip();
     journal.line("  %s is removed", node);
     members.remove(node);
+    // A node that learns of its removal from a later epoch logs it as an error.
+    cluster.allowErrors("stopped serving: " + node.name() + " was removed from the cluster");
     return operate(() -> client.admin().forceRemoveNode(node.name()));
   }
 
