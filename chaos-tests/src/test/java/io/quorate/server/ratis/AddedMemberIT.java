@@ -12,6 +12,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.raft.PeerAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -20,6 +21,7 @@ import org.apache.ratis.server.impl.RoleAssignment;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests membership changes in the Raft layer, and replication to the added members. */
@@ -127,6 +129,81 @@ class AddedMemberIT {
     assertEquals(
         voters.stream().map(PeerAddress::id).sorted().toList(),
         group.membership().allVoters().sorted().toList());
+  }
+
+  /** The state of a learner when the leader that has begun to promote it fails. */
+  enum Learner {
+    LACKS_THE_CHANGE,
+    HAS_THE_CHANGE,
+    HAS_THE_LONGEST_LOG,
+    HAS_RESTARTED
+  }
+
+  /** Three of the four voters remain, so no leader can be elected without the learner. */
+  @ParameterizedTest
+  @EnumSource
+  void aLearnerTakesPartInTheElectionThatInterruptsItsPromotion(Learner state) throws Exception {
+    var cluster = start(3);
+    var leader = RaftMember.of(cluster.leader());
+    var informed = RaftMember.of(cluster.followers().getFirst());
+    var uninformed = cluster.followers().getLast();
+    var learner = RaftMember.addLearner(cluster, "n4");
+    long index = awaitStableConfiguration(leader, List.of(informed, learner));
+
+    // Without acknowledgments, the leader stays in the joint configuration.
+    var network = cluster.network();
+    network.link(informed.name(), leader.name()).hold();
+    network.link(leader.name(), uninformed.name()).drop();
+    if (state == Learner.LACKS_THE_CHANGE) network.link(leader.name(), "n4").drop();
+    var _ = leader.group().setConfiguration(leader.group().membership().peers(), List.of());
+    awaitConfigurationAfter(index, informed);
+    if (state != Learner.LACKS_THE_CHANGE) awaitConfigurationAfter(index, learner);
+    if (state == Learner.HAS_THE_LONGEST_LOG) {
+      network.link(leader.name(), informed.name()).drop();
+      var _ = leader.write();
+      await().until(() -> learner.lastIndex() > informed.lastIndex());
+    }
+    if (state == Learner.HAS_RESTARTED) cluster.stop("n4");
+    cluster.node(leader.name()).kill();
+    if (state == Learner.HAS_RESTARTED) cluster.node("n4").start();
+
+    await("a leader is ready").until(() -> cluster.readyLeader().isPresent());
+    RaftMember.of(cluster.leader()).write().get(30, TimeUnit.SECONDS);
+  }
+
+  @Test
+  void aRestartedVoterVotesInTheElectionThatInterruptsItsRemoval() throws Exception {
+    var cluster = start(4);
+    var leader = RaftMember.of(cluster.leader());
+    var followers = cluster.followers().stream().map(RaftMember::of).toList();
+    var removed = followers.getFirst();
+    var remaining = new ArrayList<>(leader.group().membership().peers());
+    remaining.removeIf(peer -> peer.id().equals(removed.group().self()));
+    long index = awaitStableConfiguration(leader, followers);
+
+    followers.forEach(follower -> cluster.network().link(follower.name(), leader.name()).hold());
+    var _ = leader.group().setConfiguration(remaining, List.of());
+    followers.forEach(follower -> awaitConfigurationAfter(index, follower));
+    cluster.stop(removed.name());
+    cluster.node(leader.name()).kill();
+    cluster.node(removed.name()).start();
+
+    await("a leader is ready").until(() -> cluster.readyLeader().isPresent());
+    RaftMember.of(cluster.leader()).write().get(30, TimeUnit.SECONDS);
+    cluster.node(removed.name()).kill();
+  }
+
+  /** Blocks until the members have applied a stable configuration, and returns its index. */
+  private static long awaitStableConfiguration(RaftMember leader, List<RaftMember> members) {
+    await().until(() -> leader.group().membership().previousVoters().isEmpty());
+    members.forEach(member -> member.awaitCaughtUpWith(leader));
+    return leader.group().configurationIndex();
+  }
+
+  /** Blocks until a later configuration entry is in the member's log. */
+  private static void awaitConfigurationAfter(long index, RaftMember member) {
+    await().until(() -> member.group().configurationIndex() > index);
+    await().until(() -> member.lastIndex() >= member.group().configurationIndex());
   }
 
   /**

@@ -40,6 +40,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.impl.LogConfiguration;
 import org.apache.ratis.server.impl.PromotedLearner;
+import org.apache.ratis.server.impl.VoterActivation;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -229,6 +230,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
                 appendMonitor,
                 voteGuard,
                 new PromotedLearner(division::ratisDivision),
+                new VoterActivation(division::ratisDivision),
                 elections.votes(),
                 elections.requests(),
                 epochGate)));

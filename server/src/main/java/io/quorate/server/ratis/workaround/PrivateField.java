@@ -17,6 +17,7 @@ public enum PrivateField {
   TRANSACTION_MANAGER("server.impl.RaftServerImpl", "transactionManager", "TransactionManager"),
   SERVER_EXECUTOR("server.impl.RaftServerImpl", "serverExecutor", "ExecutorService"),
   ROLE("server.impl.RaftServerImpl", "role", "RoleInfo"),
+  LIFE_CYCLE("server.impl.RaftServerImpl", "lifeCycle", "LifeCycle"),
   CONFIGURATIONS("server.impl.ServerState", "configurationManager", "ConfigurationManager"),
 
   STORAGE(

@@ -102,9 +102,14 @@ public final class LogConfiguration extends ConfigurationManager {
 
     /** Returns the configuration of a member whose last configuration entry is the given one. */
     private RaftConfigurationImpl after(LogEntryProto entry) {
-      return entry.getTerm() < term
-          ? initial()
-          : (RaftConfigurationImpl) LogProtoUtils.toRaftConfiguration(entry);
+      if (entry.getTerm() < term) {
+        return initial();
+      }
+      // A leader replicates to the learners of both sides. A promoted learner that is elected under
+      // the joint configuration would therefore replicate to itself.
+      var withoutOldLearners = entry.toBuilder();
+      withoutOldLearners.getConfigurationEntryBuilder().clearOldListeners();
+      return (RaftConfigurationImpl) LogProtoUtils.toRaftConfiguration(withoutOldLearners.build());
     }
   }
 
@@ -234,7 +239,7 @@ public final class LogConfiguration extends ConfigurationManager {
   }
 
   private static Set<RaftPeer> learners(RaftConfiguration configuration) {
-    return Set.copyOf(configuration.getAllPeers(RaftPeerRole.LISTENER));
+    return Set.copyOf(configuration.getCurrentPeers(RaftPeerRole.LISTENER));
   }
 
   /**

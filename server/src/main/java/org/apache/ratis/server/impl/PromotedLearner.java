@@ -66,10 +66,11 @@ public final class PromotedLearner implements ServerInterceptor {
     }
   }
 
-  /** Restarts the election timer thread if the member is still a learner. */
+  /** Restarts the election timer thread, unless Ratis has done so for a new role. */
   private static void restartElectionTimer(RaftServerImpl server) {
     synchronized (server) {
-      if (server.getInfo().isListener()
+      // VoterActivation may have made the learner a follower in the meantime.
+      if ((server.getInfo().isListener() || server.getInfo().isFollower())
           && server.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING
           && server.getRole().getFollowerState().isEmpty()) {
         server.getRole().startFollowerState(server, "the membership has changed");
