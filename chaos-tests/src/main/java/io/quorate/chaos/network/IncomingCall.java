@@ -91,7 +91,11 @@ final class IncomingCall {
   }
 
   void reply(Runnable send) {
-    sendReply(() -> write(send, false));
+    sendReply(
+        () -> {
+          // A held reply can outlive its connection, and gRPC would never release its buffer.
+          if (!receiver.isDisconnected()) write(send, false);
+        });
   }
 
   void close(Runnable send) {
