@@ -211,12 +211,13 @@ class EmbeddedNodeIT {
     return Quorate.embedded().name(name).set("election.transfer_timeout", "100ms");
   }
 
-  /** Each node picks free ports at startup, so its address changes when it is restarted. */
   @Test
   @SuppressWarnings("try") // closes the primary early
   void witnessLetsTwoDataNodesSurviveAFailure() {
-    try (var primary = Quorate.embedded().primary().start();
-        var replica = Quorate.embedded().replicaOf(primary.address()).start();
+    var first = Quorate.embedded().set("replication.auto_failover", "true");
+    var second = Quorate.embedded().set("replication.auto_failover", "true");
+    try (var primary = first.primary().start();
+        var replica = second.replicaOf(primary.address()).start();
         var witness = Quorate.embedded().witnessOf(primary.address()).start()) {
       await().until(() -> primary.clusterStatus().health().failureTolerance() == 1);
       witness.client().kv().withTimeout(Cluster.TIMEOUT).put(KEY, VALUE);
@@ -226,6 +227,7 @@ class EmbeddedNodeIT {
     }
   }
 
+  /** Each node picks free ports at startup, so its address changes when it is restarted. */
   @Test
   void nodesKeepTheirRolesAfterAnAddressChange(@TempDir Path dataDir) {
     var first = Quorate.embedded().primary().dataDir(dataDir.resolve("p"));
