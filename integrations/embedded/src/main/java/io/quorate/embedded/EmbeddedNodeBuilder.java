@@ -138,7 +138,8 @@ public final class EmbeddedNodeBuilder {
 
   /**
    * Makes the node a witness, which votes but stores no data. A witness enables automatic failover
-   * between two data nodes. Its client reads and writes through the other members.
+   * between two data nodes. Its client reads and writes through the other members. {@link #start}
+   * blocks until the cluster has {@code replication.auto_failover} enabled.
    *
    * @param member the {@code host:port} of any other member
    */
