@@ -1,7 +1,7 @@
 package io.quorate.server.ratis;
 
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import io.quorate.chaos.Clusters;
 import io.quorate.chaos.cluster.Cluster;
@@ -31,20 +31,30 @@ class AcknowledgedAppendsIT {
     var cluster = clusters.start(voter ? builder : builder.primary("sync"));
     var leader = RaftMember.of(cluster.leader());
     var follower = RaftMember.of(cluster.followers().getFirst());
-    var kv = cluster.client().kv();
+    var kv = cluster.client().kv().withTimeout(Cluster.TIMEOUT);
     kv.put("key", "old");
     follower.awaitCaughtUpWith(leader);
 
     try (var stall = follower.stallDisk()) {
       long before = leader.lastIndex();
       var write = kv.async().put(Bytes.utf8("key"), Bytes.utf8("new"));
-      await().until(() -> follower.lastIndex() > before);
+      await().until(() -> leader.lastIndex() > before);
       repliesToEntries.set(0);
 
-      // A new appender sends the last entry again, and repeats that until it is acknowledged.
-      leader.restartAppender();
-      await().until(() -> write.isDone() || repliesToEntries.get() >= 3);
-      assertFalse(write.isDone(), "the write was acknowledged, but is only on the leader's disk");
+      // A new appender sends the last entry again, and repeats that until it is acknowledged. If a
+      // background write has added an entry that the follower lacks, there is no reply.
+      while (!write.isDone() && repliesToEntries.get() < 3) {
+        long last = leader.lastIndex();
+        await().until(() -> follower.lastIndex() >= last);
+        leader.restartAppender();
+        await()
+            .until(
+                () -> write.isDone() || repliesToEntries.get() >= 3 || leader.lastIndex() > last);
+      }
+      if (write.isDone()) {
+        write.get(); // A failure of the write is not an acknowledgment.
+        fail("the write was acknowledged, but is only on the leader's disk");
+      }
 
       stall.end();
       write.get(30, TimeUnit.SECONDS);
