@@ -98,7 +98,7 @@ public final class QuorateRpcType implements RpcType {
               .getRaftConf()
               .getPeer(follower.getId(), RaftPeerRole.FOLLOWER, RaftPeerRole.LISTENER);
       if (member != null && follower.getNextIndex() == RaftLog.LEAST_VALID_LOG_INDEX) {
-        // Resend the last entry, because only a reply to entries reports the match index.
+        // Resend the last entry, so that the reply reports the match index.
         follower.setNextIndex(division.getRaftLog().getNextIndex() - 1);
       }
     }

@@ -47,6 +47,10 @@ import org.slf4j.Logger;
  * This class therefore admits appends with entries one at a time across all connections, and
  * verifies every successful reply before it is sent. A reply that fails the check becomes
  * INCONSISTENCY, which makes the leader resend the entries.
+ *
+ * Ratis also never repeats an acknowledgment that was lost with its connection, and the leader does
+ * not resend entries that the follower has. The reply to a heartbeat therefore acknowledges the
+ * request's previous entry, as in figure 2 of the Raft paper, if that entry passes the same check.
  */
 public final class DurableAppendInterceptor implements ServerInterceptor {
   /**
@@ -99,6 +103,7 @@ public final class DurableAppendInterceptor implements ServerInterceptor {
   /**
    * An AppendEntries request that has been passed to Ratis and awaits its reply.
    *
+   * @param last the last entry of the request, or the previous entry of a heartbeat
    * @param extendsLog whether the request contains new entries. If so, Ratis replies only after
    *     they are fsynced, which implies that all earlier requests have been written too.
    */
@@ -114,6 +119,14 @@ public final class DurableAppendInterceptor implements ServerInterceptor {
       @Override
       public void onMessage(Q message) {
         startsElection = message instanceof StartLeaderElectionRequestProto;
+        if (message instanceof AppendEntriesRequestProto heartbeat
+            && heartbeat.getEntriesCount() == 0
+            && heartbeat.hasPreviousLog()) {
+          TermIndex previous = TermIndex.valueOf(heartbeat.getPreviousLog());
+          verifyingCall.track(
+              heartbeat.getServerRequest().getCallId(),
+              new AdmittedAppend(0, heartbeat.getLeaderTerm(), previous, false));
+        }
         if (message instanceof AppendEntriesRequestProto append && append.getEntriesCount() > 0) {
           synchronized (appendLock) {
             AdmittedAppend admitted = admit(append);
@@ -234,16 +247,23 @@ public final class DurableAppendInterceptor implements ServerInterceptor {
     @Override
     public void sendMessage(R message) {
       super.sendMessage(
-          message instanceof AppendEntriesReplyProto reply && !reply.getIsHearbeat()
-              ? verified(reply)
-              : message);
+          message instanceof AppendEntriesReplyProto reply ? verified(reply) : message);
     }
 
     // The cast is safe, because the modified reply has the same type as the original.
     @SuppressWarnings("unchecked")
     private R verified(AppendEntriesReplyProto reply) {
       AdmittedAppend append = admitted.remove(reply.getServerReply().getCallId());
-      if (reply.getResult() != AppendResult.SUCCESS || (append != null && isDurable(append))) {
+      if (reply.getResult() != AppendResult.SUCCESS) {
+        return (R) reply;
+      }
+      if (append != null && isDurable(append)) {
+        return (R)
+            (reply.getIsHearbeat()
+                ? reply.toBuilder().setMatchIndex(append.last().getIndex()).build()
+                : reply);
+      }
+      if (reply.getIsHearbeat()) {
         return (R) reply;
       }
       long flushed = log.flushedIndex();

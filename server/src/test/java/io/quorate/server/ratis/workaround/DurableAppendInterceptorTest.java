@@ -121,6 +121,7 @@ class DurableAppendInterceptorTest {
     other.sendAppend(1, TERM, 5, 6);
     other.success(1, 6);
     assertEquals(AppendResult.INCONSISTENCY, other.lastSent().getResult());
+    assertEquals(-1, other.heartbeatMatchIndex(6));
 
     log.flushed = 6;
     connection.success(1, 6);
@@ -151,6 +152,18 @@ class DurableAppendInterceptorTest {
             });
     heartbeat.join();
     return waited;
+  }
+
+  @Test
+  void aHeartbeatAcknowledgesItsPreviousEntryOnlyIfThatIsDurableInTheSameTerm() {
+    log.add(TERM, 0, 3);
+    log.flushed = 2;
+    assertEquals(-1, connection.heartbeatMatchIndex(3));
+    log.flushed = 3;
+    assertEquals(3, connection.heartbeatMatchIndex(3));
+    assertEquals(2, connection.heartbeatMatchIndex(2));
+    log.term = TERM + 1;
+    assertEquals(-1, connection.heartbeatMatchIndex(3));
   }
 
   @Test
@@ -219,6 +232,18 @@ class DurableAppendInterceptorTest {
       AppendEntriesReplyProto reply = reply(call, AppendResult.SUCCESS, match).build();
       responses.sendMessage(reply);
       return reply;
+    }
+
+    /** Returns the match index in the reply to a heartbeat that Ratis accepts. */
+    long heartbeatMatchIndex(long previous) {
+      requests.onMessage(
+          AppendEntriesRequestProto.newBuilder()
+              .setLeaderTerm(TERM)
+              .setPreviousLog(TermIndex.valueOf(TERM, previous).toProto())
+              .build());
+      responses.sendMessage(reply(0, AppendResult.SUCCESS, -1).setIsHearbeat(true).build());
+      assertEquals(AppendResult.SUCCESS, lastSent().getResult());
+      return lastSent().getMatchIndex();
     }
 
     AppendEntriesReplyProto lastSent() {
