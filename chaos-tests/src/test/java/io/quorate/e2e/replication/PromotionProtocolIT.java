@@ -169,6 +169,24 @@ class PromotionProtocolIT {
   }
 
   @Test
+  void aMemberThatMissedAPromotionDoesNotReplaceThePrimaryWhileItIsDown() {
+    start("semi-sync", "n2", "n3");
+    await().until(() -> n1.log().contains("write quorum of 2 among n1, n2, n3"));
+    n1.client().kv().withWriteConcern(WriteConcern.parse("all:applied")).put("key/0", "v0");
+    n1.kill();
+    assertTrue(promote(n2).done());
+    n2.kill();
+
+    n1.start();
+    await().until(() -> n1.log().contains("epoch 3") || n1.log().contains("start n2, or"));
+    assertFalse(n1.log().contains("epoch 3"), "n1 has started a promotion");
+
+    cluster.start("n2");
+    assertEquals(n2, cluster.leader());
+    assertHasKeys(n1.client().kv(), 1);
+  }
+
+  @Test
   void unreplicatedWritesGoToARollbackFileWhenAnAsyncPrimaryReturns() throws IOException {
     var hookOutput = cluster.directory().resolve("led");
     n2.set("replication.on_promotion", "echo $QUORATE_NODE $QUORATE_EPOCH >" + hookOutput);

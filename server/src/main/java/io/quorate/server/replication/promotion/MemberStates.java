@@ -122,6 +122,14 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
   }
 
   /**
+   * Returns whether the latest epoch has an appointed primary that has appended entries, and no
+   * responding member is sealed for a later epoch.
+   */
+  boolean hasAppointedPrimaryStarted() {
+    return !latestInSyncSet().elected() && group.hasTerm(best().getLastTerm()) && !isAnySealed();
+  }
+
+  /**
    * Returns every in-sync replica set that may be in effect, since the latest changes may not have
    * committed. The sets from the most up-to-date log come first. They are followed by the sets of
    * any later epochs that other members have entered.

@@ -115,10 +115,23 @@ public final class PromotionCoordinator {
   /**
    * Restarts a stalled promotion after this node's log has been frozen for too long. The new
    * attempt uses a higher ballot (proposal number), which preempts any other coordinator.
+   *
+   * @throws RequestException if the attempt fails, or if the promotion has not stalled because
+   *     another member has become the appointed primary, which only an operator may replace
    */
   void resume(String leader) {
+    PromotionRequest request = PromotionRequest.newBuilder().setNode(leader).build();
     runExclusively(
-        Duration.ZERO, () -> attempt(PromotionRequest.newBuilder().setNode(leader).build()));
+        Duration.ZERO,
+        () -> {
+          MemberStates states = rpc.queryStates(PromotionRpcClient.BUSY_TIMEOUT);
+          if (states.hasAppointedPrimaryStarted() && !states.leader().equals(self)) {
+            throw RequestException.unavailable(
+                "the primary has not contacted this node; start %s, or run `quorate failover` if it is lost"
+                    .formatted(states.name(states.leader())));
+          }
+          return new PromotionExecutor(rpc, request, null, System.nanoTime()).run(states);
+        });
   }
 
   private PromotionReply runExclusively(Duration limit, Supplier<PromotionReply> action) {
