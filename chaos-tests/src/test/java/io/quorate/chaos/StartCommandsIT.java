@@ -105,7 +105,7 @@ class StartCommandsIT {
     var master = startSynapNode(2, 2);
     var replicas = List.of(startSynapNode(3, 2), startSynapNode(4, 2));
     awaitResponse(2, "/replication/status", "\"connected_replicas\":2");
-    awaitResponse(2, "/kv/set", "success", "-d", "{\"key\":\"k\",\"value\":\"John Doe\"}");
+    awaitResponse(2, "/kv/set", "\"success\":true", "-d", "{\"key\":\"k\",\"value\":\"John Doe\"}");
 
     master.close();
     awaitResponse(3, "/replication/promote", "\"done\":true", "-d", "{}");
@@ -118,7 +118,7 @@ class StartCommandsIT {
     for (int host : hosts) {
       awaitResponse(host, "/kv/get/k", "John Doe");
     }
-    awaitResponse(3, "/kv/set", "success", "-d", "{\"key\":\"k\",\"value\":\"Jane Doe\"}");
+    awaitResponse(3, "/kv/set", "\"success\":true", "-d", "{\"key\":\"k\",\"value\":\"Jane Doe\"}");
     assertEquals(3, log().lines().filter(line -> line.contains("New identity")).count(), this::log);
   }
 
@@ -233,16 +233,20 @@ class StartCommandsIT {
     return start(directory, TEST_SETTINGS + "./quorate-server --config synap.yaml");
   }
 
-  /** Repeats an HTTP request to 127.0.0.HOST until it succeeds with the expected text. */
+  /** Repeats an HTTP request to 127.0.0.HOST until the response contains the expected text. */
   private void awaitResponse(int host, String path, String expected, String... curlOptions) {
     var curl =
-        "curl -sf -H 'Content-Type: application/json' \"$@\" http://127.0.0.%d:%d%s || true"
+        "curl -sS -H 'Content-Type: application/json' \"$@\" http://127.0.0.%d:%d%s 2>&1 || true"
             .formatted(host, primaryPort, path);
     var command = new ArrayList<>(List.of("bash", "-c", curl, "bash"));
     command.addAll(List.of(curlOptions));
     poll(
         "%s from %s on host %d".formatted(expected, path, host),
-        () -> Shell.run(command.toArray(String[]::new)).contains(expected));
+        () -> {
+          var response = Shell.run(command.toArray(String[]::new));
+          assertTrue(response.contains(expected), () -> response + "\n" + log());
+          return true;
+        });
   }
 
   /** Waits for the node's own log, so that the test never writes to another server on its port. */
