@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.invariant.RaftInvariants;
+import io.quorate.client.Kv;
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.local.LocalCluster;
 import io.quorate.testkit.ClusterControl;
@@ -20,11 +22,12 @@ import org.junit.jupiter.api.Test;
 class ClusterControlIT {
   private static final RaftInvariants INVARIANTS = new RaftInvariants();
 
-  private final QuorateClient client;
+  private final Kv kv;
   private final ClusterControl cluster;
 
   ClusterControlIT(QuorateClient client, ClusterControl cluster) {
-    this.client = client;
+    // These nodes have no AOT cache, so their first write takes seconds beside other tests.
+    this.kv = client.kv().withTimeout(Cluster.TIMEOUT);
     this.cluster = cluster;
   }
 
@@ -37,11 +40,11 @@ class ClusterControlIT {
   }
 
   private void put(String key, String value) {
-    assertTrue(client.kv().put(key, value).version() > 0);
+    assertTrue(kv.put(key, value).version() > 0);
   }
 
   private void assertValue(String key, String value) {
-    assertEquals(value, client.kv().get(key).valueString().orElseThrow());
+    assertEquals(value, kv.get(key).valueString().orElseThrow());
   }
 
   @Test
