@@ -2,6 +2,7 @@ package io.quorate.e2e.docs;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.chaos.Tier;
 import io.quorate.harness.local.AotCache;
 import io.quorate.harness.local.NodeJvmOptions;
 import java.io.IOException;
@@ -11,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * the cache takes three times as long. The JVM rejects that cache if {@code server.options} enables
  * the Vector API, so the scripts run in a copy of the source tree in which that file is empty.
  */
+@Tag(Tier.SERIAL)
 class GuidesIT {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
   private static final List<String> LINKED =
@@ -51,10 +54,12 @@ class GuidesIT {
   @ValueSource(strings = {"nexus", "synap", "vectorizer", "needle"})
   void guideScriptSucceeds(String guide) throws Exception {
     var script = tree.resolve("examples/guides/" + guide + ".sh");
-    var process = new ProcessBuilder("bash", script.toString()).inheritIO();
+    var errors = tree.resolve(guide + ".err");
+    var process =
+        new ProcessBuilder("bash", script.toString()).inheritIO().redirectError(errors.toFile());
     process.environment().put("JAVA_HOME", System.getProperty("java.home"));
     process.environment().put("QUORATE_JVM_OPTS", localNodeOptions());
-    assertEquals(0, process.start().waitFor());
+    assertEquals(0, process.start().waitFor(), Files.readString(errors));
   }
 
   private static String localNodeOptions() {
