@@ -178,7 +178,7 @@ class PromotionProtocolIT {
     n2.kill();
 
     n1.start();
-    await().until(() -> n1.log().contains("epoch 3") || n1.log().contains("start n2, or"));
+    await().until(() -> n1.log().contains("epoch 3") || n1.log().contains("primary n2 has not"));
     assertFalse(n1.log().contains("epoch 3"), "n1 has started a promotion");
 
     cluster.start("n2");

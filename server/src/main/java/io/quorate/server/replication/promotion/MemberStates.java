@@ -6,6 +6,7 @@ import io.quorate.command.ReplicaSet;
 import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.raft.Ballot;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.QuorumCalculator;
 import io.quorate.server.raft.QuorumCalculator.Loss;
@@ -123,10 +124,14 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
 
   /**
    * Returns whether the latest epoch has an appointed primary that has appended entries, and no
-   * responding member is sealed for a later epoch.
+   * responding member has promised a ballot that keeps it out of that epoch.
    */
   boolean hasAppointedPrimaryStarted() {
-    return !latestInSyncSet().elected() && group.hasTerm(best().getLastTerm()) && !isAnySealed();
+    return !latestInSyncSet().elected()
+        && group.hasTerm(best().getLastTerm())
+        && byId.values().stream()
+            .map(reply -> new Ballot(reply.getPromised().getEpoch(), reply.getPromised().getId()))
+            .allMatch(promised -> promised.accepts(Ballot.of(group)));
   }
 
   /**

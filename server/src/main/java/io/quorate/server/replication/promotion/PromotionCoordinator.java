@@ -116,20 +116,23 @@ public final class PromotionCoordinator {
    * Restarts a stalled promotion after this node's log has been frozen for too long. The new
    * attempt uses a higher ballot (proposal number), which preempts any other coordinator.
    *
-   * @throws RequestException if the attempt fails, or if the promotion has not stalled because
-   *     another member has become the appointed primary, which only an operator may replace
+   * @param leader the result of {@link #reachableLeader()}
+   * @throws RequestException if the attempt fails, or if another member is already the appointed
+   *     primary, which only an operator may replace
    */
   void resume(String leader) {
-    PromotionRequest request = PromotionRequest.newBuilder().setNode(leader).build();
     runExclusively(
         Duration.ZERO,
         () -> {
           MemberStates states = rpc.queryStates(PromotionRpcClient.BUSY_TIMEOUT);
           if (states.hasAppointedPrimaryStarted() && !states.leader().equals(self)) {
             throw RequestException.unavailable(
-                "the primary has not contacted this node; start %s, or run `quorate failover` if it is lost"
+                "the primary %s has not contacted this node; check that it is running and can reach this node's Raft port, or run `quorate failover` if it is lost"
                     .formatted(states.name(states.leader())));
           }
+          // A request without a target would replace a leader that has responded in the meantime.
+          String target = leader.isEmpty() ? reachableLeader(states) : leader;
+          PromotionRequest request = PromotionRequest.newBuilder().setNode(target).build();
           return new PromotionExecutor(rpc, request, null, System.nanoTime()).run(states);
         });
   }
@@ -273,7 +276,10 @@ public final class PromotionCoordinator {
 
   /** Returns the id of the most recent leader if it responds, or an empty string otherwise. */
   String reachableLeader() {
-    MemberStates states = rpc.queryStates(PromotionRpcClient.ENTER_TIMEOUT);
+    return reachableLeader(rpc.queryStates(PromotionRpcClient.ENTER_TIMEOUT));
+  }
+
+  private static String reachableLeader(MemberStates states) {
     return states.byId().containsKey(states.leader()) ? states.leader() : "";
   }
 }

@@ -14,6 +14,7 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.raft.Ballot;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import java.io.IOException;
@@ -92,6 +93,31 @@ class PromotionCoordinatorTest {
           ErrorCode.ABANDONED,
           "n2 stopped responding during the promotion",
           () -> members.get(1).promote("n2", false));
+    }
+  }
+
+  @Test
+  void aMemberThatIsStillSealedDoesNotMakeACompletedPromotionStalled() {
+    try (var members = new FakeMembers(directory, 4, "semi-sync")) {
+      members.get(4).freezesAfter = PromotionStepRequest::hasSeal;
+      members.get(2).promote("n2", false);
+      members.get(2).up = false;
+      members.get(4).frozen = false;
+      assertTrue(members.isAnySealed());
+      assertFails(
+          ErrorCode.UNAVAILABLE,
+          "the primary n2 has not",
+          () -> members.get(3).coordinator.resume(""));
+    }
+  }
+
+  @Test
+  void aRestartedPromotionKeepsAPrimaryThatMissedOneQuery() {
+    try (var members = new FakeMembers(directory, 3, "semi-sync")) {
+      members.get(3).directory.promise(new Ballot(2, "abandoned"));
+      members.get(3).coordinator.resume("");
+      assertEquals(3, members.get(3).group.epoch());
+      assertEquals(List.of("n1"), members.serving());
     }
   }
 
