@@ -67,7 +67,9 @@ class ThreadHandoffsIT {
   }
 
   private void recordReply(Object message) {
-    if (message instanceof AppendEntriesReplyProto reply && reply.getMatchIndex() > 0) {
+    if (message instanceof AppendEntriesReplyProto reply
+        && !reply.getIsHearbeat()
+        && reply.getMatchIndex() > 0) {
       repliedOnEventLoop.put(reply.getMatchIndex(), ThreadExecutorMap.currentExecutor() != null);
     }
   }
