@@ -45,8 +45,8 @@ import org.slf4j.Logger;
  * that leader's entries.
  *
  * This class therefore admits appends with entries one at a time across all connections, and
- * verifies every successful reply before it is sent. A reply that fails the check becomes
- * INCONSISTENCY, which makes the leader resend the entries.
+ * verifies every successful reply before it is sent. A reply to entries that fails the check
+ * becomes INCONSISTENCY, which makes the leader resend the entries.
  *
  * Ratis also never repeats an acknowledgment that was lost with its connection, and the leader does
  * not resend entries that the follower has. The reply to a heartbeat therefore acknowledges the
@@ -103,6 +103,7 @@ public final class DurableAppendInterceptor implements ServerInterceptor {
   /**
    * An AppendEntries request that has been passed to Ratis and awaits its reply.
    *
+   * @param sequence the number of the request, or 0 for a heartbeat
    * @param last the last entry of the request, or the previous entry of a heartbeat
    * @param extendsLog whether the request contains new entries. If so, Ratis replies only after
    *     they are fsynced, which implies that all earlier requests have been written too.

@@ -10,11 +10,11 @@ import java.time.Duration;
 import java.util.stream.Stream;
 
 /**
- * Proposes a no-op entry when a reachable member is not catching up while the leader is idle. Runs
- * on the ticker thread.
+ * Proposes a no-op entry when a reachable member appears to lag while the leader is idle. Runs on
+ * the ticker thread.
  *
- * <p>This works around RATIS-2523: an idle leader in Ratis 3.3.0 sends only heartbeats to a member
- * that has lost entries. One new log entry makes the leader send the missing ones.
+ * <p>A member acknowledges only entries that are in its log. After a full sync, its snapshot may
+ * cover the leader's last entry, so the leader learns its position only from a new entry.
  */
 public final class NoOpProposer implements AutoCloseable {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(500);

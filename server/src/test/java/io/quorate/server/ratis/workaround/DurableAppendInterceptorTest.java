@@ -167,7 +167,7 @@ class DurableAppendInterceptorTest {
   }
 
   @Test
-  void forwardsHeartbeatsAndRejectionsUnchanged() {
+  void forwardsRejectionsAndHeartbeatsWithoutAPreviousEntryUnchanged() {
     AppendEntriesReplyProto heartbeat =
         reply(1, AppendResult.SUCCESS, -1).setIsHearbeat(true).build();
     connection.responses.sendMessage(heartbeat);
