@@ -96,7 +96,6 @@ class KvStreamTest {
     int count = 300;
     client.send(LongStream.rangeClosed(1, count).mapToObj(TestGrpcServer::write).toList());
     await().until(() -> server.writes.pending.size() == count);
-    int framesBefore = client.frames.size();
     server
         .writes
         .pending
@@ -104,7 +103,7 @@ class KvStreamTest {
         .replyExecutor()
         .execute(() -> IntStream.range(0, count).forEach(this::completeWrite));
     client.awaitReplies(count);
-    assertEquals(framesBefore + 1, client.frames.size());
+    assertEquals(1, client.frames.stream().filter(frame -> frame.getRepliesCount() > 0).count());
   }
 
   @Test
