@@ -127,8 +127,10 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
    * responding member has promised a ballot that keeps it out of that epoch.
    */
   boolean hasAppointedPrimaryStarted() {
+    // After a restore, each member writes an entry with the term before the primary's first one.
     return !latestInSyncSet().elected()
         && group.hasTerm(best().getLastTerm())
+        && best().getLastTerm() > group.termBefore()
         && byId.values().stream()
             .map(reply -> new Ballot(reply.getPromised().getEpoch(), reply.getPromised().getId()))
             .allMatch(promised -> promised.accepts(Ballot.of(group)));
