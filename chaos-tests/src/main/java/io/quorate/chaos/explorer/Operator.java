@@ -168,11 +168,13 @@ final class Operator implements AutoCloseable {
         || !(isMirror || (members.contains(node) && canSpare(node, MIN_MEMBERS)))) {
       return skip();
     }
+    var wipes = isMirror || step.action() == Plan.Action.WIPE;
+    if (!wipes && !hasState(node)) return skip();
     journal.line("  %s loses its data", node);
     lastTarget = node;
     node.kill();
     if (!isMirror) damaged = node;
-    if (isMirror || step.action() == Plan.Action.WIPE) {
+    if (wipes) {
       wipe(node);
     } else if (step.action() == Plan.Action.WIPE_STATE) {
       node.wipeState();
@@ -180,6 +182,15 @@ final class Operator implements AutoCloseable {
       new StateDirectory(node.group().resolve("state")).markUnusable(HALT_REASON);
     }
     return () -> true;
+  }
+
+  /** Returns false for a node that is still waiting to join. */
+  private static boolean hasState(ClusterNode node) throws IOException {
+    var groups = node.data().resolve("groups");
+    if (Files.notExists(groups)) return false;
+    try (var each = Files.list(groups)) {
+      return each.anyMatch(group -> Files.exists(group.resolve("state")));
+    }
   }
 
   /**
