@@ -26,7 +26,7 @@ class ClusterControlIT {
   private final ClusterControl cluster;
 
   ClusterControlIT(QuorateClient client, ClusterControl cluster) {
-    // These nodes have no AOT cache, so their first write takes seconds beside other tests.
+    // These nodes have no AOT cache, so their first write can take seconds on a busy machine.
     this.kv = client.kv().withTimeout(Cluster.TIMEOUT);
     this.cluster = cluster;
   }
