@@ -233,10 +233,10 @@ class StartCommandsIT {
     return start(directory, TEST_SETTINGS + "./quorate-server --config synap.yaml");
   }
 
-  /** Repeats an HTTP request to 127.0.0.HOST until the response contains the expected text. */
+  /** Repeats an HTTP request to 127.0.0.HOST until it succeeds with the expected text. */
   private void awaitResponse(int host, String path, String expected, String... curlOptions) {
     var curl =
-        "curl -sS -H 'Content-Type: application/json' \"$@\" http://127.0.0.%d:%d%s 2>&1 || true"
+        "curl -sS --fail-with-body -H 'Content-Type: application/json' \"$@\" http://127.0.0.%d:%d%s 2>&1 || true"
             .formatted(host, primaryPort, path);
     var command = new ArrayList<>(List.of("bash", "-c", curl, "bash"));
     command.addAll(List.of(curlOptions));
@@ -244,7 +244,8 @@ class StartCommandsIT {
         "%s from %s on host %d".formatted(expected, path, host),
         () -> {
           var response = Shell.run(command.toArray(String[]::new));
-          assertTrue(response.contains(expected), () -> response + "\n" + log());
+          var failed = response.contains("curl: (");
+          assertTrue(!failed && response.contains(expected), () -> response + "\n" + log());
           return true;
         });
   }
