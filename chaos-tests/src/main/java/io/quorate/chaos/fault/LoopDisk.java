@@ -17,10 +17,15 @@ public final class LoopDisk implements AutoCloseable {
   private final Path image;
   private final Path directory;
   private final DiskFiller filler;
+
+  /** The disk that contains the image and loses power in place of this one, if any. */
+  private final Optional<LoopDisk> outer;
+
   private boolean frozen;
   private Optional<CgroupLimit> throttle = Optional.empty();
 
-  private LoopDisk(Path image, Path directory) {
+  private LoopDisk(Path image, Path directory, Optional<LoopDisk> outer) {
+    this.outer = outer;
     this.image = image;
     this.directory = directory;
     this.filler = new DiskFiller(directory);
@@ -48,9 +53,20 @@ public final class LoopDisk implements AutoCloseable {
 
   /** Creates a file system in the file {@code image} and mounts it. XFS needs at least 300 MiB. */
   public static LoopDisk mount(Path image, Path directory, int megabytes, FileSystem type) {
+    if (type != FileSystem.BTRFS)
+      return create(image, directory, megabytes, type, Optional.empty());
+    // Only recent kernels can shut down btrfs, so its device must fail instead.
+    var parent = image.resolveSibling(image.getFileName() + ".outer");
+    Shell.run("mkdir", parent.toString());
+    var outer = Optional.of(mount(image, parent, 2 * megabytes));
+    return create(parent.resolve("image"), directory, megabytes, type, outer);
+  }
+
+  private static LoopDisk create(
+      Path image, Path directory, int megabytes, FileSystem type, Optional<LoopDisk> outer) {
     Shell.script("truncate -s " + megabytes + "M '" + image + "'");
     Shell.script(type.program + " " + type.options + " '" + image + "'");
-    var disk = new LoopDisk(image, directory);
+    var disk = new LoopDisk(image, directory, outer);
     disk.mount();
     // Remove lost+found, because a new node requires an empty data directory.
     Shell.script("rm -df '" + directory.resolve("lost+found") + "'");
@@ -125,7 +141,7 @@ public final class LoopDisk implements AutoCloseable {
 
   /** Simulates a power cut: data that was not fsynced is lost, and all later writes fail. */
   public void cutPower() {
-    Shell.script("xfs_io -x -c shutdown '" + directory + "'");
+    Shell.script("xfs_io -x -c shutdown '" + outer.orElse(this).directory + "'");
   }
 
   /**
@@ -134,6 +150,7 @@ public final class LoopDisk implements AutoCloseable {
    */
   public void restorePower() {
     Shell.script("umount '" + directory + "'");
+    outer.ifPresent(LoopDisk::restorePower);
     mount();
   }
 
@@ -142,5 +159,6 @@ public final class LoopDisk implements AutoCloseable {
     speedUp();
     thaw();
     Shell.script("umount '" + directory + "'");
+    outer.ifPresent(LoopDisk::close);
   }
 }
