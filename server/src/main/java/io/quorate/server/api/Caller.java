@@ -47,6 +47,14 @@ public record Caller(Origin origin, String name, Credentials credentials, Princi
   }
 
   /**
+   * Returns the name under which the caller shares a node's capacity with others: its user or,
+   * without access control, the address of its connection.
+   */
+  public String client() {
+    return principal.user().isEmpty() ? clientAddress() : principal.user();
+  }
+
+  /**
    * Returns the owner to which per-client limits charge this request: {@code user NAME}, or {@code
    * host ADDRESS} if the caller is not a user.
    */
