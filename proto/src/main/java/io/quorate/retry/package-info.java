@@ -1,5 +1,5 @@
 /**
- * Retry delays that the client and the server share. This package is internal and not part of the
- * client API.
+ * Retry delays and flow control that the client and the server share. This package is internal and
+ * not part of the client API.
  */
 package io.quorate.retry;
