@@ -5,9 +5,11 @@ import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Results;
+import io.quorate.proto.WritePriority;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.PutResult;
+import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
@@ -30,14 +32,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -52,12 +51,14 @@ import org.jspecify.annotations.Nullable;
  * if its caller asks for that.
  *
  * <p>How much work a command causes is known only when it is applied. Commands that an entry
- * deferred because its work budget was used up are proposed again, ahead of the queue.
+ * deferred because its work budget was used up are proposed again, ahead of their clients' later
+ * commands.
  *
  * <p>The {@code quorate-proposer} thread drains the queue, timestamps entries and submits them.
  * Results are delivered on an executor that each caller supplies, so caller code never runs on the
- * apply thread. The ticker fails commands whose deadline has passed. The queue is bounded by
- * command count and by size; when it is full, commands fail immediately with {@code OVERLOADED}.
+ * apply thread. The ticker fails commands whose deadline has passed. The {@link WriteQueue} orders
+ * the commands; when it has no room for a client, commands fail immediately with {@code
+ * OVERLOADED}.
  */
 public final class Proposer implements AutoCloseable {
   /** How long writes wait for a newly elected leader to become ready before they are rejected. */
@@ -80,7 +81,11 @@ public final class Proposer implements AutoCloseable {
    */
   private static final int MAX_UNCOMMITTED_ENTRIES = 128;
 
-  private static final long MAX_UNCOMMITTED_BYTES = 16L << 20;
+  /** How long the entries in flight may delay the commit of the next one. */
+  private static final Duration TARGET_DELAY = Duration.ofMillis(100);
+
+  /** The number of queued commands above which none of them waits for another. */
+  private static final int MAX_LINGERING = 64;
 
   /**
    * The placeholder result of a put that is acknowledged before it is applied. It cannot be
@@ -109,8 +114,8 @@ public final class Proposer implements AutoCloseable {
   /**
    * Limits on the proposal queue and on log entries.
    *
-   * @param queueCommands the maximum number of queued commands
-   * @param queueBytes the maximum total size of the queued commands
+   * @param queueCommands the maximum number of unapplied commands in each lane of the queue
+   * @param queueBytes the maximum total size of those commands
    * @param entryCommands the maximum number of commands in an entry
    * @param entryBytes the maximum size of an entry
    * @param entriesInFlight the maximum number of submitted entries that are neither applied nor
@@ -138,7 +143,7 @@ public final class Proposer implements AutoCloseable {
   private final LongSupplier nanoTime;
   private final EntryListener listener;
   private final EarlyAckPolicy earlyAckPolicy;
-  private final LinkedBlockingQueue<Item> queue;
+  private final WriteQueue<Item> queue;
 
   /**
    * The queue for commands that change the set of in-sync replicas or the write quorum. These
@@ -147,27 +152,14 @@ public final class Proposer implements AutoCloseable {
    */
   private final Queue<Item> priorityQueue = new ConcurrentLinkedQueue<>();
 
-  /**
-   * The commands to propose again, oldest first. The state machine skipped them because their log
-   * entry had reached its limit on work per entry.
-   */
-  private final Queue<Item> deferred = new ConcurrentLinkedQueue<>();
-
   /** Wakes the proposer thread; see {@link #wakeIfReady}. */
   private final Semaphore wakeup = new Semaphore(0);
 
-  private final AtomicLong queuedBytes = new AtomicLong();
   private final Semaphore leadershipChanges = new Semaphore(0);
   private final Set<Batch> submitted = ConcurrentHashMap.newKeySet();
   private final Thread drainer;
   private final BackgroundTask deadlineTask;
   private volatile boolean closed;
-
-  /**
-   * The command that the proposer thread has taken from the queue but not yet submitted to Raft,
-   * for example because a newly elected leader is not ready to serve.
-   */
-  private volatile @Nullable Item dequeued;
 
   /**
    * Whether puts may be acknowledged before they are committed. The proposer thread sets it once
@@ -188,9 +180,8 @@ public final class Proposer implements AutoCloseable {
   }
 
   /** A pending command, with the future that delivers its result to the caller. */
-  static final class Item {
+  static final class Item extends WriteQueue.Write {
     final ProposedCommand proposed;
-    final int bytes;
     final Deadline deadline;
     final Executor replyExecutor;
     final CompletableFuture<ProposalResult> future = new CompletableFuture<>();
@@ -211,16 +202,13 @@ public final class Proposer implements AutoCloseable {
     /** The trace of the write, or null if it has none. Must be set before it is proposed. */
     @Nullable ProposalTrace trace;
 
-    /**
-     * The maximum number of commands in the log entry that retries this command, or 0 if this is
-     * not a retry. The state machine limits the work per log entry and skips the remaining
-     * commands, which are then retried. Without this limit, each retry would append all skipped
-     * commands to the log again, although only a few of them can be applied.
-     */
-    private int retryBatchSize;
-
     /** The position of this command in the batch of commands that form one log entry. */
     private int offset;
+
+    /** Creates a command that originates on this node. */
+    Item(ProposedCommand proposed, int bytes, Deadline deadline, Executor replyExecutor) {
+      this(proposed, Caller.SELF, WritePriority.NORMAL, bytes, deadline, replyExecutor);
+    }
 
     /**
      * Creates a pending command.
@@ -229,9 +217,15 @@ public final class Proposer implements AutoCloseable {
      * @param replyExecutor the executor that completes the future; commands that finish together
      *     are completed in a single task
      */
-    Item(ProposedCommand proposed, int bytes, Deadline deadline, Executor replyExecutor) {
+    Item(
+        ProposedCommand proposed,
+        Caller caller,
+        WritePriority priority,
+        int bytes,
+        Deadline deadline,
+        Executor replyExecutor) {
+      super(caller, priority, bytes);
       this.proposed = proposed;
-      this.bytes = bytes;
       this.deadline = deadline;
       this.replyExecutor = replyExecutor;
     }
@@ -336,7 +330,8 @@ public final class Proposer implements AutoCloseable {
     this.bounds = bounds;
     this.source = source;
     this.clock = new ClusterClock(System::nanoTime, System::currentTimeMillis);
-    this.queue = new LinkedBlockingQueue<>(bounds.queueCommands());
+    this.queue =
+        new WriteQueue<>(bounds.queueCommands(), bounds.queueBytes(), TARGET_DELAY, nanoTime);
     consensus.onLeadershipChange(leadershipChanges::release);
     this.deadlineTask = ticker.newTask(this::failExpired);
     this.drainer = NodeThreads.platform().name("quorate-proposer").start(this::drain);
@@ -360,18 +355,18 @@ public final class Proposer implements AutoCloseable {
    * commands.
    */
   void propose(List<Item> items) {
-    List<Item> rejected = items.stream().filter(item -> !enqueue(item)).toList();
+    List<Item> writes = new ArrayList<>(items.size());
+    items.forEach(item -> (item.isExclusive() ? priorityQueue : writes).add(item));
+    List<Item> rejected = queue.addAll(writes);
+    items.forEach(item -> scanBy(item.deadline));
     wakeIfReady();
-    rejected.forEach(
-        item ->
-            item.future.completeExceptionally(
-                RequestException.overloaded(
-                    50,
-                    "the proposal queue is full: "
-                        + queue.size()
-                        + " operations, "
-                        + queuedBytes
-                        + " bytes")));
+    for (Item item : rejected) {
+      item.fail(
+          RequestException.overloaded(
+              50,
+              "the proposal queue is full: %d writes are waiting; retry later, or send fewer at once"
+                  .formatted(queue.size())));
+    }
     if (closed) {
       rejectWaiting();
     }
@@ -384,19 +379,9 @@ public final class Proposer implements AutoCloseable {
    */
   private void wakeIfReady() {
     boolean hasRoom = submitted.size() < bounds.entriesInFlight() || acknowledgesEarly;
-    if (!priorityQueue.isEmpty() || (hasRoom && !(queue.isEmpty() && deferred.isEmpty()))) {
+    if (!priorityQueue.isEmpty() || (hasRoom && queue.size() > 0)) {
       wakeup.release();
     }
-  }
-
-  private boolean enqueue(Item item) {
-    boolean fits = queuedBytes.addAndGet(item.bytes) <= bounds.queueBytes() || queue.isEmpty();
-    if (item.isExclusive() ? priorityQueue.add(item) : fits && queue.offer(item)) {
-      scanBy(item.deadline);
-      return true;
-    }
-    queuedBytes.addAndGet(-item.bytes);
-    return false;
   }
 
   /**
@@ -413,25 +398,24 @@ public final class Proposer implements AutoCloseable {
   }
 
   public int queued() {
-    return queue.size() + deferred.size();
+    return queue.size();
   }
 
   private void drain() {
     try {
       while (!closed) {
         wakeup.drainPermits();
-        long lingerNanos = lingerNanos();
-        Item next = next(lingerNanos == 0);
-        if (next == null) {
+        long lingerNanos = priorityQueue.isEmpty() ? lingerNanos() : 0;
+        if (lingerNanos == 0) {
+          awaitLeaderReady();
+        }
+        List<Item> next = lingerNanos == 0 ? next() : List.of();
+        if (next.isEmpty()) {
           var _ =
               wakeup.tryAcquire(lingerNanos == 0 ? IDLE_NANOS : lingerNanos, TimeUnit.NANOSECONDS);
-          continue;
+        } else {
+          submit(pack(next));
         }
-        dequeued = next;
-        awaitLeaderReady();
-        Batch batch = pack(next);
-        dequeued = null;
-        submit(batch);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -444,8 +428,11 @@ public final class Proposer implements AutoCloseable {
 
   /** Returns how long all queued commands can still wait, or 0 if one of them is due. */
   private long lingerNanos() {
+    if (queue.size() > MAX_LINGERING) {
+      return 0;
+    }
     long nanos = IDLE_NANOS;
-    for (Item item : queue) {
+    for (Item item : queue.waiting()) {
       if (item.lingerUntil == null || item.lingerUntil.isPast()) {
         return 0;
       }
@@ -454,21 +441,19 @@ public final class Proposer implements AutoCloseable {
     return nanos;
   }
 
-  private @Nullable Item next(boolean queueIsDue) {
+  private List<Item> next() {
     Item exclusive = priorityQueue.poll();
     boolean canSubmit =
         (submitted.size() < bounds.entriesInFlight() || (acknowledgesEarly && mayRunAhead()))
             && submitted.stream().noneMatch(Batch::isExclusive);
-    if (exclusive != null || !canSubmit) {
-      return exclusive;
+    if (exclusive != null) {
+      return List.of(exclusive);
     }
-    Item retried = deferred.poll();
-    return retried != null || !queueIsDue ? retried : queue.poll();
+    return canSubmit ? queue.take(bounds.entryCommands(), bounds.entryBytes()) : List.of();
   }
 
   private boolean mayRunAhead() {
     return submitted.size() < MAX_UNCOMMITTED_ENTRIES
-        && submitted.stream().mapToLong(batch -> batch.bytes).sum() < MAX_UNCOMMITTED_BYTES
         && submitted.stream().filter(batch -> !batch.acknowledged).count()
             < bounds.entriesInFlight();
   }
@@ -499,14 +484,14 @@ public final class Proposer implements AutoCloseable {
     return nanoTime.getAsLong() - readyWaitStartNanos >= LEADER_READY_TIMEOUT.toNanos();
   }
 
-  private Batch pack(Item firstItem) {
+  private Batch pack(List<Item> items) {
     Batch batch = new Batch(source.entryVersion());
-    for (Item item = firstItem; item != null; item = pollIfFits(batch, firstItem.retryBatchSize)) {
-      queuedBytes.addAndGet(-item.bytes);
+    for (Item item : items) {
       if (item.transition(State.WAITING, State.SUBMITTED)) {
         if (item.proposed.command().minEntryVersion() <= batch.version) {
           batch.add(item);
         } else {
+          queue.finish(List.of(item), false);
           fail(Stream.of(item), Proposer::unsupportedByMembers);
         }
       }
@@ -518,22 +503,6 @@ public final class Proposer implements AutoCloseable {
     return RequestException.unavailable(
         "this operation requires a version of Quorate that not all members are known to run; start"
             + " or upgrade the remaining members");
-  }
-
-  private @Nullable Item pollIfFits(Batch batch, int retryBatchSize) {
-    Queue<Item> from = retryBatchSize > 0 ? deferred : queue;
-    int limit =
-        retryBatchSize > 0
-            ? Math.min(retryBatchSize, bounds.entryCommands())
-            : bounds.entryCommands();
-    Item head = from.peek();
-    if (head == null
-        || batch.isExclusive()
-        || batch.items.size() >= limit
-        || (!batch.items.isEmpty() && batch.bytes + head.bytes > bounds.entryBytes())) {
-      return null;
-    }
-    return from.poll();
   }
 
   private void submit(Batch batch) {
@@ -553,11 +522,12 @@ public final class Proposer implements AutoCloseable {
     NodeThreads.whenDone(
         committed,
         (result, failure) -> {
-          submitted.remove(batch);
           if (result != null) {
             batch.traces.forEach(trace -> trace.onApplied(result));
             requeueDeferred(batch, result.results());
           }
+          batch.byExecutor.values().forEach(items -> queue.finish(items, result != null));
+          submitted.remove(batch);
           wakeIfReady();
           batch.byExecutor.forEach(
               (replyExecutor, items) ->
@@ -578,14 +548,14 @@ public final class Proposer implements AutoCloseable {
     }
     batch.byExecutor.values().forEach(items -> items.removeIf(isDeferred));
     for (Item item : retries) {
-      item.retryBatchSize = 2 * Math.max(1, batch.items.size() - retries.size());
-      // Requeue the command unless it has already timed out, in which case the state transition
-      // fails.
-      if (item.transition(State.SUBMITTED, State.WAITING)) {
-        queuedBytes.addAndGet(item.bytes);
-        deferred.add(item);
+      if (!item.transition(State.SUBMITTED, State.WAITING)) {
+        // The command has timed out.
+        queue.finish(List.of(item), false);
       }
     }
+    // Without a limit, each retry would append all skipped commands to the log again, although only
+    // a few of them can be applied.
+    queue.retry(retries, 2 * Math.max(1, batch.items.size() - retries.size()));
     if (closed) {
       rejectWaiting();
     }
@@ -689,20 +659,17 @@ public final class Proposer implements AutoCloseable {
   }
 
   private Stream<Item> waiting() {
-    return Stream.of(
-            priorityQueue.stream(), deferred.stream(), queue.stream(), Stream.ofNullable(dequeued))
-        .flatMap(Function.identity());
+    return Stream.concat(priorityQueue.stream(), queue.waiting().stream());
   }
 
   private boolean cancel(Item item) {
     if (!item.transition(State.WAITING, State.CANCELED)) {
       return false;
     }
-    if (queue.remove(item) || priorityQueue.remove(item) || deferred.remove(item)) {
-      // Update the queue's total size only if the command was still queued. For a command that was
-      // already dequeued, pack() updates the size.
-      queuedBytes.addAndGet(-item.bytes);
-    }
+    priorityQueue.remove(item);
+    queue.finish(List.of(item), false);
+    // The command may have held back a release, or smaller commands.
+    wakeIfReady();
     return true;
   }
 

@@ -121,7 +121,14 @@ public final class WriteService implements WriteApi {
         concerns.check(concern);
         Deadline deadline = Deadline.ofRequest(write.getTimeoutMs()).orEarlier(call.deadline());
         int bytes = write.getSerializedSize() + 16 + proposed.requester().user().length();
-        var item = new Proposer.Item(proposed, bytes, deadline, replyExecutor);
+        var item =
+            new Proposer.Item(
+                proposed,
+                call.caller(),
+                LockWrites.priority(write.getOperation()),
+                bytes,
+                deadline,
+                replyExecutor);
         item.acceptsTentative =
             write.getAcceptTentative() && WriteConcernWaiter.requiresOnlyLeader(write);
         item.lingerUntil = lingerUntil;

@@ -284,8 +284,11 @@ class ProposerTest {
     for (int number = 0; number < 25; number++) {
       writes.add(proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30))));
     }
-    Awaitility.await().until(() -> proposer.queued() < 25);
-    nanoTime.addAndGet(Proposer.LEADER_READY_TIMEOUT.toNanos());
+    Awaitility.await()
+        .until(
+            () ->
+                nanoTime.addAndGet(Proposer.LEADER_READY_TIMEOUT.toNanos()) > 0
+                    && writes.getFirst().isDone());
     for (CompletableFuture<ProposalResult> write : writes) {
       assertEquals(ErrorCode.UNAVAILABLE, rejection(write).error().getCode());
     }
@@ -357,7 +360,6 @@ class ProposerTest {
     group.become(new Leadership(Role.LEADER, 2, "a", false));
     CompletableFuture<ProposalResult> first =
         proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30)));
-    Awaitility.await().until(() -> proposer.queued() == 0);
     CompletableFuture<ProposalResult> second =
         proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30)));
     proposer.close();
