@@ -50,7 +50,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 
 /**
@@ -66,7 +65,11 @@ public final class StateView implements AutoCloseable {
   private static final int HEADERS_PER_PAGE = 10_000;
   private static final long MAX_HEADER_BYTES = 1 << 20;
 
+  /** The work that a query reports with each call of its {@code pause} callback. */
+  private static final int UNITS_PER_PAUSE = 16;
+
   private final Snapshot state;
+  private final ReadMeter meter;
 
   /** The reader for this view's snapshot, which may enforce a per-request memory limit. */
   private final StateReader reader;
@@ -76,11 +79,17 @@ public final class StateView implements AutoCloseable {
   private final long generation;
 
   StateView(Snapshot state, StateSummary head, KvCache cache, long generation) {
-    this(state, state, head, cache, generation);
+    this(state, _ -> {}, state, head, cache, generation);
   }
 
   private StateView(
-      Snapshot state, StateReader reader, StateSummary head, KvCache cache, long generation) {
+      Snapshot state,
+      ReadMeter meter,
+      StateReader reader,
+      StateSummary head,
+      KvCache cache,
+      long generation) {
+    this.meter = meter;
     this.state = state;
     this.reader = reader;
     this.head = head;
@@ -89,14 +98,24 @@ public final class StateView implements AutoCloseable {
   }
 
   /**
-   * Returns a view of the same snapshot that enforces one request's memory limit. Scans and
-   * document reads on that view call {@code reserve} before allocating memory. The returned view
-   * does not have to be closed.
-   *
-   * @param reserve a callback that accepts a number of bytes, or throws to abort the read
+   * Returns a view of the same snapshot whose scans and document reads report to a meter. The
+   * returned view does not have to be closed.
    */
-  public StateView metered(LongConsumer reserve) {
-    return new StateView(state, new MeteredReader(state, reserve), head, cache, generation);
+  public StateView metered(ReadMeter other) {
+    return new StateView(state, other, new MeteredReader(state, other), head, cache, generation);
+  }
+
+  /** Throws {@link io.quorate.store.StateReplacedException} if the engine is closing or closed. */
+  public void checkOpen() {
+    state.checkOpen();
+  }
+
+  /** Adds the work that reads no records, such as that of a graph search, to the meter. */
+  private Runnable meteredPause(Runnable pause) {
+    return () -> {
+      pause.run();
+      meter.work(UNITS_PER_PAUSE);
+    };
   }
 
   /** Returns the position of the last log entry that this snapshot includes. */
@@ -199,7 +218,7 @@ public final class StateView implements AutoCloseable {
 
   /** Returns a page of the leases that the requester may use, like {@link #leases(long, int)}. */
   public List<LeaseInfo> leases(long from, int limit, Requester requester) {
-    return LeaseQuery.list(state, from, limit, requester, head.timeMs());
+    return LeaseQuery.list(reader, from, limit, requester, head.timeMs());
   }
 
   /** Returns the access control policy, including token hashes. */
@@ -224,7 +243,8 @@ public final class StateView implements AutoCloseable {
   }
 
   public SearchResult search(SearchDocuments request, SearchIndex index, Runnable pause) {
-    return DocumentSearch.search(reader, request, new SearchIndexCatchUp(this, index), pause);
+    return DocumentSearch.search(
+        reader, request, new SearchIndexCatchUp(this, index), meteredPause(pause));
   }
 
   /**

@@ -302,6 +302,10 @@ public final class RocksStore implements StateReader, AutoCloseable {
     }
   }
 
+  boolean isClosing() {
+    return closing;
+  }
+
   private StateReplacedException closedException() {
     return new StateReplacedException(
         "the state in " + directory.getFileName() + " has been closed");

@@ -89,10 +89,10 @@ public final class Snapshot implements StateReader, AutoCloseable {
    * Checks that the snapshot is still open, for callers that can serve a request without reading
    * it.
    *
-   * @throws StateReplacedException if the snapshot has been closed
+   * @throws StateReplacedException if the snapshot has been closed, or the store is closing
    */
   public void checkOpen() {
-    if (freed) {
+    if (freed || store.isClosing()) {
       throw new StateReplacedException("this view has been closed");
     }
   }

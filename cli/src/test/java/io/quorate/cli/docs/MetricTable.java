@@ -113,6 +113,7 @@ public final class MetricTable {
       metrics.replication().configurationMismatches(stub(Consensus.class), List::of);
       metrics.replication().heartbeats(() -> 0);
       metrics.proposals(() -> 0, () -> true);
+      metrics.largeReads(() -> 0);
       metrics.cursors(() -> 0);
       metrics.recall(() -> Map.of("books", RecallEstimate.getDefaultInstance()));
       metrics.watches(() -> 0, () -> 0, () -> 0, Map.of("overloaded", () -> 0));

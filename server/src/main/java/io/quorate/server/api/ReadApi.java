@@ -2,6 +2,7 @@ package io.quorate.server.api;
 
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.ReadRequestOrBuilder;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -13,6 +14,14 @@ import java.util.concurrent.Executor;
  */
 public interface ReadApi {
   CompletableFuture<ReadReply> read(ReadRequest request, RequestContext context);
+
+  /** Returns whether a read may visit any number of records, and is therefore worth canceling. */
+  static boolean mayTakeLong(ReadRequestOrBuilder read) {
+    return read.hasScan()
+        || read.hasQueryDocuments()
+        || read.hasCountDocuments()
+        || read.hasSearchDocuments();
+  }
 
   /**
    * Serves a batch of gets whose options are equal except for the timeout, so that they can be read

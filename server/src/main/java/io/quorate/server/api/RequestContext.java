@@ -3,6 +3,7 @@ package io.quorate.server.api;
 import io.quorate.proto.v1.TraceContext;
 import io.quorate.proto.v1.WriteRequest;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  *     with the next write. It does not change the order of writes, and is not forwarded
  * @param traceParent the trace context from the headers of an HTTP request, or null if it has none
  * @param trace the recorder of the request's phases, or null if the request is not being traced
+ * @param canceled returns whether the client has stopped waiting, which ends a read early
  */
 public record RequestContext(
     Deadline deadline,
@@ -21,10 +23,11 @@ public record RequestContext(
     RequestMemoryLimiter.Reservation memory,
     Duration linger,
     @Nullable TraceContext traceParent,
-    @Nullable RequestTrace trace) {
+    @Nullable RequestTrace trace,
+    BooleanSupplier canceled) {
   /** Creates a context for a request whose writes are not delayed. */
   public RequestContext(Deadline deadline, Caller caller, RequestMemoryLimiter.Reservation memory) {
-    this(deadline, caller, memory, Duration.ZERO, null, null);
+    this(deadline, caller, memory, Duration.ZERO, null, null, () -> false);
   }
 
   /** Creates a context for a request whose memory use is not limited. */
@@ -38,24 +41,28 @@ public record RequestContext(
   }
 
   public RequestContext withDeadline(Deadline other) {
-    return new RequestContext(other, caller, memory, linger, traceParent, trace);
+    return new RequestContext(other, caller, memory, linger, traceParent, trace, canceled);
   }
 
   public RequestContext withCaller(Caller other) {
-    return new RequestContext(deadline, other, memory, linger, traceParent, trace);
+    return new RequestContext(deadline, other, memory, linger, traceParent, trace, canceled);
   }
 
   public RequestContext withLinger(Duration other) {
-    return new RequestContext(deadline, caller, memory, other, traceParent, trace);
+    return new RequestContext(deadline, caller, memory, other, traceParent, trace, canceled);
   }
 
   /** Returns a copy of this context with a different parent for the request's spans. */
   public RequestContext withTraceParent(TraceContext other) {
-    return new RequestContext(deadline, caller, memory, linger, other, trace);
+    return new RequestContext(deadline, caller, memory, linger, other, trace, canceled);
   }
 
   public RequestContext withTrace(@Nullable RequestTrace other) {
-    return new RequestContext(deadline, caller, memory, linger, traceParent, other);
+    return new RequestContext(deadline, caller, memory, linger, traceParent, other, canceled);
+  }
+
+  public RequestContext withCancellation(BooleanSupplier other) {
+    return new RequestContext(deadline, caller, memory, linger, traceParent, trace, other);
   }
 
   /** Returns the trace of one write of the batch, or null if that write is not being traced. */

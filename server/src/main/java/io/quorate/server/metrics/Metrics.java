@@ -326,6 +326,13 @@ public final class Metrics implements AutoCloseable {
         .toList();
   }
 
+  public void largeReads(LongSupplier count) {
+    meters.gauge(
+        "quorate.reads.large",
+        "Large reads that are running or waiting for their turn",
+        count::getAsLong);
+  }
+
   public void cursors(IntSupplier open) {
     meters.gauge(
         "quorate.cursors.open",

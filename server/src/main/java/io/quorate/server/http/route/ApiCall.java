@@ -7,6 +7,7 @@ import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.KvApi;
+import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.security.Authorizer;
 import java.util.Map;
@@ -75,7 +76,14 @@ public final class ApiCall {
     if (options.read() != null) {
       read.setOptions(options.read());
     }
-    return api().reads().read(read.build(), context);
+    if (!ReadApi.mayTakeLong(read)) {
+      return api().reads().read(read.build(), context);
+    }
+    // The response waits for a canceled read to stop, because it releases the read's memory.
+    var wanted = new CompletableFuture<Void>();
+    var reply = api().reads().read(read.build(), context.withCancellation(wanted::isCancelled));
+    var _ = cancelOnDisconnect(wanted);
+    return reply.whenComplete((_, _) -> wanted.complete(null));
   }
 
   /**

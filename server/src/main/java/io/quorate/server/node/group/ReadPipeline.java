@@ -51,6 +51,7 @@ public record ReadPipeline(ReadService reader, WatchManager watches) {
     }
     metrics.contents(state);
     metrics.openViews(() -> state.query(Engine::openViews).orElse(0));
+    metrics.largeReads(reader::largeReads);
     metrics.cursors(reader::pinnedScans);
     metrics.watches(
         watches::openWatches, watches::catchingUp, watches::eventsSent, watches.errors());

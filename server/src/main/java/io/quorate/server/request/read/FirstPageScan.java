@@ -4,7 +4,6 @@ import io.quorate.command.Bytes;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ResponseHeader;
 import io.quorate.proto.v1.ScanPage;
-import io.quorate.server.api.RequestMemoryLimiter;
 
 /**
  * Reads the first page of a scan, after waiting until this node satisfies the requested consistency
@@ -12,11 +11,7 @@ import io.quorate.server.api.RequestMemoryLimiter;
  * without waiting. Otherwise, each page is read from the latest state with its own response header.
  */
 record FirstPageScan(
-    ScanRange range,
-    Bytes from,
-    boolean pinned,
-    ScanCursorTable cursors,
-    RequestMemoryLimiter.Reservation memory)
+    ScanRange range, Bytes from, boolean pinned, ScanCursorTable cursors, String client)
     implements ReadOperation<ScanRange.Slice, ReadReply> {
   @Override
   public boolean isLongRunning() {
@@ -25,11 +20,11 @@ record FirstPageScan(
 
   @Override
   public ScanRange.Slice read(ReadViewHandle handle) {
-    return range.read(handle.view().metered(memory::grow), from);
+    return range.read(handle.metered(), from);
   }
 
   private ScanCursorTable.Pin pin(ReadViewHandle handle, ResponseHeader header) {
-    ScanCursorTable.Pin pin = cursors.pin(handle.view(), handle.generation(), header);
+    ScanCursorTable.Pin pin = cursors.pin(handle.view(), handle.generation(), header, client);
     handle.keep();
     return pin;
   }

@@ -15,6 +15,7 @@ import io.quorate.proto.v1.ScanPage;
 import io.quorate.proto.v1.ScanRequest;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.LimitExceededException;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
@@ -37,6 +38,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
 
 /**
  * Serves reads from the local state. A read waits until its consistency level is satisfied, reads
@@ -68,6 +70,11 @@ public final class ReadService implements ReadApi, AutoCloseable {
    */
   private static final Duration MEMORY_RETRY_MARGIN = Duration.ofSeconds(1);
 
+  /** Limits how long a read whose client has gone can hold memory. Other clients retry. */
+  private static final Duration MAX_BARRIER_WAIT = Duration.ofMinutes(1);
+
+  private static final Caller OTHER_MEMBERS = new Caller(Caller.Origin.NODE, "other members");
+
   private final ReadSource source;
   private final ReadBarrier barrier;
   private final StateAccess state;
@@ -83,14 +90,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
   private final ExecutorService shortReads =
       Executors.newThreadPerTaskExecutor(NodeThreads.virtual().factory());
 
-  /**
-   * Runs range reads, queueing them when all threads are busy. These are platform threads, because
-   * a virtual thread that waits for the disk inside RocksDB would pin its carrier thread.
-   */
-  private final ExecutorService longReads =
-      Executors.newFixedThreadPool(
-          Math.max(8, 2 * Runtime.getRuntime().availableProcessors()),
-          NodeThreads.platform().name("quorate-read-", 0).factory());
+  private final ReadScheduler scheduler;
 
   /**
    * Creates the service.
@@ -115,6 +115,9 @@ public final class ReadService implements ReadApi, AutoCloseable {
     this.state = state;
     this.headers = new ResponseHeaderBuilder(source, nodeName);
     this.cursors = new ScanCursorTable(state, source.nodeId(), cursorLimits, nanoTime);
+    this.scheduler =
+        new ReadScheduler(
+            Runtime.getRuntime().availableProcessors(), () -> state.applied().index(), nanoTime);
     this.failures = new ReadErrorMapper(state, onCorruption);
   }
 
@@ -212,6 +215,11 @@ public final class ReadService implements ReadApi, AutoCloseable {
     return cursors.size();
   }
 
+  /** Returns the number of large reads that are running or waiting for their turn. */
+  public long largeReads() {
+    return scheduler.largeReads();
+  }
+
   @Override
   public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext call) {
     return AsyncCalls.callOn(executor, () -> dispatch(request, call));
@@ -236,10 +244,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
                 @Override
                 public ReadReply.Builder read(ReadViewHandle handle) {
                   var reply = ReadReply.newBuilder();
-                  query.execute(
-                      handle.view().metered(call.memory()::grow),
-                      state.indexes(handle.generation()),
-                      reply);
+                  query.execute(handle.metered(), state.indexes(handle.generation()), reply);
                   return reply;
                 }
 
@@ -273,8 +278,9 @@ public final class ReadService implements ReadApi, AutoCloseable {
    * checks the client's access again before it responds.
    */
   public CompletableFuture<ReadReply> readForwardedPage(ScanRequest request) {
-    RequestMemoryLimiter.Reservation memory = RequestMemoryLimiter.ofThisProcess().open();
-    var call = new RequestContext(Deadline.after(Deadline.DEFAULT), Caller.SELF, memory);
+    RequestMemoryLimiter.Reservation memory =
+        RequestMemoryLimiter.ofThisProcess().open();
+    var call = new RequestContext(Deadline.after(Deadline.DEFAULT), OTHER_MEMBERS, memory);
     return read(ReadRequest.newBuilder().setScan(request).build(), call)
         .whenComplete((_, _) -> memory.close());
   }
@@ -286,7 +292,8 @@ public final class ReadService implements ReadApi, AutoCloseable {
       return serve(
           options,
           call,
-          new FirstPageScan(range, range.start(), request.getPin(), cursors, call.memory()));
+          new FirstPageScan(
+              range, range.start(), request.getPin(), cursors, call.caller().client()));
     }
     PageToken token = PageToken.decode(request.getPage(), range);
     if (token.isPinned() && !token.node().equals(source.nodeId())) {
@@ -302,24 +309,24 @@ public final class ReadService implements ReadApi, AutoCloseable {
           ReadReply.newBuilder().setScan(ScanPage.getDefaultInstance()).build());
     }
     return token.isPinned()
-        ? CompletableFuture.supplyAsync(() -> cursors.find(token), longReads)
-            .thenCompose(
-                pin -> pin.runSerially(() -> pinnedPage(range, token, pin, call), longReads))
+        ? readPinnedPage(range, token, call)
         : serve(
             options,
             call,
-            new FirstPageScan(range, token.resume(), request.getPin(), cursors, call.memory()));
+            new FirstPageScan(
+                range, token.resume(), request.getPin(), cursors, call.caller().client()));
+  }
+
+  private CompletableFuture<ReadReply> readPinnedPage(
+      ScanRange range, PageToken token, RequestContext call) {
+    ScanCursorTable.Pin pin = cursors.find(token);
+    return pin.runSerially(
+        () -> scheduler.submit(call, meter -> pinnedPage(range, token, pin, meter)));
   }
 
   private static ReadReply pinnedPage(
-      ScanRange range, PageToken token, ScanCursorTable.Pin pin, RequestContext call) {
-    // Do not read the page after the deadline, because the client has probably stopped waiting and
-    // sent the request again.
-    if (call.deadline().isPast()) {
-      throw RequestException.timeout(
-          Outcome.NOT_APPLIED, "the deadline passed while waiting for earlier pages of this scan");
-    }
-    var slice = pin.read(view -> range.read(view.metered(call.memory()::grow), token.resume()));
+      ScanRange range, PageToken token, ScanCursorTable.Pin pin, UnaryOperator<StateView> meter) {
+    var slice = pin.read(view -> range.read(meter.apply(view), token.resume()));
     ScanPage.Builder page = slice.page();
     Bytes resume = slice.resume();
     if (resume.isEmpty()) {
@@ -338,24 +345,39 @@ public final class ReadService implements ReadApi, AutoCloseable {
   private <B, T> CompletableFuture<T> serve(
       ReadOptions options, RequestContext call, ReadOperation<B, T> operation, boolean strict) {
     CompletableFuture<ReadCondition> condition = awaitBarrier(options, call, strict);
-    boolean runInline = condition.isDone() && !operation.isLongRunning();
-    return runInline
-        ? condition.thenCompose(reached -> readUnder(reached, options, call, operation, strict))
-        : condition.thenComposeAsync(
-            reached -> readUnder(reached, options, call, operation, strict),
-            operation.isLongRunning() ? longReads : shortReads);
+    if (operation.isLongRunning()) {
+      return condition
+          .thenCompose(
+              reached ->
+                  scheduler.submit(
+                      call, meter -> readUnder(reached, options, call, operation, strict, meter)))
+          .thenCompose(Function.identity());
+    }
+    Function<ReadCondition, CompletableFuture<T>> read =
+        reached ->
+            readUnder(
+                reached,
+                options,
+                call,
+                operation,
+                strict,
+                view -> view.metered(call.memory()::grow));
+    return condition.isDone()
+        ? condition.thenCompose(read)
+        : condition.thenComposeAsync(read, shortReads);
   }
 
   private CompletableFuture<ReadCondition> awaitBarrier(
       ReadOptions options, RequestContext call, boolean strict) {
+    Deadline deadline = call.deadline().atMost(MAX_BARRIER_WAIT);
     RequestTrace trace = call.trace();
     if (trace == null) {
-      return barrier.await(options, call.deadline(), strict);
+      return barrier.await(options, deadline, strict);
     }
     return trace
         .start(Phase.READ_BARRIER)
         .set("quorate.consistency", options.getConsistency().name().toLowerCase(Locale.ROOT))
-        .endWhenDone(AsyncCalls.call(() -> barrier.await(options, call.deadline(), strict)));
+        .endWhenDone(AsyncCalls.call(() -> barrier.await(options, deadline, strict)));
   }
 
   private <B, T> CompletableFuture<T> readUnder(
@@ -363,9 +385,10 @@ public final class ReadService implements ReadApi, AutoCloseable {
       ReadOptions options,
       RequestContext call,
       ReadOperation<B, T> operation,
-      boolean strict) {
+      boolean strict,
+      UnaryOperator<StateView> meter) {
     long generation = state.generation();
-    try (ReadViewHandle handle = new ReadViewHandle(state.view(), generation)) {
+    try (ReadViewHandle handle = new ReadViewHandle(state.view(), generation, meter)) {
       // The local database may have been reopened at an earlier log index since this read finished
       // waiting. In that case, wait again until the required index has been applied.
       if (handle.view().applied().index() < condition.index() || state.generation() != generation) {
@@ -386,6 +409,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
         // memory while they hold some could deadlock.
         call.memory().abandonAttempt(reserved);
         if (refused.error().getCode() != ErrorCode.OVERLOADED
+            || refused instanceof LimitExceededException
             || call.deadline().remaining().compareTo(MEMORY_RETRY_MARGIN) < 0) {
           throw refused;
         }
@@ -426,6 +450,6 @@ public final class ReadService implements ReadApi, AutoCloseable {
   public void close() {
     cursors.close();
     shortReads.close();
-    longReads.close();
+    scheduler.close();
   }
 }

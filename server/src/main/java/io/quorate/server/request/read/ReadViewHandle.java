@@ -1,6 +1,7 @@
 package io.quorate.server.request.read;
 
 import io.quorate.engine.StateView;
+import java.util.function.UnaryOperator;
 
 /**
  * Owns the database snapshot that one read uses. Closing the handle closes the snapshot, unless the
@@ -9,11 +10,18 @@ import io.quorate.engine.StateView;
 final class ReadViewHandle implements AutoCloseable {
   private final StateView view;
   private final long generation;
+  private final UnaryOperator<StateView> meter;
   private boolean kept;
 
-  ReadViewHandle(StateView view, long generation) {
+  ReadViewHandle(StateView view, long generation, UnaryOperator<StateView> meter) {
+    this.meter = meter;
     this.view = view;
     this.generation = generation;
+  }
+
+  /** Returns the snapshot as a view that charges its memory and its work to the request. */
+  StateView metered() {
+    return meter.apply(view);
   }
 
   StateView view() {

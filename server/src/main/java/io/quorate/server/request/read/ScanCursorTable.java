@@ -1,5 +1,7 @@
 package io.quorate.server.request.read;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import io.quorate.command.Bytes;
 import io.quorate.engine.StateView;
 import io.quorate.proto.v1.ErrorCode;
@@ -17,11 +19,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,9 +30,9 @@ import org.slf4j.LoggerFactory;
  * data.
  *
  * <p>A pinned snapshot keeps old record versions on disk, so the number of snapshots and their idle
- * time are limited. When the table is full, it evicts the least recently used snapshot, preferring
- * scans that have finished or never requested a second page. All snapshots are dropped when the
- * local state is replaced. Thread-safe.
+ * time are limited. When the table is full, it evicts a finished scan, or else a scan of the client
+ * that has the most. It prefers the least recently used scan that never requested a second page.
+ * All snapshots are dropped when the local state is replaced. Thread-safe.
  */
 final class ScanCursorTable implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ScanCursorTable.class);
@@ -44,10 +44,6 @@ final class ScanCursorTable implements AutoCloseable {
   private static final Duration FINISHED_IDLE_TIMEOUT = Duration.ofSeconds(5);
 
   private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(1);
-
-  private static final Comparator<Pin> EVICTION_ORDER =
-      Comparator.comparing((Pin pin) -> pin.continued && !pin.finished)
-          .thenComparing((one, other) -> Long.signum(one.lastUsed - other.lastUsed));
 
   private final StateAccess state;
   private final String self;
@@ -68,20 +64,28 @@ final class ScanCursorTable implements AutoCloseable {
    * Keeps the given snapshot open for the later pages of a scan, and takes ownership of it. If too
    * many snapshots are open, another scan's snapshot is evicted.
    */
-  Pin pin(StateView view, long generation, ResponseHeader header) {
+  Pin pin(StateView view, long generation, ResponseHeader header, String client) {
     sweep();
     Pin pin;
     Optional<Pin> evicted = Optional.empty();
     synchronized (this) {
       if (pins.size() >= limits.maxCursors()) {
-        evicted = pins.values().stream().min(EVICTION_ORDER);
+        Multiset<String> held = HashMultiset.create(List.of(client));
+        pins.values().forEach(old -> held.add(old.client));
+        evicted =
+            pins.values().stream()
+                .min(
+                    Comparator.comparing((Pin old) -> !old.finished)
+                        .thenComparingInt(old -> -held.count(old.client))
+                        .thenComparing(old -> old.continued)
+                        .thenComparing((one, other) -> Long.signum(one.lastUsed - other.lastUsed)));
         evicted.ifPresent(old -> pins.remove(old.id));
       }
       long id;
       do {
         id = random.nextLong();
       } while (id == 0 || pins.containsKey(id));
-      pin = new Pin(id, view, generation, header);
+      pin = new Pin(id, view, generation, header, client);
       pins.put(id, pin);
     }
     timer.wakeIn(SWEEP_INTERVAL);
@@ -176,15 +180,18 @@ final class ScanCursorTable implements AutoCloseable {
     private final long id;
     private final long generation;
     private final ResponseHeader header;
-    private final Object readLock = new Object();
-    private @Nullable StateView view; // guarded by readLock
+    private final String client;
+    private final StateView view;
+    private boolean reading; // guarded by this
+    private boolean closed; // guarded by this
     private CompletableFuture<?> last = CompletableFuture.completedFuture(null); // guarded by this
     private volatile long lastUsed = nanoTime.getAsLong();
     private volatile boolean continued;
     private volatile boolean finished;
 
-    private Pin(long id, StateView view, long generation, ResponseHeader header) {
+    private Pin(long id, StateView view, long generation, ResponseHeader header, String client) {
       this.id = id;
+      this.client = client;
       this.view = view;
       this.generation = generation;
       this.header = header;
@@ -206,8 +213,8 @@ final class ScanCursorTable implements AutoCloseable {
      * Runs a page read after the earlier ones have completed, so that a scan never occupies more
      * than one thread, even if the client retries pages.
      */
-    synchronized <T> CompletableFuture<T> runSerially(Supplier<T> page, Executor executor) {
-      CompletableFuture<T> next = last.handleAsync((_, _) -> page.get(), executor);
+    synchronized <T> CompletableFuture<T> runSerially(Supplier<CompletableFuture<T>> page) {
+      CompletableFuture<T> next = last.thenCompose(_ -> page.get());
       // Discard the result, so that this field does not keep a whole page of records in memory.
       last = next.handle((_, _) -> true);
       return next;
@@ -215,21 +222,29 @@ final class ScanCursorTable implements AutoCloseable {
 
     /** Runs a query on the snapshot, or throws {@code PAGE_EXPIRED} if the snapshot has expired. */
     <T> T read(Function<StateView, T> query) {
-      synchronized (readLock) {
-        if (view == null || isExpired()) {
-          close();
-          throw expired(
-              "the scan's snapshot was released: this node's state was replaced, or the scan was"
-                  + " idle for "
-                  + limits.idleTimeout().toSeconds()
-                  + " s");
-        }
-        continued = true;
-        lastUsed = nanoTime.getAsLong();
-        T result = query.apply(view);
-        lastUsed = nanoTime.getAsLong();
-        return result;
+      if (isExpired() || !setReading(true)) {
+        close();
+        throw expired(
+            "the scan's snapshot was released: this node's state was replaced, or the scan was"
+                + " idle for "
+                + limits.idleTimeout().toSeconds()
+                + " s");
       }
+      continued = true;
+      try {
+        return query.apply(view);
+      } finally {
+        if (!setReading(false)) {
+          close();
+        }
+      }
+    }
+
+    /** Returns whether the scan is still open. */
+    private synchronized boolean setReading(boolean now) {
+      lastUsed = nanoTime.getAsLong();
+      reading = now && !closed;
+      return !closed;
     }
 
     /**
@@ -252,12 +267,14 @@ final class ScanCursorTable implements AutoCloseable {
       synchronized (ScanCursorTable.this) {
         pins.remove(id);
       }
-      synchronized (readLock) {
-        if (view != null) {
-          view.close();
-          view = null;
+      synchronized (this) {
+        closed = true;
+        if (reading) {
+          // The reader may be waiting for the caller's time slice, so it closes the view itself.
+          return;
         }
       }
+      view.close();
     }
   }
 }

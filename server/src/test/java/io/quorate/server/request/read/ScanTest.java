@@ -14,6 +14,7 @@ import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ScanPage;
 import io.quorate.proto.v1.ScanRequest;
+import io.quorate.server.api.Caller;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.peer.FakeGroup;
 import io.quorate.server.peer.FakePeerTransport;
@@ -23,7 +24,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
@@ -132,6 +132,20 @@ class ScanTest {
   }
 
   @Test
+  void aClientWithManyScansEvictsOnlyItsOwn() {
+    ByteString page = pinnedPage();
+    var noisy = context.withCaller(new Caller(Caller.Origin.CLIENT, "noisy"));
+    var scan =
+        ReadRequest.newBuilder()
+            .setOptions(EVENTUAL)
+            .setScan(range("", "").setLimit(1).setPin(true));
+    for (int i = 0; i < 2 * MAX_PINNED; i++) {
+      service.read(scan.build(), noisy).join();
+    }
+    read(range("", "").setPage(page)).join();
+  }
+
+  @Test
   void aPageCanBeRequestedTwice() {
     var scan = range("", "").setLimit(3).setPin(true);
     ByteString next = read(scan).join().getScan().getNextPage();
@@ -140,22 +154,14 @@ class ScanTest {
   }
 
   @Test
-  void retriesOfASlowScanDoNotBlockOtherScans() throws InterruptedException {
+  void retriesOfASlowScanDoNotBlockOtherScans() {
     var scan = range("", "").setLimit(3).setPin(true);
     scan.setPage(read(scan).join().getScan().getNextPage());
     ScanCursorTable.Pin pin =
         service.cursors.find(
             PageToken.decode(scan.getPage(), ScanRange.of(group.groupId, scan.build())));
     var slow = new CompletableFuture<Void>();
-    var started = new CountDownLatch(1);
-    Thread.startVirtualThread(
-        () ->
-            pin.read(
-                _ -> {
-                  started.countDown();
-                  return slow.join();
-                }));
-    started.await();
+    var _ = pin.runSerially(() -> slow);
     var retried = new ArrayList<CompletableFuture<ReadReply>>();
     for (int i = 0; i < 100; i++) {
       retried.add(read(scan));
