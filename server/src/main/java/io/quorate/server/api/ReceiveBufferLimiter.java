@@ -104,13 +104,18 @@ public final class ReceiveBufferLimiter {
 
   /** Accounts for the received bytes of one request. Its state is guarded by the limiter. */
   public final class Buffer {
-    private final RequestMemoryLimiter.Reservation reservation = memory.open();
+    private final RequestMemoryLimiter.Reservation reservation = memory.open("");
     private final Consumer<RequestException> onEvicted;
     private long progressNanos;
     private boolean evicted;
 
     private Buffer(Consumer<RequestException> onEvicted) {
       this.onEvicted = onEvicted;
+    }
+
+    /** Charges the buffer to a client, so that the client with the most bytes is rejected first. */
+    public void chargeTo(String client) {
+      reservation.transferTo(client);
     }
 
     /**

@@ -8,9 +8,10 @@ import java.util.function.BooleanSupplier;
  * other nodes. A request reserves memory before allocating it, and is rejected with {@code
  * OVERLOADED} if none is available. See docs/design/runtime.md.
  *
- * <p>Two rules prevent starvation. First, a request may exceed the limit while all other requests
- * hold at most a quarter of it, so every valid request succeeds on an idle node. Second, small
- * requests have a separate allowance, so large ones cannot lock them out.
+ * <p>Clients share the memory by the rule of {@link FairLimit}. Two further rules prevent
+ * starvation. First, a request may exceed the limit while all other requests hold at most a quarter
+ * of it, so every valid request succeeds on an idle node. Second, small requests have a separate
+ * allowance, so large ones cannot lock them out.
  *
  * <p>While the process is under memory pressure, a large request is admitted only if other large
  * requests hold at most 1/32 of the limit. See docs/design/runtime.md.
@@ -36,14 +37,11 @@ public final class RequestMemoryLimiter {
   private long rejections;
 
   @GuardedBy("this")
-  private long reserved;
+  private final FairLimit all;
 
-  /**
-   * The number of reserved bytes that belong to small requests, which have a separate allowance so
-   * that large requests cannot starve them.
-   */
+  /** The separate allowance of small requests, which count toward {@link #all} too. */
   @GuardedBy("this")
-  private long reservedBySmall;
+  private final FairLimit small;
 
   /** Creates a memory pool for requests, with the given limit in bytes. */
   public RequestMemoryLimiter(long limit) {
@@ -52,6 +50,8 @@ public final class RequestMemoryLimiter {
 
   RequestMemoryLimiter(long limit, BooleanSupplier underPressure) {
     this.limit = limit;
+    this.all = new FairLimit(limit);
+    this.small = new FairLimit(limit / 4);
     this.underPressure = underPressure;
   }
 
@@ -68,20 +68,27 @@ public final class RequestMemoryLimiter {
    * limit on request memory.
    */
   public static Reservation unlimited() {
-    return new RequestMemoryLimiter(Long.MAX_VALUE).open();
+    return new RequestMemoryLimiter(Long.MAX_VALUE).open("");
   }
 
   /**
    * Returns an empty memory reservation for one request. The caller must close it to release the
    * memory.
+   *
+   * @param client the {@link Caller#client} to charge
    */
-  public Reservation open() {
-    return new Reservation();
+  public Reservation open(String client) {
+    return new Reservation(client);
+  }
+
+  /** Returns a reservation for a lease or a lock, which does not use the client's normal share. */
+  public Reservation openUrgent(String client) {
+    return open(client + " (urgent)");
   }
 
   /** Returns the number of bytes that requests have currently reserved. */
   public synchronized long reserved() {
-    return reserved;
+    return all.used();
   }
 
   /** Returns how many times a request has been denied memory. */
@@ -90,8 +97,8 @@ public final class RequestMemoryLimiter {
   }
 
   private synchronized void resize(Reservation reservation, long bytes) {
-    reserved += bytes - reservation.bytes;
-    reservedBySmall += small(bytes) - small(reservation.bytes);
+    all.add(reservation.client, bytes - reservation.bytes);
+    small.add(reservation.client, small(bytes) - small(reservation.bytes));
     reservation.bytes = bytes;
   }
 
@@ -101,18 +108,19 @@ public final class RequestMemoryLimiter {
 
   private synchronized void grow(Reservation reservation, long more) {
     long wanted = reservation.bytes + more;
+    long reserved = all.used();
     boolean admitted =
-        reserved + more <= limit
+        all.hasRoom(reservation.client, more)
             || reserved - reservation.bytes <= limit / 4
-            || (wanted <= SMALL_BYTES && reservedBySmall + more <= limit / 4);
+            || (wanted <= SMALL_BYTES && small.hasRoom(reservation.client, more));
     if (!admitted) {
       rejections++;
       throw RequestException.overloaded(
           RETRY_AFTER_MS,
-          "requests in progress hold %d bytes of memory and the limit is %d (a quarter of the heap); retry later, or send fewer large requests concurrently"
-              .formatted(reserved, limit));
+          "requests in progress hold %d bytes of memory, %d of them for this client, and the limit is %d (a quarter of the heap); retry later, or send fewer large requests concurrently"
+              .formatted(reserved, all.heldBy(reservation.client), limit));
     }
-    long otherLarge = reserved - reservedBySmall - (reservation.bytes - small(reservation.bytes));
+    long otherLarge = reserved - small.used() - (reservation.bytes - small(reservation.bytes));
     if (wanted > SMALL_BYTES
         && otherLarge > limit / PRESSURE_DIVISOR
         && underPressure.getAsBoolean()) {
@@ -127,6 +135,7 @@ public final class RequestMemoryLimiter {
 
   /** The memory that is reserved for one request. Thread-safe. */
   public final class Reservation implements AutoCloseable {
+    private volatile String client;
     private volatile long bytes;
 
     /** The number of bytes that were reserved in advance and that the request has not used yet. */
@@ -136,7 +145,17 @@ public final class RequestMemoryLimiter {
     @GuardedBy("this")
     private long advance;
 
-    private Reservation() {}
+    private Reservation(String client) {
+      this.client = client;
+    }
+
+    /** Charges this reservation to another client, once the caller has been identified. */
+    public synchronized void transferTo(String other) {
+      long held = bytes;
+      resize(0);
+      client = other;
+      resize(held);
+    }
 
     /**
      * Starts an attempt at an operation whose memory requirement is not known in advance. If the

@@ -36,16 +36,16 @@ public final class RequestSettings {
           "proposals.max_queue_operations",
           integer(1, 10_000_000),
           20_000,
-          "The maximum number of writes queued on the leader. Further writes are rejected with"
-              + " OVERLOADED.");
+          "The maximum number of writes queued on the leader, of which one client may use four"
+              + " fifths. Further writes are rejected with OVERLOADED.");
 
   public static final Setting<Long> MAX_QUEUE_BYTES =
       GROUP.constant(
           "proposals.max_queue_bytes",
           bytes(4 * MIB, 16 * GIB),
           64 * MIB,
-          "The maximum total size of the writes queued on the leader. Further writes are rejected"
-              + " with OVERLOADED.");
+          "The maximum total size of the writes queued on the leader, of which one client may use"
+              + " four fifths. Further writes are rejected with OVERLOADED.");
 
   public static final Setting<Duration> SESSION_TTL =
       GROUP.constant(
@@ -93,7 +93,8 @@ public final class RequestSettings {
           "lock.max_waits_per_node",
           integer(1, 1_000_000),
           10_000,
-          "The maximum number of requests that may wait for locks on this node.");
+          "The maximum number of requests that may wait for locks on this node. A node allows at"
+              + " most one for each 64KiB of heap.");
 
   private RequestSettings() {}
 }

@@ -27,10 +27,12 @@ import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.config.ClientLimits;
 import io.quorate.server.rpc.CallerInterceptor;
 import io.quorate.server.rpc.GroupIdentityInterceptor;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.ClientLimiter;
 import io.quorate.server.security.Rule;
 import java.util.Map;
 import java.util.Set;
@@ -41,9 +43,19 @@ import java.util.stream.Stream;
  * its placeholder sees the call. A method without a rule is denied, even while access control is
  * off. The Node and LogShipping services and full syncs are exempt, because they check the
  * certificate of a node or mirror instead.
+ *
+ * @param dataCalls counts the open calls for data, apart from watches and lock requests
+ * @param adminCalls counts the other calls, each of which may occupy a thread
  */
-record AuthorizationInterceptor(Authorizer authorizer, GrpcErrorMapper errors)
+record AuthorizationInterceptor(
+    Authorizer authorizer,
+    GrpcErrorMapper errors,
+    ClientLimiter dataCalls,
+    ClientLimiter adminCalls)
     implements ServerInterceptor {
+  private static final int DATA_CALL_BYTES = 3 << 10;
+  private static final int ADMIN_CALL_BYTES = 64 << 10;
+
   private static final Map<String, Rule> RULES =
       ImmutableMap.<String, Rule>builder()
           .putAll(rule(PUBLIC, HealthGrpc.getCheckMethod(), HealthGrpc.getWatchMethod()))
@@ -98,6 +110,33 @@ record AuthorizationInterceptor(Authorizer authorizer, GrpcErrorMapper errors)
           WatchGrpc.getWatchMethod().getFullMethodName(),
           LockGrpc.getAcquireMethod().getFullMethodName());
 
+  AuthorizationInterceptor(Authorizer authorizer, GrpcErrorMapper errors) {
+    this(
+        authorizer,
+        errors,
+        limiter("open calls", DATA_CALL_BYTES),
+        limiter("administrative calls", ADMIN_CALL_BYTES));
+  }
+
+  private static ClientLimiter limiter(String calls, int bytesEach) {
+    var limits = new ClientLimits(Integer.MAX_VALUE, Integer.MAX_VALUE).withinHeap(bytesEach);
+    return new ClientLimiter(calls, limits, "memory.budget", "memory.budget");
+  }
+
+  private Authorizer.Registration openCall(Caller caller, Rule rule) {
+    var ofNode = (rule == AUTHENTICATED ? dataCalls : adminCalls).acquire(caller.client());
+    try {
+      var ofUser = authorizer.openCall(caller);
+      return () -> {
+        ofUser.close();
+        ofNode.close();
+      };
+    } catch (RequestException e) {
+      ofNode.close();
+      throw e;
+    }
+  }
+
   private static Iterable<Map.Entry<String, Rule>> rule(
       Rule rule, MethodDescriptor<?, ?>... methods) {
     return Stream.of(methods).map(method -> Map.entry(method.getFullMethodName(), rule)).toList();
@@ -109,6 +148,10 @@ record AuthorizationInterceptor(Authorizer authorizer, GrpcErrorMapper errors)
     MethodDescriptor<Q, R> method = call.getMethodDescriptor();
     String action = method.getFullMethodName();
     Rule rule = RULES.get(action);
+    if (rule == PUBLIC) {
+      InboundMemoryLimit.onExceeded(
+          reason -> GroupIdentityInterceptor.reject(call, errors, reason));
+    }
     if (rule == PUBLIC
         || NodeGrpc.SERVICE_NAME.equals(method.getServiceName())
         || LogShippingGrpc.SERVICE_NAME.equals(method.getServiceName())
@@ -136,7 +179,7 @@ record AuthorizationInterceptor(Authorizer authorizer, GrpcErrorMapper errors)
       slot =
           LIMITED_SEPARATELY.contains(action)
               ? Authorizer.Registration.NONE
-              : authorizer.openCall(caller);
+              : openCall(caller, rule);
     } catch (RequestException e) {
       return GroupIdentityInterceptor.reject(call, errors, e);
     }

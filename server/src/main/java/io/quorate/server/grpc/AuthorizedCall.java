@@ -59,6 +59,7 @@ final class AuthorizedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   }
 
   Listener<Q> start(ServerCallHandler<Q, R> service, Metadata headers) {
+    InboundMemoryLimit.onExceeded(this::revoke);
     // A unary call that is running is not interrupted, so that its caller learns the outcome.
     if (type != MethodType.UNARY) {
       watch = authorizer.watch(caller, rule, action, this::revoke);

@@ -2,13 +2,17 @@ package io.quorate.server.grpc;
 
 import io.grpc.Context;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
-import io.quorate.proto.v1.KvGrpc;
-import io.quorate.proto.v1.WatchGrpc;
+import io.quorate.proto.internal.v1.LogShippingGrpc;
+import io.quorate.proto.internal.v1.NodeGrpc;
+import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.server.api.ReceiveBufferLimiter;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.rpc.AsyncCalls;
+import io.quorate.server.rpc.CallerInterceptor;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
@@ -24,23 +28,28 @@ final class InboundMemoryLimit extends ServerStreamTracer {
   private static final ReceiveBufferLimiter BUFFERS =
       new ReceiveBufferLimiter(Math.max(16 << 20, Runtime.getRuntime().maxMemory() / 8));
   private static final Context.Key<InboundMemoryLimit> KEY = Context.key("inbound-limit");
+  private static final Set<String> NODE_SERVICES =
+      Set.of(NodeGrpc.SERVICE_NAME, LogShippingGrpc.SERVICE_NAME, SnapshotsGrpc.SERVICE_NAME);
 
-  /** A tracer factory that applies the memory limit to every call of the Kv and Watch services. */
+  /**
+   * A tracer factory that applies the memory limit to every call, except those of the services for
+   * nodes.
+   */
   static final Factory FACTORY =
       new Factory() {
         @Override
         public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-          return method.startsWith(KvGrpc.SERVICE_NAME + "/")
-                  || method.startsWith(WatchGrpc.SERVICE_NAME + "/")
-              ? new InboundMemoryLimit()
-              : new ServerStreamTracer() {};
+          return NODE_SERVICES.contains(
+                  String.valueOf(MethodDescriptor.extractFullServiceName(method)))
+              ? new ServerStreamTracer() {}
+              : new InboundMemoryLimit();
         }
       };
 
   private final Executor eventLoop = AsyncCalls.eventLoop();
   private final ReceiveBufferLimiter.Buffer buffered =
       BUFFERS.open(reason -> AsyncCalls.executeOrRun(eventLoop, () -> fail(reason)));
-  private Consumer<RequestException> abort = reason -> {};
+  private volatile Consumer<RequestException> abort = reason -> {};
   private boolean closed;
 
   /**
@@ -51,6 +60,7 @@ final class InboundMemoryLimit extends ServerStreamTracer {
     InboundMemoryLimit current = KEY.get();
     if (current != null) {
       current.abort = abort;
+      current.buffered.chargeTo(CallerInterceptor.caller().client());
     }
   }
 

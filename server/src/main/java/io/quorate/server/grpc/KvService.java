@@ -116,7 +116,9 @@ public final class KvService implements NonBlockingService, AutoCloseable {
         RequestDecoder.decode(encoded, ReadRequest.getDefaultInstance(), exchange.memory());
     exchange.reply(
         reads.read(
-            request, requestContext(request.getOptions().getTimeoutMs(), exchange.memory())));
+            request,
+            requestContext(request.getOptions().getTimeoutMs(), exchange.memory())
+                .withCancellation(exchange::isClosed)));
   }
 
   /**

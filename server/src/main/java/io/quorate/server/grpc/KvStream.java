@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadReply;
@@ -27,7 +28,9 @@ import io.quorate.server.rpc.GrpcErrorMapper;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -114,8 +117,10 @@ final class KvStream implements StreamObserver<ByteString> {
    * The memory that is reserved for two buffers: the request message that is being processed, and
    * the last reply message, until gRPC has sent it.
    */
-  private final RequestMemoryLimiter.Reservation buffers =
-      RequestMemoryLimiter.ofThisProcess().open();
+  private final RequestMemoryLimiter.Reservation buffers;
+
+  /** The IDs of the reads in flight that may take long, except those that were canceled. */
+  private final Set<Long> longReads = ConcurrentHashMap.newKeySet();
 
   private final Queue<QueuedReply> replyQueue = new ConcurrentLinkedQueue<>();
   private final AtomicLong unreadBytes = new AtomicLong();
@@ -168,6 +173,7 @@ final class KvStream implements StreamObserver<ByteString> {
     this.reads = reads;
     this.loop = loop;
     this.caller = caller;
+    this.buffers = RequestMemoryLimiter.ofThisProcess().open(caller.client());
     this.task = new CoalescingSerialTask(loop, this::step);
     this.topology = topology;
     this.errors = errors;
@@ -287,7 +293,7 @@ final class KvStream implements StreamObserver<ByteString> {
   private void dispatchBacklog() {
     try {
       while (nextRequest != null && readerKeepsUp()) {
-        admit(nextRequest);
+        admit(nextRequest, false);
         nextRequest = RequestDecoder.nextRequest(backlog);
       }
     } finally {
@@ -301,13 +307,16 @@ final class KvStream implements StreamObserver<ByteString> {
     }
   }
 
-  private void admit(ByteString encoded) {
-    RequestMemoryLimiter.Reservation memory = RequestMemoryLimiter.ofThisProcess().open();
+  /** Dispatches or rejects a request. An urgent one gets a second attempt, with higher limits. */
+  private void admit(ByteString encoded, boolean urgent) {
+    var limiter = RequestMemoryLimiter.ofThisProcess();
+    RequestMemoryLimiter.Reservation memory =
+        urgent ? limiter.openUrgent(caller.client()) : limiter.open(caller.client());
     try {
       if (draining) {
         throw RequestException.unavailable("this node is shutting down");
       }
-      if (inFlight.get() >= MAX_IN_FLIGHT) {
+      if (inFlight.get() >= (urgent ? 2 * MAX_IN_FLIGHT : MAX_IN_FLIGHT)) {
         throw overloaded(
             MAX_IN_FLIGHT + " requests are already in flight on this stream; retry later");
       }
@@ -319,7 +328,13 @@ final class KvStream implements StreamObserver<ByteString> {
       dispatch(new Admitted(request, memory));
     } catch (RequestException e) {
       memory.close();
-      enqueueReply(errorReply(RequestDecoder.id(encoded), e), memory);
+      if (!urgent
+          && e.error().getCode() == ErrorCode.OVERLOADED
+          && RequestDecoder.isUrgent(encoded)) {
+        admit(encoded, true);
+      } else {
+        enqueueReply(errorReply(RequestDecoder.id(encoded), e), memory);
+      }
     }
   }
 
@@ -329,6 +344,9 @@ final class KvStream implements StreamObserver<ByteString> {
       receivedFrame = null;
       frameRequested = false;
       frameBytes = frame.size();
+      if (!longReads.isEmpty()) {
+        RequestDecoder.forEachCanceledId(frame, longReads::remove);
+      }
       backlog = frame.newCodedInput();
       backlog.enableAliasing(true);
       nextRequest = RequestDecoder.nextRequest(backlog);
@@ -337,6 +355,7 @@ final class KvStream implements StreamObserver<ByteString> {
 
   private void close() {
     closed = true;
+    longReads.clear();
     backlog = ByteString.EMPTY.newCodedInput();
     nextRequest = null;
     buffers.close();
@@ -375,6 +394,10 @@ final class KvStream implements StreamObserver<ByteString> {
       pendingWrites.add(admitted);
       return;
     }
+    if (ReadApi.mayTakeLong(request.getRead())) {
+      dispatchLongRead(admitted);
+      return;
+    }
     readsInFlight.incrementAndGet();
     if (request.getRead().hasGet()) {
       if (pendingGets.size() >= MAX_GET_BATCH
@@ -391,6 +414,22 @@ final class KvStream implements StreamObserver<ByteString> {
                       request.getRead(), requestContext(List.of(admitted), admitted.memory()))),
           (reply, failure) -> finishRead(admitted, reply, failure));
     }
+  }
+
+  /** Such a read causes no backpressure while it runs, or it would delay the client's renewals. */
+  private void dispatchLongRead(Admitted admitted) {
+    long id = admitted.request().getId();
+    longReads.add(id);
+    RequestContext context =
+        requestContext(List.of(admitted), admitted.memory())
+            .withCancellation(() -> !longReads.contains(id));
+    AsyncCalls.whenDone(
+        AsyncCalls.call(() -> reads.read(admitted.request().getRead(), context)),
+        (reply, failure) -> {
+          longReads.remove(id);
+          finish(
+              failure == null ? readReply(id, reply) : errorReply(id, failure), admitted.memory());
+        });
   }
 
   private static boolean returnsValues(Request write) {
@@ -445,7 +484,8 @@ final class KvStream implements StreamObserver<ByteString> {
         batch.stream().map(admitted -> admitted.request().getRead()).toList();
     // Use a temporary memory reservation for all values of the batch while they are being read.
     // Afterward, each value counts toward the reservation of its own request.
-    RequestMemoryLimiter.Reservation values = RequestMemoryLimiter.ofThisProcess().open();
+    RequestMemoryLimiter.Reservation values =
+        RequestMemoryLimiter.ofThisProcess().open(caller.client());
     var replies =
         AsyncCalls.callAll(
             requests.size(), () -> reads.readAll(requests, requestContext(batch, values), loop));
@@ -481,6 +521,10 @@ final class KvStream implements StreamObserver<ByteString> {
   /** Completes a read by queuing its reply or error. Thread-safe. */
   private void finishRead(Admitted admitted, ReadReply reply, @Nullable Throwable failure) {
     long id = admitted.request().getId();
+    if (failure == null) {
+      expectedReadBytes.accumulateAndGet(
+          reply.getSerializedSize(), (mean, latest) -> mean + (latest - mean) / 8);
+    }
     finish(failure == null ? readReply(id, reply) : errorReply(id, failure), admitted.memory());
     readsInFlight.decrementAndGet();
     task.signal();
@@ -508,13 +552,7 @@ final class KvStream implements StreamObserver<ByteString> {
   }
 
   private Reply readReply(long id, ReadReply reply) {
-    int size = reply.getSerializedSize();
-    // Update the estimated size of read replies. Scan pages are excluded, because they would skew
-    // the estimate for single-key reads.
-    if (!reply.hasScan()) {
-      expectedReadBytes.accumulateAndGet(size, (mean, latest) -> mean + (latest - mean) / 8);
-    }
-    return unreadBytes.get() + size <= MAX_UNREAD_BYTES
+    return unreadBytes.get() + reply.getSerializedSize() <= MAX_UNREAD_BYTES
         ? Reply.newBuilder().setId(id).setRead(reply).build()
         : errorReply(
             id,

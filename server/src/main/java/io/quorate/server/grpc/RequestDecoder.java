@@ -8,6 +8,7 @@ import com.google.protobuf.WireFormat;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.quorate.command.DecodedSizeEstimator;
+import io.quorate.proto.WritePriority;
 import io.quorate.proto.v1.ClientFrame;
 import io.quorate.proto.v1.Request;
 import io.quorate.server.api.RequestException;
@@ -15,6 +16,7 @@ import io.quorate.server.api.RequestMemoryLimiter;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +30,8 @@ final class RequestDecoder {
    * four objects.
    */
   private static final int MAX_OBJECTS = 500_000;
+
+  private static final int MAX_URGENT_BYTES = 1024;
 
   /** A marshaller that passes messages to the service without decoding them. */
   static final MethodDescriptor.Marshaller<ByteString> ENCODED =
@@ -86,6 +90,29 @@ final class RequestDecoder {
           : null;
     } catch (IOException e) {
       throw malformed(e);
+    }
+  }
+
+  /** Visits the IDs that a {@link ClientFrame} cancels, without decoding its requests. */
+  static void forEachCanceledId(ByteString frame, LongConsumer action) {
+    try {
+      CodedInputStream in = frame.newCodedInput();
+      while (seek(in, ClientFrame.CANCELED_IDS_FIELD_NUMBER, WireFormat.WIRETYPE_VARINT)) {
+        action.accept(in.readUInt64());
+      }
+    } catch (IOException e) {
+      throw malformed(e);
+    }
+  }
+
+  /** Returns whether an encoded {@link Request} is a small one that obtains or renews a lease. */
+  static boolean isUrgent(ByteString request) {
+    try {
+      return request.size() <= MAX_URGENT_BYTES
+          && WritePriority.of(Request.parseFrom(request).getWrite().getOperation())
+              == WritePriority.URGENT;
+    } catch (IOException malformed) {
+      return false;
     }
   }
 

@@ -8,6 +8,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.rpc.AsyncCalls;
+import io.quorate.server.rpc.CallerInterceptor;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -24,7 +25,7 @@ final class SingleRequestCall<R extends Message> implements StreamObserver<ByteS
   private final GrpcErrorMapper errors;
   private final BiConsumer<ByteString, SingleRequestCall<R>> handler;
   private final RequestMemoryLimiter.Reservation memory =
-      RequestMemoryLimiter.ofThisProcess().open();
+      RequestMemoryLimiter.ofThisProcess().open(CallerInterceptor.caller().client());
   private final CompletableFuture<Void> callClosed = new CompletableFuture<>();
   private volatile Runnable onReady = () -> {};
   private volatile Runnable onCancel = () -> {};
@@ -49,6 +50,10 @@ final class SingleRequestCall<R extends Message> implements StreamObserver<ByteS
           onCancel.run();
         });
     InboundMemoryLimit.onExceeded(this::reject);
+  }
+
+  boolean isClosed() {
+    return callClosed.isDone();
   }
 
   RequestMemoryLimiter.Reservation memory() {

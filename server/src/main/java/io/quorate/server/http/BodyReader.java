@@ -35,12 +35,13 @@ final class BodyReader extends CompletableFuture<byte[]> implements Invocable.Ta
    * @param invocationType whether the stages that depend on this future may block. If they do not,
    *     Jetty runs them on its selector thread
    */
-  BodyReader(Request request, int maxBytes, InvocationType invocationType) {
+  BodyReader(Request request, String client, int maxBytes, InvocationType invocationType) {
     this.invocationType = invocationType;
     this.request = request;
     this.maxBytes = maxBytes;
     Executor pool = request.getComponents().getExecutor();
     this.memory = BUFFERS.open(reason -> AsyncCalls.executeOrRun(pool, () -> abort(reason)));
+    memory.chargeTo(client);
   }
 
   private void abort(RequestException reason) {

@@ -86,7 +86,7 @@ final class ExchangeHandler extends Handler.Abstract.NonBlocking {
 
   private HttpRequestExchange begin(Request request, Response response, Callback callback) {
     inFlight.incrementAndGet();
-    RequestMemoryLimiter.Reservation memory = RequestMemoryLimiter.ofThisProcess().open();
+    RequestMemoryLimiter.Reservation memory = RequestMemoryLimiter.ofThisProcess().open("");
     return new HttpRequestExchange(
         config,
         errors,

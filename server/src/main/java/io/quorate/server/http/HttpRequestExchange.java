@@ -168,6 +168,7 @@ final class HttpRequestExchange {
   private CompletableFuture<HttpReply> dispatch(Router.Match match) {
     Route<?, ?> route = match.route();
     Caller caller = config.access().check(route, caller(), request.getHeaders()::get);
+    memory.transferTo(caller.client());
     if (route.rule() == Rule.AUTHENTICATED) {
       admitConnection(caller);
     }
@@ -210,7 +211,9 @@ final class HttpRequestExchange {
     if (!layout.hasBody() && (route.kind() == Route.Kind.UNVERSIONED || !hasContent())) {
       return call(route, decoder, null, caller, slot);
     }
-    return (hasNoBody() ? CompletableFuture.completedFuture(NO_FIELDS) : readBody(route, layout))
+    return (hasNoBody()
+            ? CompletableFuture.completedFuture(NO_FIELDS)
+            : readBody(route, layout, caller))
         .thenCompose(
             body -> {
               memory.grow(BODY_COPIES * body.length);
@@ -311,7 +314,8 @@ final class HttpRequestExchange {
     return !hasContent() && !request.getHeaders().contains(HttpHeader.CONTENT_TYPE);
   }
 
-  private CompletableFuture<byte[]> readBody(Route<?, ?> route, RequestLayout layout) {
+  private CompletableFuture<byte[]> readBody(
+      Route<?, ?> route, RequestLayout layout, Caller caller) {
     String type = request.getHeaders().get(HttpHeader.CONTENT_TYPE);
     boolean isJson = type != null && type.split(";", 2)[0].strip().equalsIgnoreCase(JSON);
     // Some clients send a request without a body as an empty chunked one, which has no type.
@@ -327,6 +331,7 @@ final class HttpRequestExchange {
     BodyReader body =
         new BodyReader(
             request,
+            caller.client(),
             config.maxBodyBytes(),
             isNonBlocking(route) ? InvocationType.NON_BLOCKING : InvocationType.BLOCKING);
     body.run();

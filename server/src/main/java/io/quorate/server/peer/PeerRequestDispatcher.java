@@ -303,7 +303,7 @@ public final class PeerRequestDispatcher implements AutoCloseable {
     for (WriteRequest write : writes) {
       latest = latest.orLater(Deadline.ofRequest(write.getTimeoutMs()));
     }
-    RequestMemoryLimiter.Reservation memory = RequestMemoryLimiter.ofThisProcess().open();
+    RequestMemoryLimiter.Reservation memory = RequestMemoryLimiter.ofThisProcess().open(peer);
     memory.grow(writes.stream().mapToLong(PeerRequestDispatcher::heapBytes).sum());
     List<CompletableFuture<ForwardResult>> results =
         submit(api, request, consensus.membership().nameOf(peer), latest).stream()

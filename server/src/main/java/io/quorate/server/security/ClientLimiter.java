@@ -1,8 +1,7 @@
 package io.quorate.server.security;
 
-import com.google.common.collect.HashMultiset;
-import com.google.common.collect.Multiset;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.server.api.FairLimit;
 import io.quorate.server.api.LimitExceededException;
 import io.quorate.server.config.ClientLimits;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +19,7 @@ public final class ClientLimiter {
   private final String totalSetting;
 
   @GuardedBy("this")
-  private final Multiset<String> held = HashMultiset.create();
+  private final FairLimit held;
 
   /**
    * Creates a limiter. The names are for error messages.
@@ -31,6 +30,7 @@ public final class ClientLimiter {
       String resource, ClientLimits limits, String perClientSetting, String totalSetting) {
     this.resource = resource;
     this.limits = limits;
+    this.held = new FairLimit(limits.total());
     this.perClientSetting = perClientSetting;
     this.totalSetting = totalSetting;
   }
@@ -58,20 +58,27 @@ public final class ClientLimiter {
   }
 
   public synchronized int size() {
-    return held.size();
+    return (int) held.used();
   }
 
   private synchronized void add(String client) {
-    check(client, held.count(client), limits.perClient(), perClientSetting);
-    check("this node", held.size(), limits.total(), totalSetting);
-    held.add(client);
+    check(client, held.heldBy(client), limits.perClient(), perClientSetting);
+    check("this node", held.used(), limits.total(), totalSetting);
+    // Equal limits let one client, such as a proxy, use everything.
+    if (limits.perClient() < limits.total() && !held.hasRoom(client, 1)) {
+      throw new LimitExceededException(
+          RETRY_AFTER_MS,
+          "this node is close to its limit of %d %s, and %s already has %d; retry later, use another node, or raise %s"
+              .formatted(limits.total(), resource, client, held.heldBy(client), totalSetting));
+    }
+    held.add(client, 1);
   }
 
   private synchronized void remove(String client) {
-    held.remove(client);
+    held.add(client, -1);
   }
 
-  private void check(String owner, int count, int limit, String setting) {
+  private void check(String owner, long count, int limit, String setting) {
     if (count >= limit) {
       throw new LimitExceededException(
           RETRY_AFTER_MS,

@@ -19,6 +19,7 @@ class ReceiveBufferLimiterTest {
 
   private ReceiveBufferLimiter.Buffer receive(String name, long bytes) {
     ReceiveBufferLimiter.Buffer buffer = limiter.open(_ -> evicted.add(name));
+    buffer.chargeTo(name);
     buffer.grow(bytes);
     return buffer;
   }

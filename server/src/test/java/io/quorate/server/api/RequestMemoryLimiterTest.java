@@ -6,16 +6,18 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class RequestMemoryLimiterTest {
   private static final long MIB = 1 << 20;
   private final RequestMemoryLimiter memory = new RequestMemoryLimiter(4 * MIB);
+  private int clients;
 
   @Test
   void aRequestIsRejectedUntilOthersReleaseTheirMemory() {
-    var first = memory.open();
-    var second = memory.open();
+    var first = memory.open("client" + clients++);
+    var second = memory.open("client" + clients++);
     first.grow(3 * MIB);
     var rejected = assertThrows(RequestException.class, () -> second.grow(2 * MIB));
     assertEquals(ErrorCode.OVERLOADED, rejected.error().getCode());
@@ -28,43 +30,51 @@ class RequestMemoryLimiterTest {
 
   @Test
   void oneRequestMayExceedTheLimitWithoutLockingOutSmallOnes() {
-    memory.open().grow(10 * MIB);
-    assertThrows(RequestException.class, () -> memory.open().grow(MIB));
-    for (int i = 0; i < 1024; i++) {
-      memory.open().grow(1024);
+    memory.open("client" + clients++).grow(10 * MIB);
+    assertThrows(RequestException.class, () -> memory.open("client" + clients++).grow(MIB));
+    for (int i = 0; i < 1023; i++) {
+      memory.open("client" + clients++).grow(1024);
     }
-    assertThrows(RequestException.class, () -> memory.open().grow(1024));
+    assertThrows(RequestException.class, () -> memory.open("client" + clients++).grow(1024));
+  }
+
+  @Test
+  void aClientWithManySmallRequestsLeavesRoomForOthers() {
+    assertThrows(
+        RequestException.class,
+        () -> IntStream.range(0, 5000).forEach(_ -> memory.open("noisy").grow(1024)));
+    memory.open("quiet").grow(MIB / 2);
   }
 
   @Test
   void memoryPressureRejectsConcurrentLargeRequestsOnly() {
     var pressure = new AtomicBoolean(true);
     var limiter = new RequestMemoryLimiter(4 * MIB, pressure::get);
-    limiter.open().grow(MIB);
-    var second = limiter.open();
+    limiter.open("client" + clients++).grow(MIB);
+    var second = limiter.open("client" + clients++);
     var error = assertThrows(RequestException.class, () -> second.grow(MIB)).error();
     assertEquals(ErrorCode.OVERLOADED, error.getCode());
     assertEquals(Outcome.NOT_APPLIED, error.getOutcome());
     assertEquals(200, error.getRetryAfterMs());
     assertEquals(1, limiter.rejections());
-    limiter.open().grow(1024);
+    limiter.open("client" + clients++).grow(1024);
     pressure.set(false);
     second.grow(MIB);
   }
 
   @Test
   void aRepeatedAttemptReservesInAdvance() {
-    var other = memory.open();
-    var read = memory.open();
+    var other = memory.open("client" + clients++);
+    var read = memory.open("client" + clients++);
     read.beginAttempt();
     read.grow(MIB / 2);
     other.grow(3 * MIB);
     assertThrows(RequestException.class, () -> read.grow(MIB));
     read.abandonAttempt(0);
     assertThrows(RequestException.class, read::beginAttempt);
-    other.resize(2 * MIB);
+    other.resize(MIB);
     read.beginAttempt();
     read.grow(2 * MIB);
-    assertEquals(4 * MIB, memory.reserved());
+    assertEquals(3 * MIB, memory.reserved());
   }
 }

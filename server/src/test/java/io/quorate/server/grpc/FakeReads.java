@@ -7,6 +7,7 @@ import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -23,11 +24,13 @@ final class FakeReads implements ReadApi {
   /** The number of get requests in each batch that this fake has received, in order of arrival. */
   final List<Integer> batchSizes = new CopyOnWriteArrayList<>();
 
+  volatile RequestContext lastContext = RequestContext.internal(Duration.ZERO);
   volatile int valueBytes = 10;
   volatile CompletableFuture<Void> gate = CompletableFuture.completedFuture(null);
 
   @Override
   public CompletableFuture<ReadReply> read(ReadRequest request, RequestContext context) {
+    lastContext = context;
     served.incrementAndGet();
     KeyValue record =
         KeyValue.newBuilder().setKey(request.getGet().getKey()).setValue(value()).build();

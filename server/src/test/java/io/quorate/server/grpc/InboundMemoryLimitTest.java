@@ -3,13 +3,14 @@ package io.quorate.server.grpc;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.KvGrpc;
+import io.quorate.server.api.Caller;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.rpc.CallerInterceptor;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -40,7 +41,8 @@ class InboundMemoryLimitTest {
     ServerStreamTracer call =
         InboundMemoryLimit.FACTORY.newServerStreamTracer(
             KvGrpc.getWriteMethod().getFullMethodName(), new Metadata());
-    call.filterContext(Context.ROOT).run(() -> InboundMemoryLimit.onExceeded(aborted::complete));
+    call.filterContext(CallerInterceptor.contextOf(Caller.SELF))
+        .run(() -> InboundMemoryLimit.onExceeded(aborted::complete));
     return call;
   }
 }

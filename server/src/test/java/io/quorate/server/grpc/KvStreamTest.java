@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.proto.v1.ClientFrame;
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.ErrorCode;
@@ -50,6 +51,25 @@ class KvStreamTest {
     client.send(TestGrpcServer.write(1));
     client.awaitReplies(1);
     assertEquals(2, client.topologies().size());
+  }
+
+  @Test
+  void aQueryIsCanceledByItsIdOrByTheEndOfItsStream() {
+    server.reads.gate = new CompletableFuture<>();
+    TestGrpcServer.Client client = server.stream().receiveAll();
+    Request.Builder query = Request.newBuilder();
+    query.getReadBuilder().getQueryDocumentsBuilder().setCollection("c");
+    client.send(query.setId(1).build());
+    await().until(() -> server.reads.served.get() == 1);
+    var first = server.reads.lastContext.canceled();
+    client.send(query.setId(2).build());
+    client.out().onNext(ClientFrame.newBuilder().addCanceledIds(9).addCanceledIds(1).build());
+    await().until(first::getAsBoolean);
+    var second = server.reads.lastContext.canceled();
+    assertFalse(second.getAsBoolean());
+    client.out().cancel("the client is gone", null);
+    await().until(second::getAsBoolean);
+    server.reads.gate.complete(null);
   }
 
   @Test

@@ -28,6 +28,9 @@ final class LockQueue {
   /** How long a queue without local waiters is kept, because more are likely to arrive. */
   private static final Duration LINGER = Duration.ofSeconds(1);
 
+  /** The estimated heap of a place, apart from its key. */
+  private static final int PLACE_BYTES = 200;
+
   /** Submits the transaction with which a waiter claims the lock. Must not block or throw. */
   interface Claim {
     CompletableFuture<WriteReply> submit(@Nullable ByteString predecessor);
@@ -80,6 +83,9 @@ final class LockQueue {
   @GuardedBy("this")
   private Deadline keepUntil = Deadline.after(LINGER);
 
+  @GuardedBy("this")
+  private long placeBytes;
+
   LockQueue(LockKeys keys) {
     this.keys = keys;
   }
@@ -103,7 +109,9 @@ final class LockQueue {
       if (record.getKey().equals(keys.holder())) {
         holder = exists ? record : null;
       } else if (record.getKey().startsWith(keys.waiters())) {
-        var _ = exists ? places.add(record) : places.remove(record);
+        if (exists ? places.add(record) : places.remove(record)) {
+          placeBytes += (exists ? 1L : -1L) * (PLACE_BYTES + record.getKey().size());
+        }
       }
     }
     if (revision >= 0 || response.getSnapshotComplete()) {
@@ -171,6 +179,11 @@ final class LockQueue {
   /** Returns whether the lock appears to have a holder or a waiter. */
   synchronized boolean isBusy() {
     return holder != null || !places.isEmpty();
+  }
+
+  /** Returns the estimated heap of the copy, which anyone with a lease can make grow. */
+  synchronized long heapBytes() {
+    return placeBytes;
   }
 
   synchronized boolean isUnused() {

@@ -7,6 +7,7 @@ import io.quorate.proto.v1.WatchResponse;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.WatchApi;
 import io.quorate.server.api.WatchApi.WatchStream;
 import io.quorate.server.concurrent.BlockingWaits;
@@ -25,6 +26,9 @@ import java.util.concurrent.Executor;
  */
 final class LockQueues {
   private static final Duration IDLE_CHECK_INTERVAL = Duration.ofSeconds(1);
+
+  /** The size up to which a queue is kept however short of memory the node is. */
+  private static final int LONG_QUEUE_BYTES = 256 << 10;
 
   private final WatchApi watches;
   private final Executor threads;
@@ -79,13 +83,19 @@ final class LockQueues {
 
   private void follow(LockKeys keys, LockQueue queue) {
     RequestException failure = RequestException.unavailable("this node is stopping");
-    try (WatchStream stream = open(keys)) {
+    try (WatchStream stream = open(keys);
+        var memory = RequestMemoryLimiter.ofThisProcess().open(keys.holder().toStringUtf8())) {
       var available = new CoalescingSignal();
       stream.onAvailable(available::signal);
       while (!Thread.currentThread().isInterrupted()) {
         WatchResponse response = stream.poll();
         if (response != null) {
           queue.apply(response);
+          if (queue.heapBytes() > Math.max(LONG_QUEUE_BYTES, memory.bytes())) {
+            // Each lock counts as a client, so the waits for the longest queue fail first.
+            memory.grow(queue.heapBytes() - memory.bytes());
+          }
+          memory.resize(queue.heapBytes());
         } else if (queues.computeIfPresent(keys, (_, own) -> own.isUnused() ? null : own) == null) {
           return;
         } else {

@@ -54,7 +54,10 @@ public final class LockService implements LockApi, AutoCloseable {
       KvApi kv, WatchApi watches, ClientLimits waits, LongUnaryOperator epochOfRevision) {
     this.waits =
         new ClientLimiter(
-            "waiting lock requests", waits, "lock.max_waits_per_client", "lock.max_waits_per_node");
+            "waiting lock requests",
+            waits.withinHeap(REQUEST_BYTES),
+            "lock.max_waits_per_client",
+            "lock.max_waits_per_node and memory.budget");
     this.kv = kv;
     this.epochOfRevision = epochOfRevision;
     this.queues = new LockQueues(watches, threads);
@@ -86,7 +89,8 @@ public final class LockService implements LockApi, AutoCloseable {
     if (request.getWaitMs() > 0) {
       return waits.acquire(caller.limitKey());
     }
-    RequestMemoryLimiter.Reservation memory = RequestMemoryLimiter.ofThisProcess().open();
+    RequestMemoryLimiter.Reservation memory =
+        RequestMemoryLimiter.ofThisProcess().openUrgent(caller.client());
     memory.grow(REQUEST_BYTES);
     return memory::close;
   }

@@ -279,7 +279,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
    */
   public CompletableFuture<ReadReply> readForwardedPage(ScanRequest request) {
     RequestMemoryLimiter.Reservation memory =
-        RequestMemoryLimiter.ofThisProcess().open();
+        RequestMemoryLimiter.ofThisProcess().open(OTHER_MEMBERS.client());
     var call = new RequestContext(Deadline.after(Deadline.DEFAULT), OTHER_MEMBERS, memory);
     return read(ReadRequest.newBuilder().setScan(request).build(), call)
         .whenComplete((_, _) -> memory.close());
@@ -342,6 +342,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
     return serve(options, call, operation, false);
   }
 
+  @SuppressWarnings("FutureReturnValueIgnored") // The nested future is unwrapped.
   private <B, T> CompletableFuture<T> serve(
       ReadOptions options, RequestContext call, ReadOperation<B, T> operation, boolean strict) {
     CompletableFuture<ReadCondition> condition = awaitBarrier(options, call, strict);
