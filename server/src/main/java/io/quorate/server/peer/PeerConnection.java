@@ -40,7 +40,9 @@ import org.slf4j.Logger;
  * handled outside the context.
  */
 final class PeerConnection {
-  static final int MAX_PENDING_REQUESTS = 20_000;
+  /** More than the writes that can be forwarded at once, so that they leave room for reads. */
+  static final int MAX_PENDING_REQUESTS = 50_000;
+
   static final long MAX_PENDING_BYTES = 64L * 1024 * 1024;
 
   private static final long BACKOFF_MIN = Duration.ofMillis(20).toNanos();

@@ -16,7 +16,6 @@ import io.quorate.proto.internal.v1.TermReply;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
-import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Credentials;
@@ -33,7 +32,6 @@ import io.quorate.server.raft.Role;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.rpc.Dialer;
 import io.quorate.server.rpc.GrpcErrorMapper;
-import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -303,10 +301,23 @@ public final class PeerRequestDispatcher implements AutoCloseable {
     for (WriteRequest write : writes) {
       latest = latest.orLater(Deadline.ofRequest(write.getTimeoutMs()));
     }
-    RequestMemoryLimiter.Reservation memory = RequestMemoryLimiter.ofThisProcess().open(peer);
+    DelegatedCaller client = request.getCaller();
+    var context =
+        new RequestContext(
+            latest,
+            new Caller(
+                Caller.Origin.NODE,
+                consensus.membership().nameOf(peer),
+                new Credentials.Delegated(client)));
+    String owner = client.getUser().isEmpty() ? client.getAddress() : client.getUser();
+    var limiter = RequestMemoryLimiter.ofThisProcess();
+    RequestMemoryLimiter.Reservation memory =
+        request.getUrgent() ? limiter.openUrgent(owner) : limiter.open(owner);
     memory.grow(writes.stream().mapToLong(PeerRequestDispatcher::heapBytes).sum());
     List<CompletableFuture<ForwardResult>> results =
-        submit(api, request, consensus.membership().nameOf(peer), latest).stream()
+        AsyncCalls.callAll(
+                writes.size(), () -> api.writeAll(writes, context, AsyncCalls.eventLoop()))
+            .stream()
             .map(
                 write ->
                     write.handle(
@@ -330,38 +341,6 @@ public final class PeerRequestDispatcher implements AutoCloseable {
               }
               return PeerFrame.newBuilder().setForwarded(reply);
             });
-  }
-
-  /**
-   * Submits each run of writes from the same client as one batch. A write for which the peer names
-   * no client counts as a write without credentials.
-   */
-  private static List<CompletableFuture<WriteReply>> submit(
-      WriteApi api, ForwardRequest request, String peerName, Deadline deadline) {
-    List<CompletableFuture<WriteReply>> replies = new ArrayList<>(request.getWritesCount());
-    while (replies.size() < request.getWritesCount()) {
-      int start = replies.size();
-      DelegatedCaller client = clientOf(request, start);
-      int end = start + 1;
-      while (end < request.getWritesCount() && clientOf(request, end).equals(client)) {
-        end++;
-      }
-      List<WriteRequest> batch = request.getWritesList().subList(start, end);
-      var context =
-          new RequestContext(
-              deadline,
-              new Caller(Caller.Origin.NODE, peerName, new Credentials.Delegated(client)));
-      replies.addAll(
-          AsyncCalls.callAll(
-              batch.size(), () -> api.writeAll(batch, context, AsyncCalls.eventLoop())));
-    }
-    return replies;
-  }
-
-  private static DelegatedCaller clientOf(ForwardRequest request, int write) {
-    return write < request.getCallersCount()
-        ? request.getCallers(write)
-        : DelegatedCaller.getDefaultInstance();
   }
 
   /**

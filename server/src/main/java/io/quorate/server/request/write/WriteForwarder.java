@@ -1,5 +1,7 @@
 package io.quorate.server.request.write;
 
+import com.google.common.util.concurrent.MoreExecutors;
+import io.quorate.proto.WritePriority;
 import io.quorate.proto.internal.v1.DelegatedCaller;
 import io.quorate.proto.internal.v1.ForwardRequest;
 import io.quorate.proto.internal.v1.ForwardResult;
@@ -10,6 +12,7 @@ import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestContext;
@@ -25,6 +28,7 @@ import io.quorate.server.rpc.AsyncCalls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -32,14 +36,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwards writes from a follower or replica to the leader over the peer connection.
+ * Forwards writes from a follower or replica to the leader over the peer connection. A backlog
+ * stays in a {@link WriteQueue}, because nothing can overtake it on that connection.
  *
  * <p>A write is retried only if it definitely had no effect: no leader was known, the request was
  * not sent, or the receiver was not ready to act as the leader. Retries stop after {@link
@@ -58,6 +61,12 @@ public final class WriteForwarder implements WriteApi {
    */
   private static final Duration TIMEOUT_GRACE = Duration.ofMillis(30);
 
+  /** How long the writes in flight may delay the next one. */
+  private static final Duration TARGET_DELAY = Duration.ofMillis(200);
+
+  /** How long a write that may be waiting for a stopped member counts as in flight. */
+  private static final Duration TRANSFER_TIME = Duration.ofSeconds(1);
+
   private static final int FRAME_WRITES = 512;
   private static final int FRAME_BYTES = 1 << 20;
 
@@ -65,8 +74,14 @@ public final class WriteForwarder implements WriteApi {
   private final LeaderChangeNotifier leaderChanges;
   private final PeerTransport transport;
   private final Supplier<Optional<String>> unreachablePrimary;
-  private final AtomicInteger writes = new AtomicInteger();
-  private final AtomicLong bytes = new AtomicLong();
+  private final WriteQueue<ForwardedWrite> queue =
+      new WriteQueue<>(MAX_WRITES, MAX_BYTES, TARGET_DELAY, System::nanoTime);
+
+  /** Lets one calling thread at a time send, so that the writes keep their order. */
+  private final Executor sender = MoreExecutors.newSequentialExecutor(Runnable::run);
+
+  /** Used only by the tasks of {@link #sender}. */
+  private String lastLeader = "";
 
   /**
    * Creates a forwarder that sends the writes received by this node to the leader.
@@ -83,6 +98,7 @@ public final class WriteForwarder implements WriteApi {
     this.consensus = consensus;
     this.leaderChanges = leaderChanges;
     this.transport = transport;
+    consensus.onLeadershipChange(this::sendQueuedLater);
   }
 
   @Override
@@ -93,48 +109,69 @@ public final class WriteForwarder implements WriteApi {
           notLeader("the node that this write was forwarded to is not the leader");
       return Collections.nCopies(requests.size(), CompletableFuture.failedFuture(rejection));
     }
-    List<CompletableFuture<WriteReply>> replies = new ArrayList<>(requests.size());
     List<ForwardedWrite> batch = new ArrayList<>(requests.size());
-    DelegatedCaller caller = call.caller().delegate();
+    var origin = new Origin(call.caller().delegate(), replyExecutor);
     for (WriteRequest request : requests) {
-      int size = request.getSerializedSize();
-      boolean tooMany = writes.incrementAndGet() > MAX_WRITES;
-      if (bytes.addAndGet(size) > MAX_BYTES || tooMany) {
-        release(size);
-        replies.add(
-            CompletableFuture.failedFuture(
-                RequestException.overloaded(
-                    20,
-                    "too many writes are being forwarded to the leader; the limit is "
-                        + (tooMany ? MAX_WRITES + " writes" : (MAX_BYTES >> 20) + " MiB"))));
-      } else {
-        Deadline deadline = call.deadline().atMost(Deadline.requestTimeout(request.getTimeoutMs()));
-        ForwardedWrite write = new ForwardedWrite(request, caller, deadline, replyExecutor);
-        batch.add(write);
-        replies.add(
-            write
-                .reply
-                .orTimeout(deadline.remaining().plus(TIMEOUT_GRACE).toNanos(), TimeUnit.NANOSECONDS)
-                .whenComplete((_, _) -> release(size))
-                .exceptionallyCompose(
-                    failure ->
-                        CompletableFuture.failedFuture(
-                            write.translateTimeout(ExceptionCauses.of(failure)))));
-      }
+      Deadline deadline = call.deadline().atMost(Deadline.requestTimeout(request.getTimeoutMs()));
+      batch.add(new ForwardedWrite(request, call.caller(), origin, deadline));
     }
-    attempt(batch);
+    for (ForwardedWrite write : queue.addAll(batch)) {
+      write.reply.completeExceptionally(
+          RequestException.overloaded(
+              20,
+              "too many writes are being forwarded to the leader; all clients share a limit of %d writes or %d MiB"
+                  .formatted(MAX_WRITES, MAX_BYTES >> 20)));
+    }
+    List<CompletableFuture<WriteReply>> replies = batch.stream().map(this::replyTo).toList();
+    sendQueued();
     return replies;
   }
 
-  private void release(int size) {
-    writes.decrementAndGet();
-    bytes.addAndGet(-size);
+  private CompletableFuture<WriteReply> replyTo(ForwardedWrite write) {
+    return write
+        .reply
+        .orTimeout(write.deadline.remaining().plus(TIMEOUT_GRACE).toNanos(), TimeUnit.NANOSECONDS)
+        .whenComplete(
+            (_, failure) -> {
+              queue.finish(List.of(write), failure == null);
+              if (failure instanceof TimeoutException) {
+                sendQueuedLater();
+              }
+            })
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.failedFuture(
+                    write.translateTimeout(ExceptionCauses.of(failure))));
   }
 
-  /**
-   * Forwards one caller's writes to the current leader, or schedules a retry if no leader is known.
-   */
+  /** Keeps the work of {@link #sendQueued} off the threads of timers and of Raft. */
+  private void sendQueuedLater() {
+    if (queue.size() > 0) {
+      AsyncCalls.REPLIES.execute(this::sendQueued);
+    }
+  }
+
+  /** Sends the writes for which there is room. Call this after adding or finishing writes. */
+  private void sendQueued() {
+    sender.execute(
+        () -> {
+          String leader = consensus.leadership().leader();
+          if (!leader.equals(lastLeader)) {
+            lastLeader = leader;
+            queue.resetWindows();
+          }
+          List<ForwardedWrite> batch = queue.take(FRAME_WRITES, FRAME_BYTES);
+          while (!batch.isEmpty()) {
+            attempt(batch);
+            batch = queue.take(FRAME_WRITES, FRAME_BYTES);
+          }
+        });
+  }
+
+  /** Forwards writes to the current leader, or schedules a retry if no leader is known. */
   private void attempt(List<ForwardedWrite> batch) {
+    // The time for retries starts with the first attempt.
+    batch.forEach(write -> write.retryDeadline = write.retryDeadline.atMost(RETRY_TIMEOUT));
     String leader = consensus.leadership().leader();
     if (leader.equals(consensus.self())) {
       RequestException rejection =
@@ -156,7 +193,11 @@ public final class WriteForwarder implements WriteApi {
                               + consensus.leaderAddress()));
       batch.forEach(write -> write.reply.completeExceptionally(rejection));
     } else {
-      send(leader, batch);
+      batch.stream()
+          .collect(
+              Collectors.groupingBy(write -> write.origin, LinkedHashMap::new, Collectors.toList()))
+          .values()
+          .forEach(writes -> send(leader, writes));
     }
   }
 
@@ -184,25 +225,45 @@ public final class WriteForwarder implements WriteApi {
 
   private void send(String leader, List<ForwardedWrite> batch) {
     List<ForwardedWrite> frame = new ArrayList<>();
-    int frameBytes = 0;
     for (ForwardedWrite write : batch) {
-      int size = write.request.getSerializedSize();
-      boolean full = frame.size() == FRAME_WRITES || frameBytes + size > FRAME_BYTES;
-      if (!frame.isEmpty() && (full || write.needsOwnFrame() || frame.getFirst().needsOwnFrame())) {
+      if (!frame.isEmpty()
+          && (write.priority != frame.getFirst().priority
+              || write.needsOwnFrame()
+              || frame.getFirst().needsOwnFrame())) {
         sendFrame(leader, frame);
         frame = new ArrayList<>();
-        frameBytes = 0;
       }
       frame.add(write);
-      frameBytes += size;
+      if (write.waitsForMembers()) {
+        leaveWindowLater(write);
+      }
     }
     if (!frame.isEmpty()) {
       sendFrame(leader, frame);
     }
   }
 
+  private void leaveWindowLater(ForwardedWrite write) {
+    var transferred =
+        write
+            .reply
+            .handle((_, _) -> false)
+            .completeOnTimeout(true, TRANSFER_TIME.toMillis(), TimeUnit.MILLISECONDS);
+    NodeThreads.whenDone(
+        transferred,
+        (stillWaiting, _) -> {
+          if (stillWaiting) {
+            queue.leaveWindow(write, false);
+            sendQueuedLater();
+          }
+        });
+  }
+
   private void sendFrame(String leader, List<ForwardedWrite> frame) {
-    var forward = ForwardRequest.newBuilder();
+    var forward =
+        ForwardRequest.newBuilder()
+            .setCaller(frame.getFirst().origin.caller)
+            .setUrgent(frame.getFirst().priority != WritePriority.NORMAL);
     List<ForwardedWrite> sent = new ArrayList<>(frame.size());
     Deadline last = frame.getFirst().deadline;
     for (ForwardedWrite write : frame) {
@@ -217,11 +278,8 @@ public final class WriteForwarder implements WriteApi {
             write.request.toBuilder().setTimeoutMs((int) Math.min(remainingMs, Integer.MAX_VALUE)));
       }
     }
-    if (sent.stream().anyMatch(ForwardedWrite::hasIdentity)) {
-      sent.forEach(write -> forward.addCallers(write.caller));
-    }
     if (!sent.isEmpty()) {
-      Executor replyExecutor = sent.getFirst().replyExecutor;
+      Executor replyExecutor = sent.getFirst().origin.replyExecutor;
       NodeThreads.whenDone(
           transport.request(leader, PeerFrame.newBuilder().setForward(forward).build(), last),
           (response, failure) ->
@@ -265,6 +323,7 @@ public final class WriteForwarder implements WriteApi {
       }
     }
     retryLater(retryable);
+    sendQueued();
   }
 
   private Throwable translateFailure(String leader, Throwable failure) {
@@ -303,6 +362,7 @@ public final class WriteForwarder implements WriteApi {
     String unreachable = last ? unreachableMembersHint() : "";
     for (ForwardedWrite write : batch) {
       write.sent = false;
+      queue.leaveWindow(write, false);
       if (write.retryDeadline.remaining().compareTo(RETRY_DELAY) <= 0) {
         write.reply.completeExceptionally(
             write.notForwarded(consensus.leaderAddress(), unreachable));
@@ -311,7 +371,14 @@ public final class WriteForwarder implements WriteApi {
       }
     }
     if (!waiting.isEmpty()) {
-      NodeThreads.watch(leaderChanges.next(RETRY_DELAY).thenRun(() -> attempt(waiting)));
+      NodeThreads.watch(
+          leaderChanges
+              .next(RETRY_DELAY)
+              .thenRun(
+                  () -> {
+                    queue.retry(waiting, FRAME_WRITES);
+                    sendQueued();
+                  }));
     }
   }
 
@@ -319,13 +386,15 @@ public final class WriteForwarder implements WriteApi {
     return RequestException.notLeader(consensus.leaderAddress(), message);
   }
 
+  /** The caller and the executor, which all writes of a frame share. */
+  private record Origin(DelegatedCaller caller, Executor replyExecutor) {}
+
   /** A write that is being forwarded to the leader. */
-  static final class ForwardedWrite {
+  private static final class ForwardedWrite extends WriteQueue.Write {
     final WriteRequest request;
-    final DelegatedCaller caller;
+    final Origin origin;
     final Deadline deadline;
-    final Deadline retryDeadline;
-    final Executor replyExecutor;
+    volatile Deadline retryDeadline;
     final CompletableFuture<WriteReply> reply = new CompletableFuture<>();
 
     /** The error from the most recent failed attempt to forward this write to the leader. */
@@ -334,17 +403,17 @@ public final class WriteForwarder implements WriteApi {
     /** Whether the write may have been sent to the leader. Set before it is sent. */
     volatile boolean sent;
 
-    ForwardedWrite(
-        WriteRequest request, DelegatedCaller caller, Deadline deadline, Executor replyExecutor) {
+    ForwardedWrite(WriteRequest request, Caller caller, Origin origin, Deadline deadline) {
+      super(caller, LockWrites.priority(request.getOperation()), request.getSerializedSize());
       this.request = request;
-      this.caller = caller;
+      this.origin = origin;
       this.deadline = deadline;
-      this.replyExecutor = replyExecutor;
-      this.retryDeadline = deadline.atMost(RETRY_TIMEOUT);
+      this.retryDeadline = deadline;
     }
 
-    boolean hasIdentity() {
-      return !caller.getUser().isEmpty() || !caller.getNode().isEmpty();
+    /** Returns whether the write concern may need more members than the commit does. */
+    boolean waitsForMembers() {
+      return request.hasConcern();
     }
 
     /**

@@ -129,7 +129,7 @@ class WriteForwarderTest {
             .build();
     var _ = forwardAll(List.of(put, put, toAll, put, put, put, open, put), Duration.ofSeconds(20));
     assertEquals(
-        List.of(2, 1, 3, 1, 1),
+        List.of(1, 2, 1, 4),
         transport.requests.stream()
             .map(asked -> asked.frame().getForward().getWritesCount())
             .toList());
@@ -310,9 +310,10 @@ class WriteForwarderTest {
   void limitsTheNumberOfWritesInFlight() {
     group.becomeFollower("", 5);
     List<CompletableFuture<WriteReply>> waiting = new ArrayList<>();
-    for (int i = 0; i < WriteForwarder.MAX_WRITES; i++) {
-      waiting.add(forward(i));
+    for (var write = forward(0); !write.isDone(); write = forward(0)) {
+      waiting.add(write);
     }
+    assertEquals(0.8 * WriteForwarder.MAX_WRITES, waiting.size(), 5);
     assertEquals(ErrorCode.OVERLOADED, error(forward(0)).getCode());
     transport.onRequest = WriteForwarderTest::reply;
     group.becomeFollower("c", 6);
@@ -327,6 +328,6 @@ class WriteForwarderTest {
     group.becomeFollower("", 5);
     var replies = forwardAll(Collections.nCopies(64, write), Duration.ofSeconds(1));
     String message = error(replies.getLast()).getMessage();
-    assertTrue(message.endsWith("the limit is 64 MiB"), message);
+    assertTrue(message.endsWith("64 MiB"), message);
   }
 }
