@@ -11,8 +11,8 @@ public enum HeapShare {
   WATCH_PAGES(32),
   /** The encoded responses that gRPC watches share. */
   WATCH_RESPONSES(8),
-  /** The unsent watch responses of one connection, which are held in direct memory. */
-  WATCH_CONNECTION(32),
+  /** The unsent watch responses of all connections, which are held in direct memory. */
+  WATCH_UNSENT(32),
   /** The documents that one Lucene index buffers before it writes a segment. */
   INDEX_BUFFER(16),
   /** The recent log entries that a mirror keeps for other mirrors. */

@@ -36,7 +36,8 @@ public final class WatchSettings {
           "watch.max_per_node",
           integer(1, 1_000_000),
           20_000,
-          "The maximum number of open watches on this node.");
+          "The maximum number of open watches on this node. A node allows at most one for each"
+              + " 32KiB of heap.");
 
   public static final Setting<Long> CHANGE_LOG_OPERATIONS =
       GROUP.constant(

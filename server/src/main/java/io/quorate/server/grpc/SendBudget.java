@@ -1,16 +1,21 @@
 package io.quorate.server.grpc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.server.api.FairLimit;
 import java.util.LinkedHashSet;
 import java.util.SequencedSet;
 
 /**
  * Limits the responses that the streams of one connection have passed to gRPC, but that the client
  * has not accepted yet. gRPC limits only each stream, and a connection can have thousands. Streams
- * that find the budget exhausted take turns. Thread-safe.
+ * that find the budget exhausted take turns. The connections of a node share a {@link FairLimit},
+ * but each may always have one response outstanding. Thread-safe.
  */
 final class SendBudget {
-  private final long limitBytes;
+  private final String connection;
+
+  /** Guarded by itself. */
+  private final FairLimit node;
 
   @GuardedBy("this")
   private final SequencedSet<CoalescingSerialTask> waiting = new LinkedHashSet<>();
@@ -18,13 +23,23 @@ final class SendBudget {
   @GuardedBy("this")
   private long bytes;
 
-  SendBudget(long limitBytes) {
-    this.limitBytes = limitBytes;
+  SendBudget(String connection, FairLimit node) {
+    this.connection = connection;
+    this.node = node;
+  }
+
+  private synchronized boolean hasRoom() {
+    if (bytes == 0) {
+      return true;
+    }
+    synchronized (node) {
+      return node.hasRoom(connection, 1);
+    }
   }
 
   /** Returns whether a stream may send a full page. If not, {@link #wakeNext} signals it later. */
   synchronized boolean admit(CoalescingSerialTask stream) {
-    if (bytes < limitBytes && (waiting.isEmpty() || waiting.getFirst().equals(stream))) {
+    if (hasRoom() && (waiting.isEmpty() || waiting.getFirst().equals(stream))) {
       waiting.remove(stream);
       return true;
     }
@@ -38,14 +53,19 @@ final class SendBudget {
   }
 
   synchronized void add(long delta) {
-    bytes += delta;
+    if (delta != 0) {
+      bytes += delta;
+      synchronized (node) {
+        node.add(connection, delta);
+      }
+    }
   }
 
   /** Signals the first waiting stream if it may send. Each stream calls this after its turn. */
   void wakeNext() {
     CoalescingSerialTask next;
     synchronized (this) {
-      if (bytes >= limitBytes || waiting.isEmpty()) {
+      if (!hasRoom() || waiting.isEmpty()) {
         return;
       }
       next = waiting.getFirst();

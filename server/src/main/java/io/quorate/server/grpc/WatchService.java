@@ -16,6 +16,7 @@ import io.grpc.stub.StreamObserver;
 import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.proto.v1.WatchRequest;
 import io.quorate.proto.v1.WatchResponse;
+import io.quorate.server.api.FairLimit;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WatchApi;
@@ -35,17 +36,17 @@ public final class WatchService implements NonBlockingService {
   /** The amount of unsent data at which a stream stops taking responses. */
   private static final int READY_THRESHOLD_BYTES = 8 << 10;
 
-  private static final long CONNECTION_BUFFER_BYTES = HeapShare.WATCH_CONNECTION.bytes();
   private static final long ENCODED_CACHE_BYTES = HeapShare.WATCH_RESPONSES.bytes();
 
   private final WatchApi watches;
   private final GrpcErrorMapper errors;
+  private final FairLimit unsent = new FairLimit(HeapShare.WATCH_UNSENT.bytes());
 
   /** The budgets by remote address. Each one is dropped after the last call of its connection. */
   private final LoadingCache<String, SendBudget> budgets =
       CacheBuilder.newBuilder()
           .weakValues()
-          .build(CacheLoader.from(() -> new SendBudget(CONNECTION_BUFFER_BYTES)));
+          .build(CacheLoader.from(connection -> new SendBudget(connection, unsent)));
 
   public WatchService(WatchApi watches, GrpcErrorMapper errors) {
     this.watches = watches;

@@ -146,10 +146,10 @@ class WatchServiceTest {
     for (int i = 0; i < 3; i++) {
       node.put("a/" + i, "v".repeat(1 << 20));
     }
-    soon(() -> healthy.events.get() == 3 && node.watches.eventsSent() >= 3 + 32);
+    soon(() -> healthy.events.get() == 3 && node.watches.eventsSent() >= 3 + 25);
     node.put("a/last", "x");
     soon(() -> healthy.events.get() == 4);
-    assertEquals(4 + 32, node.watches.eventsSent(), "a connection buffers 32 MiB");
+    assertTrue(node.watches.eventsSent() <= 4 + 26, "a connection gets four fifths of 32 MiB");
 
     // Small events still arrive on that connection, even if together they exceed a small response.
     var neighbor = new Call(channel, "prefix: 'b/'", Integer.MAX_VALUE);

@@ -2,6 +2,7 @@ package io.quorate.server.request.watch;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
+import io.quorate.server.concurrent.FairSemaphore;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.HeapShare;
 import java.time.Duration;
@@ -10,7 +11,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -43,6 +43,9 @@ final class PageLoader implements AutoCloseable {
   private final Map<Key, CompletableFuture<Void>> loading = new ConcurrentHashMap<>();
   private final ExecutorService executor;
 
+  /** Clients take turns, because locks wait for the snapshots of their watches. */
+  private final FairSemaphore turns = new FairSemaphore(() -> THREADS, THREADS - 1);
+
   PageLoader() {
     var pool =
         new ThreadPoolExecutor(
@@ -61,32 +64,24 @@ final class PageLoader implements AutoCloseable {
   }
 
   /** Returns a future that completes once the page has been read, or fails like the reader. */
-  CompletableFuture<Void> load(Key key, Supplier<Page> reader) {
+  CompletableFuture<Void> load(String client, Key key, Supplier<Page> reader) {
     var done = new CompletableFuture<Void>();
     CompletableFuture<Void> running = loading.putIfAbsent(key, done);
     if (running != null) {
       return running;
     }
-    try {
-      executor.execute(() -> read(key, reader, done));
-    } catch (RejectedExecutionException e) {
-      loading.remove(key);
-      done.completeExceptionally(e);
-    }
+    FairSemaphore.Permit turn = turns.request(client);
+    NodeThreads.whenDone(
+        turn.granted().thenRunAsync(() -> pages.put(key, reader.get()), executor),
+        (_, failure) -> {
+          loading.remove(key);
+          // After a shutdown, all waiting loads would fail recursively. Their watches end anyway.
+          if (!executor.isShutdown()) {
+            turn.close();
+          }
+          var _ = failure == null ? done.complete(null) : done.completeExceptionally(failure);
+        });
     return done;
-  }
-
-  private void read(Key key, Supplier<Page> reader, CompletableFuture<Void> done) {
-    try {
-      if (!executor.isShutdown()) {
-        pages.put(key, reader.get());
-      }
-      loading.remove(key);
-      done.complete(null);
-    } catch (RuntimeException e) {
-      loading.remove(key);
-      done.completeExceptionally(e);
-    }
   }
 
   void removeExpired() {

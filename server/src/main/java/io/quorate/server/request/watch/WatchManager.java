@@ -50,6 +50,9 @@ public final class WatchManager implements WatchApi, AutoCloseable {
 
   private static final Duration LEADER_CHECK_INTERVAL = Duration.ofSeconds(1);
 
+  /** The estimated heap of a watch and its call. */
+  private static final int WATCH_BYTES = 4 << 10;
+
   /** The first cursor of a watch, and the position of the view in which it was found. */
   private record Resolved(WatchCursor cursor, WatchCursor head) {}
 
@@ -93,9 +96,11 @@ public final class WatchManager implements WatchApi, AutoCloseable {
         new ClientLimiter(
             "open watches",
             new ClientLimits(
-                config.get(WatchSettings.MAX_PER_CLIENT), config.get(WatchSettings.MAX_PER_NODE)),
+                    config.get(WatchSettings.MAX_PER_CLIENT),
+                    config.get(WatchSettings.MAX_PER_NODE))
+                .withinHeap(WATCH_BYTES),
             "watch.max_per_client",
-            "watch.max_per_node");
+            "watch.max_per_node and memory.budget");
     this.dispatcher = new WatchDispatcher(source, tuning.bufferBytes, this::tick, loader::clear);
     this.shared =
         new Watcher.Shared(
@@ -135,7 +140,14 @@ public final class WatchManager implements WatchApi, AutoCloseable {
                   resolved.head,
                   urgent,
                   feed ->
-                      new Watcher(shared, feed, generation, resolved.cursor, needsLeader, release));
+                      new Watcher(
+                          shared,
+                          context.caller().client(),
+                          feed,
+                          generation,
+                          resolved.cursor,
+                          needsLeader,
+                          release));
             })
         .whenComplete(
             (_, failure) -> {

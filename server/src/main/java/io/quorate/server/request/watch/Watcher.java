@@ -31,6 +31,7 @@ final class Watcher implements WatchStream {
       LongSupplier clock) {}
 
   private final Shared shared;
+  private final String client;
   private final Feed feed;
   private final long generation;
   private final boolean needsLeader;
@@ -50,12 +51,14 @@ final class Watcher implements WatchStream {
 
   Watcher(
       Shared shared,
+      String client,
       Feed feed,
       long generation,
       WatchCursor cursor,
       boolean needsLeader,
       Runnable onClose) {
     this.shared = shared;
+    this.client = client;
     this.feed = feed;
     this.generation = generation;
     this.cursor = cursor;
@@ -153,7 +156,8 @@ final class Watcher implements WatchStream {
     if (page == null) {
       loading = true;
       NodeThreads.whenDone(
-          shared.loader.load(key, () -> inSnapshot ? snapshot.read(after) : readChanges(after)),
+          shared.loader.load(
+              client, key, () -> inSnapshot ? snapshot.read(after) : readChanges(after)),
           (_, cause) -> {
             if (cause != null) {
               fail(shared.source.toError(cause));
