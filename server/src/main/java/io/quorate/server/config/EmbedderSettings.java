@@ -43,8 +43,9 @@ public final class EmbedderSettings {
           "embedder.max_requests",
           integer(1, 1024),
           16,
-          "The number of requests that may wait for one embedder on this node. Further requests"
-              + " fail with OVERLOADED, and clients retry them.");
+          "The number of requests that may wait for one embedder on this node, of which one client"
+              + " may use four fifths. Further requests fail with OVERLOADED, and clients retry"
+              + " them.");
 
   private EmbedderSettings() {}
 }

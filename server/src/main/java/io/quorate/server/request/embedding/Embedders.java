@@ -2,13 +2,13 @@ package io.quorate.server.request.embedding;
 
 import com.google.common.base.Suppliers;
 import com.google.common.collect.Comparators;
-import com.google.common.collect.ConcurrentHashMultiset;
-import com.google.common.collect.Multiset;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.embedding.EmbeddingClient;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.FairLimit;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.EmbedderSettings;
 import io.quorate.server.config.NodeConfig;
@@ -18,6 +18,7 @@ import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -31,8 +32,9 @@ public final class Embedders implements AutoCloseable {
 
   private final NodeConfig config;
 
-  /** The URLs of the calls in progress. Counting by URL isolates a slow embedder from others. */
-  private final Multiset<String> calls = ConcurrentHashMultiset.create();
+  /** The calls in progress by URL. Counting by URL isolates a slow embedder from others. */
+  @GuardedBy("this")
+  private final Map<String, FairLimit> calls = new HashMap<>();
 
   private volatile boolean used;
 
@@ -53,15 +55,10 @@ public final class Embedders implements AutoCloseable {
    *
    * @throws RequestException with code {@code EMBEDDER_FAILED} or {@code OVERLOADED}
    */
-  List<float[]> embed(Collection collection, List<String> texts, Deadline deadline) {
+  List<float[]> embed(Collection collection, List<String> texts, String client, Deadline deadline) {
     String url = collection.getEmbedder().getUrl();
+    count(collection, client, 1);
     try {
-      if (calls.add(url, 1) >= config.get(EmbedderSettings.MAX_REQUESTS)) {
-        throw RequestException.overloaded(
-            RETRY_AFTER_MS,
-            "%d requests are already waiting for the embedder of collection \"%s\" (embedder.max_requests); retry later"
-                .formatted(config.get(EmbedderSettings.MAX_REQUESTS), collection.getName()));
-      }
       // Leave a fifth of the time for the write or the search, or for reporting the failure.
       Duration timeout =
           Comparators.min(
@@ -90,6 +87,22 @@ public final class Embedders implements AutoCloseable {
       Thread.currentThread().interrupt();
       throw RequestException.unavailable("the node is stopping");
     } finally {
+      count(collection, client, -1);
+    }
+  }
+
+  private synchronized void count(Collection collection, String client, int delta) {
+    String url = collection.getEmbedder().getUrl();
+    FairLimit limit =
+        calls.computeIfAbsent(url, _ -> new FairLimit(config.get(EmbedderSettings.MAX_REQUESTS)));
+    if (delta > 0 && !limit.hasRoom(client, delta)) {
+      throw RequestException.overloaded(
+          RETRY_AFTER_MS,
+          "%d requests are already waiting for the embedder of collection \"%s\" (embedder.max_requests); retry later"
+              .formatted(limit.used(), collection.getName()));
+    }
+    limit.add(client, delta);
+    if (limit.used() == 0) {
       calls.remove(url);
     }
   }

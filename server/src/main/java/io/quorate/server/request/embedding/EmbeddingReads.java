@@ -49,7 +49,8 @@ public record EmbeddingReads(ReadApi reads, Embedders embedders) implements Read
   /** Calls the embedder of a collection as a phase of the request. Blocks. */
   static List<float[]> embed(
       Embedders embedders, Collection collection, List<String> texts, RequestContext context) {
-    Supplier<List<float[]>> call = () -> embedders.embed(collection, texts, context.deadline());
+    Supplier<List<float[]>> call =
+        () -> embedders.embed(collection, texts, context.caller().client(), context.deadline());
     RequestTrace trace = context.trace();
     return trace == null ? call.get() : trace.run(Phase.EMBED, call);
   }
