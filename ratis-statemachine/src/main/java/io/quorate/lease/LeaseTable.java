@@ -165,6 +165,8 @@ public final class LeaseTable {
     }
     Lease lease = Objects.requireNonNull(Lease.read(batch, ending.id()));
     if (lease.keys() > 0) {
+      // The leases that have expired meanwhile come first, because they may hold locks.
+      lease = moveExpiry(lease, batch.timeMs());
       return toResult(lease, deleted, true);
     }
     batch.delete(ColumnFamily.LEASE, Keyspace.leaseExpiry(lease.expiresMs(), lease.id()));

@@ -63,6 +63,20 @@ class LeaseTest extends EngineFixture {
   }
 
   @Test
+  void aLeaseWithManyKeysDoesNotDelayTheExpiryOfALock() {
+    driver.run(TestOperations.grantLease(1, 1_000));
+    driver.run(TestOperations.grantLease(2, 2_000));
+    for (int i = 0; i < 5; i++) {
+      driver.run(put("key" + i, 1));
+    }
+    driver.run(put("job/.lock", 2));
+    driver.timeMs += 10_000;
+    driver.run(new Command.ExpireLeases(2));
+    driver.run(new Command.ExpireLeases(2));
+    assertEquals(List.of("key2", "key3", "key4"), keys());
+  }
+
+  @Test
   void largeLeaseExpiresOverSeveralEntriesAndIsUnusableMeanwhile() {
     driver.run(TestOperations.grantLease(1, 1_000));
     for (int i = 0; i < 5; i++) {

@@ -86,17 +86,21 @@ public final class ExpiryProposer implements AutoCloseable {
     var deleteChunk = new Command.DeleteDropped(Limits.KEYS_PER_CHUNK);
     var indexChunk = new Command.MaintainIndexes(Limits.KEYS_PER_CHUNK);
     boolean more;
+    // One chunk of each kind per round, so that the lock of a dead holder is freed promptly.
     do {
-      proposeWhileDue(
-          engine -> engine.nextLeaseExpiryMs() <= clusterNowMs.getAsLong(),
-          new Command.ExpireLeases(Limits.KEYS_PER_CHUNK));
-      proposeWhileDue(
-          engine -> engine.nextSessionExpiryMs() <= clusterNowMs.getAsLong(),
-          new Command.ExpireSessions(Limits.KEYS_PER_CHUNK));
-      proposeWhileDue(
-          engine -> engine.nextIdempotencyExpiryMs() <= clusterNowMs.getAsLong(),
-          new Command.ExpireIdempotencyKeys(Limits.KEYS_PER_CHUNK));
-      more = proposeIfDue(Engine::hasDropped, deleteChunk);
+      more =
+          proposeIfDue(
+              engine -> engine.nextLeaseExpiryMs() <= clusterNowMs.getAsLong(),
+              new Command.ExpireLeases(Limits.KEYS_PER_CHUNK));
+      more |=
+          proposeIfDue(
+              engine -> engine.nextSessionExpiryMs() <= clusterNowMs.getAsLong(),
+              new Command.ExpireSessions(Limits.KEYS_PER_CHUNK));
+      more |=
+          proposeIfDue(
+              engine -> engine.nextIdempotencyExpiryMs() <= clusterNowMs.getAsLong(),
+              new Command.ExpireIdempotencyKeys(Limits.KEYS_PER_CHUNK));
+      more |= proposeIfDue(Engine::hasDropped, deleteChunk);
       more |= proposeIfDue(this::isIndexChunkDue, indexChunk);
     } while (more);
     schedule();
@@ -109,13 +113,6 @@ public final class ExpiryProposer implements AutoCloseable {
     try (StateView view = engine.view()) {
       return !view.read(IndexMaintenance::isBuildNext);
     }
-  }
-
-  private void proposeWhileDue(Function<Engine, Boolean> isDue, Command command) throws Exception {
-    boolean proposed;
-    do {
-      proposed = proposeIfDue(isDue, command);
-    } while (proposed);
   }
 
   /**
