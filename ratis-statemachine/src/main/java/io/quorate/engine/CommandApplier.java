@@ -28,6 +28,7 @@ import io.quorate.kv.HeaderTable;
 import io.quorate.kv.KeyExpiryIndex;
 import io.quorate.kv.KvTable;
 import io.quorate.lease.LeaseTable;
+import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
@@ -261,7 +262,11 @@ final class CommandApplier {
 
     private AppliedCommand applyOnce(ProposedCommand proposed, IdempotencyKey key, int ordinal) {
       String user = proposed.requester().user();
-      Optional<AppliedCommand> earlyResult = idempotency.precheck(user, key);
+      Optional<AppliedCommand> earlyResult =
+          idempotency.precheck(
+              user,
+              key,
+              OperationInfo.of(proposed.operation()).scope() == OperationInfo.Scope.LEASE);
       if (earlyResult.isPresent()) {
         return earlyResult.get();
       }

@@ -65,17 +65,23 @@ public final class IdempotencyTable {
   /**
    * Returns the recorded result if the operation is a retry, or a rejection if the key cannot be
    * used. Returns empty if the caller should apply the operation and then call {@link #record}.
+   *
+   * @param forLease whether the operation may exceed the quotas by an eighth, so that other writes
+   *     cannot keep clients from acquiring locks
    */
-  public Optional<AppliedCommand> precheck(String user, IdempotencyKey key) {
+  public Optional<AppliedCommand> precheck(String user, IdempotencyKey key, boolean forLease) {
     Bytes recordKey = Keyspace.idempotencyRecord(user, key.key());
     Stored stored = findUnexpired(recordKey);
     if (stored != null) {
       return Optional.of(answerRetry(key, stored));
     }
-    if (userBytes(Keyspace.idempotencyUsage(recordKey)) >= quota.userBytes) {
+    long eighths = forLease ? 9 : 8;
+    long own = userBytes(Keyspace.idempotencyUsage(recordKey));
+    if (own >= quota.userBytes * eighths / 8) {
       return Optional.of(overQuota("this user's", quota.userBytes));
     }
-    if (Totals.read(batch).bytes >= quota.totalBytes) {
+    // Near the total, the users with the most keys are rejected first.
+    if (Totals.read(batch).bytes + own / 4 >= quota.totalBytes * eighths / 8) {
       return Optional.of(overQuota("the cluster's", quota.totalBytes));
     }
     return Optional.empty();

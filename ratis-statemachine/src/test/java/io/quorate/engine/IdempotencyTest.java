@@ -269,13 +269,26 @@ class IdempotencyTest {
       var batch = new Batch(store, 1, 1, 0, 0, new RecordHasher());
       var table = new IdempotencyTable(batch, new IdempotencyTable.Quota(10, 60));
       table.record("alice", key("a"), Results.DONE);
-      OperationResult overQuota = table.precheck("alice", key("b")).orElseThrow().result();
+      OperationResult overQuota = table.precheck("alice", key("b"), false).orElseThrow().result();
       assertEquals(ErrorCode.OVERLOADED, Driver.reason(overQuota));
-      assertTrue(table.precheck("alice", key("a")).orElseThrow().duplicate());
-      assertTrue(table.precheck("bob", key("a")).isEmpty());
+      assertTrue(table.precheck("alice", key("a"), false).orElseThrow().duplicate());
+      assertTrue(table.precheck("bob", key("a"), false).isEmpty());
 
       table.record("bob", key("a"), Results.DONE);
-      assertTrue(table.precheck("carol", key("a")).isPresent());
+      assertTrue(table.precheck("carol", key("a"), false).isPresent());
+    }
+  }
+
+  @Test
+  void theLargestUserIsRejectedFirstAndCanStillUseLeases() {
+    try (RocksStore store = new StateDirectory(directory.resolve("s")).open(StoreOptions.SMALL)) {
+      var batch = new Batch(store, 1, 1, 0, 0, new RecordHasher());
+      var table = new IdempotencyTable(batch, new IdempotencyTable.Quota(5000, 5000));
+      for (int i = 0; table.precheck("alice", key("k" + i), false).isEmpty(); i++) {
+        table.record("alice", key("k" + i), Results.DONE);
+      }
+      assertTrue(table.precheck("bob", key("a"), false).isEmpty());
+      assertTrue(table.precheck("alice", key("a"), true).isEmpty());
     }
   }
 
