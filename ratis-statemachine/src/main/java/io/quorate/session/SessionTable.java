@@ -59,7 +59,10 @@ public final class SessionTable {
   private static final int MAX_PUT_RESULT_BYTES = 128;
 
   private static final int MAX_CACHED_SESSIONS = 10_000;
-  private static final int MAX_CACHED_RESULTS = 200_000;
+
+  /** A result takes up to 260 bytes. The cache affects no outcome, so nodes may differ here. */
+  private static final int MAX_CACHED_RESULTS =
+      Math.clamp(Runtime.getRuntime().maxMemory() / 4096, 40_000, 200_000);
 
   private final Listener effects;
   private final Consumer<String> onDenied;
@@ -73,6 +76,9 @@ public final class SessionTable {
 
   /** The sessions that have results from the current log entry that are not stored yet. */
   private final Set<Session> dirtySessions = new LinkedHashSet<>();
+
+  /** The sessions that the current log entry has used. */
+  private final Set<Session> usedSessions = new LinkedHashSet<>();
 
   /**
    * Creates a table with an empty cache.
@@ -118,6 +124,10 @@ public final class SessionTable {
    * reveal which of the two conditions failed.
    */
   private boolean isUsable(Session session, Requester requester, Batch batch) {
+    if (usedSessions.add(session)) {
+      // This bounds the results that one entry loads. It must not depend on what is cached.
+      batch.budget().decode(session.results());
+    }
     if (!session.aliveAt(batch.timeMs())) {
       return false;
     }
@@ -468,6 +478,7 @@ public final class SessionTable {
       session.add(ResultRecord.of(key, record, sequences, store(key, record, batch)));
     }
     dirtySessions.clear();
+    usedSessions.clear();
     lastReadKey = null;
     lastRead = null;
     var oldest = cache.values().iterator();

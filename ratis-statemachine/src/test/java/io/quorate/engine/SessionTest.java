@@ -14,6 +14,7 @@ import io.quorate.command.Command.ClientOperation;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Results;
 import io.quorate.proto.v1.ErrorCode;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -63,6 +64,26 @@ class SessionTest extends EngineFixture {
     long seen = results.getFirst().result().getRevision();
     assertEquals(seen, results.get(1).stateRevision());
     assertEquals(seen, driver.entry(nothing).getFirst().stateRevision());
+  }
+
+  @Test
+  void anEntryUsesABoundedNumberOfResultsWhetherOrNotTheyAreCached() {
+    var retries = new ProposedCommand[101];
+    for (int i = 0; i < retries.length; i++) {
+      long session = driver.openSession();
+      var nothing = TestOperations.keepAlive(1);
+      driver.entry(
+          LongStream.rangeClosed(1, 1000)
+              .mapToObj(sequence -> new ProposedCommand(session, sequence, 0, nothing))
+              .toArray(ProposedCommand[]::new));
+      retries[i] = new ProposedCommand(session, 1, 0, nothing);
+    }
+    var cached = driver.entry(retries).stream().map(AppliedCommand::result).toList();
+    assertEquals(Results.DEFERRED, cached.getLast());
+    driver.engine.flush();
+    driver.close();
+    driver = new Driver(directory);
+    assertEquals(cached, driver.entry(retries).stream().map(AppliedCommand::result).toList());
   }
 
   @Test
