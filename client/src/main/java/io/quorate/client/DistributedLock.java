@@ -59,6 +59,9 @@ public interface DistributedLock extends AutoCloseable {
    * is interrupted. This method never releases the lock of a later holder, and calling it again has
    * no effect.
    *
+   * <p>The lock is kept until the writes that this client has already started have completed or
+   * failed.
+   *
    * @throws QuorateException if the lock was still held and the release failed or timed out; the
    *     lease is no longer renewed, so the lock is released when it expires
    */

@@ -58,7 +58,8 @@ public interface Leases {
   /**
    * Revokes a lease and deletes the keys that are attached to it. One log entry deletes at most
    * 1,000 keys; the server deletes any remaining keys in the background. An interrupt does not
-   * cancel the call, and the interrupt status stays set.
+   * cancel the call, and the interrupt status stays set. The revocation is sent once the writes
+   * that this client has already started have completed or failed.
    *
    * @return the number of keys deleted so far
    * @throws NotFoundException if the lease does not exist, for example because it has expired

@@ -19,7 +19,7 @@ record AsyncLeasesImpl(ClientContext context, LeaseCalls leases, CallOptions cal
   }
 
   private <T> CompletableFuture<T> run(Function<CallScope, CompletableFuture<T>> body) {
-    return context.async(callOptions.timeout(), 0, body);
+    return context.async(callOptions.timeout(), ClientContext.URGENT, body);
   }
 
   @Override

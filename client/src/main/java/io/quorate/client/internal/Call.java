@@ -2,6 +2,7 @@ package io.quorate.client.internal;
 
 import io.quorate.client.OperationId;
 import io.quorate.client.QuorateException;
+import io.quorate.proto.WritePriority;
 import io.quorate.proto.v1.Error;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -102,6 +103,11 @@ final class Call {
 
   boolean isWrite() {
     return request instanceof Request.Write;
+  }
+
+  boolean isWrite(WritePriority priority) {
+    return request instanceof Request.Write write
+        && WritePriority.of(write.operation()) == priority;
   }
 
   boolean isLongRunning() {

@@ -1,5 +1,8 @@
 package io.quorate.client.internal;
 
+import io.quorate.retry.SendWindow;
+import org.jspecify.annotations.Nullable;
+
 /**
  * A single attempt to send a {@link Call} over a {@link Connection}. Confined to the event loop.
  */
@@ -20,6 +23,12 @@ final class CallAttempt {
   /** Whether the call has completed, so that this attempt's response is no longer needed. */
   boolean abandoned;
 
+  /** The {@link System#nanoTime} at which the attempt started or was last found to be overdue. */
+  long checkedNanos;
+
+  /** The write's part of its connection's send window, or null if it has none. */
+  SendWindow.@Nullable Permit permit;
+
   /** The request ID on the gRPC stream, assigned when the attempt is sent. */
   private long id = NOT_SENT;
 
@@ -29,6 +38,7 @@ final class CallAttempt {
     this.call = call;
     this.connection = connection;
     this.startNanos = startNanos;
+    this.checkedNanos = startNanos;
     this.overdueAtNanos = startNanos + timeoutNanos;
   }
 

@@ -2,6 +2,7 @@ package io.quorate.client.internal;
 
 import io.quorate.client.ClientSettings;
 import io.quorate.client.QuorateException;
+import io.quorate.proto.WritePriority;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
@@ -37,10 +38,14 @@ import java.util.function.Consumer;
  */
 /**
  * Drives each call through routing, retries and hedging until it completes. All methods except
- * {@link #submit} and {@link #cancel} must run on the event loop.
+ * {@link #submit}, {@link #cancel} and {@link #awaitEarlierWrites} must run on the event loop.
  */
 final class CallDispatcher implements Connection.Events {
   private static final int MAX_REDIRECTS = 3;
+
+  /** The size of the largest write that is sent to a second node while the first may be alive. */
+  private static final int MAX_HEDGED_BYTES = 16 << 10;
+
   private static final long SHORT_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private static final Error MISMATCHED_RESPONSE =
@@ -48,6 +53,12 @@ final class CallDispatcher implements Connection.Events {
           .setCode(ErrorCode.INTERNAL)
           .setOutcome(Outcome.UNKNOWN)
           .setMessage("the node's response does not match the request type")
+          .build();
+
+  private static final Error BEHIND_WRITES =
+      Error.newBuilder()
+          .setCode(ErrorCode.TIMEOUT)
+          .setMessage("the revocation was waiting for this client's earlier writes")
           .build();
 
   private final ClientEventLoop loop;
@@ -63,6 +74,13 @@ final class CallDispatcher implements Connection.Events {
   private final Runnable onNewEpoch;
   private final Set<Call> outstanding = new LinkedHashSet<>();
   private final Set<Call> waiting = new LinkedHashSet<>();
+
+  /**
+   * The scopes of the outstanding normal writes, and the actions of the releases that wait behind
+   * them.
+   */
+  private final Set<Object> ordered = new LinkedHashSet<>();
+
   private volatile boolean closed;
 
   /** The highest epoch that a node has reported, or 0. */
@@ -179,8 +197,54 @@ final class CallDispatcher implements Connection.Events {
       fail(call, CallFailure.cancelled(call));
     } else if (RequestEncoder.size(call.request) > RequestEncoder.MAX_REQUEST_BYTES) {
       fail(call, CallFailure.tooLarge(call));
+    } else if (call.isWrite(WritePriority.RELEASE)
+        && !call.scope.mayOvertake
+        && !ordered.isEmpty()) {
+      call.lastError = BEHIND_WRITES;
+      scheduleCheck(call);
+      ordered.add(
+          (Runnable)
+              () -> {
+                call.lastError = null;
+                loop.tryExecute(() -> runGuarded(call, this::attempt));
+              });
     } else {
+      if (call.isWrite(WritePriority.NORMAL)) {
+        ordered.add(call.scope);
+      }
       attempt(call);
+    }
+  }
+
+  /**
+   * Blocks an application thread, uninterruptibly, until all normal writes that were submitted
+   * earlier have completed or failed.
+   */
+  void awaitEarlierWrites() {
+    var done = new CompletableFuture<Void>();
+    Runnable register =
+        () -> {
+          drain();
+          ordered.add((Runnable) () -> done.complete(null));
+          runReleases();
+        };
+    if (!loop.inEventLoop() && loop.tryExecute(register)) {
+      done.join();
+    }
+  }
+
+  /** Lets releases pass, unless the call has started another one, as a delete in chunks does. */
+  private void onScopeStep(Call done) {
+    var next = done.scope.current();
+    if ((next == null || next.done) && ordered.remove(done.scope)) {
+      runReleases();
+    }
+  }
+
+  private void runReleases() {
+    while (!ordered.isEmpty() && ordered.iterator().next() instanceof Runnable release) {
+      ordered.remove(release);
+      release.run();
     }
   }
 
@@ -303,7 +367,7 @@ final class CallDispatcher implements Connection.Events {
     var now = System.nanoTime();
     if (now - call.scope.deadline() >= 0) {
       sessions.copyOpenErrors(call);
-      if (call.history().isEmpty()) {
+      if (call.history().isEmpty() && call.lastError == null) {
         members.downReasons().forEach(call::addHistory);
         call.lastError = members.rejection();
       }
@@ -322,10 +386,15 @@ final class CallDispatcher implements Connection.Events {
   /**
    * Handles an attempt whose response is overdue by hedging: the request is also sent to another
    * node. The original attempt stays pending, and its response is still accepted.
+   *
+   * <p>Each copy of a write is replicated. A write that is large, or whose node is working through
+   * a backlog, is therefore sent again only if its connection fails.
    */
   private void onOverdue(Call call, CallAttempt attempt, long now) {
     var node = attempt.connection.node();
-    var unresponsive = attempt.connection.lastReceivedNanos() - attempt.startNanos < 0;
+    var unresponsive = attempt.connection.lastReceivedNanos() - attempt.checkedNanos < 0;
+    var progressing = attempt.connection.lastWriteReplyNanos() - attempt.checkedNanos > 0;
+    attempt.checkedNanos = now;
     call.addHistory(
         "%s: no response for %d ms"
             .formatted(node, TimeUnit.NANOSECONDS.toMillis(now - attempt.startNanos)));
@@ -334,6 +403,20 @@ final class CallDispatcher implements Connection.Events {
     }
     if (unresponsive) {
       members.suspect(node);
+    }
+    if (!progressing
+        && attempt.isSent()
+        && call.request instanceof Request.Write write
+        && write.concern() != null) {
+      // The write may be waiting for a member that is down, which must not block other writes.
+      attempt.connection.leaveWindow(attempt, false);
+    }
+    if (call.isWrite(WritePriority.NORMAL)
+        && (progressing
+            || !attempt.isSent()
+            || RequestEncoder.size(call.request) > MAX_HEDGED_BYTES)) {
+      attempt.overdueAtNanos = now + node.roundTrip.timeoutNanos();
+      return;
     }
     attempt.overdueAtNanos = now + (attempt.overdueAtNanos - attempt.startNanos);
     call.hedges++;
@@ -512,6 +595,7 @@ final class CallDispatcher implements Connection.Events {
     if (markDone(call)) {
       sessions.onCallDone(call, false);
       call.complete(response);
+      onScopeStep(call);
     }
   }
 
@@ -519,6 +603,7 @@ final class CallDispatcher implements Connection.Events {
     if (markDone(call)) {
       sessions.onCallDone(call, failure.outcome() == io.quorate.client.Outcome.UNKNOWN);
       call.fail(failure);
+      onScopeStep(call);
     }
   }
 
@@ -542,6 +627,8 @@ final class CallDispatcher implements Connection.Events {
     }
     members.close();
     drain();
+    ordered.removeIf(CallScope.class::isInstance);
+    runReleases();
   }
 
   boolean isClosed() {

@@ -15,6 +15,9 @@ final class CallScope {
   private volatile @Nullable Call current;
   private final AtomicLong attempts = new AtomicLong();
 
+  /** Whether a revocation need not wait for earlier writes. Set before it is submitted. */
+  boolean mayOvertake;
+
   /** Creates a scope whose requests are not traced, such as those of background work. */
   CallScope(long timeoutNanos) {
     this(timeoutNanos, null);

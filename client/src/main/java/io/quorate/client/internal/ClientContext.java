@@ -33,6 +33,9 @@ final class ClientContext {
    */
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /** The size to pass for a call that leases and locks need, which has its own in-flight limit. */
+  static final long URGENT = -1;
+
   final ClientSettings settings;
   final ClientEventLoop loop;
   final ChannelFactory channels;
@@ -53,7 +56,8 @@ final class ClientContext {
   /** See {@link ClientImpl#setReplyListener}. */
   volatile Consumer<Object> replyListener = reply -> {};
 
-  private final InFlightLimiter limiter;
+  private final InFlightLimiter normalCalls;
+  private final InFlightLimiter urgentCalls;
   private final @Nullable CallTracer tracer;
 
   ClientContext(
@@ -68,7 +72,12 @@ final class ClientContext {
     calls =
         new CallDispatcher(
             settings, loop, channels, token, () -> renewers.forEach(LeaseRenewer::renewNow));
-    limiter = new InFlightLimiter(settings);
+    normalCalls = new InFlightLimiter(settings);
+    urgentCalls = new InFlightLimiter(settings);
+  }
+
+  private InFlightLimiter limiter(long bytes) {
+    return bytes == URGENT ? urgentCalls : normalCalls;
   }
 
   /** Creates the scope of an API call. Must run on the thread that makes the call. */
@@ -86,7 +95,7 @@ final class ClientContext {
     var scope = newScope(timeout);
     var future = new CallFuture<T>(scope);
     try {
-      limiter.acquireNow(bytes);
+      limiter(bytes).acquireNow(bytes);
     } catch (QuorateException e) {
       future.completeExceptionally(e);
       return future;
@@ -123,11 +132,11 @@ final class ClientContext {
       return body.apply(scope)
           .whenComplete(
               (result, failure) -> {
-                limiter.release(bytes);
+                limiter(bytes).release(bytes);
                 onComplete.accept(result, failure);
               });
     } catch (Throwable e) {
-      limiter.release(bytes);
+      limiter(bytes).release(bytes);
       throw e;
     }
   }
@@ -161,8 +170,8 @@ final class ClientContext {
     var result =
         Uninterruptibly.call(
             () -> {
-              limiter.acquire(0, scope);
-              return begin(0, scope, body, (value, failure) -> {});
+              urgentCalls.acquire(URGENT, scope);
+              return begin(URGENT, scope, body, (value, failure) -> {});
             });
     return Uninterruptibly.call(() -> get(result, scope));
   }
@@ -196,7 +205,7 @@ final class ClientContext {
       Duration timeout, long bytes, Function<CallScope, CompletableFuture<T>> body) {
     var scope = newScope(timeout);
     try {
-      limiter.acquire(bytes, scope);
+      limiter(bytes).acquire(bytes, scope);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       throw ErrorMapper.notApplied(ErrorCode.CANCELLED, "interrupted before the request was sent");

@@ -11,11 +11,13 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.quorate.proto.WritePriority;
 import io.quorate.proto.v1.ClientFrame;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.Reply;
 import io.quorate.proto.v1.ServerFrame;
 import io.quorate.proto.v1.Topology;
+import io.quorate.retry.SendWindow;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -27,6 +29,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 /*
  * Requests are queued and written as one frame whenever the stream is writable. A frame holds a
  * single request when the client is idle, and hundreds under load (see RequestBatchingPolicy).
+ *
+ * Nothing can overtake a request that gRPC has accepted. Normal writes therefore wait here while
+ * the send window is full, and lease operations have a queue of their own.
  *
  * No request is passed to gRPC until the node has sent its first frame. A paused or hung node
  * still accepts connections, and once gRPC has a request, the client can no longer tell whether
@@ -79,7 +84,13 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
   private final InFlightCallCounter unaryCallsInFlight = new InFlightCallCounter();
   private final Channel unaryChannel;
   private final ClientCall<ClientFrame, ServerFrame> stream;
+  private final ArrayDeque<CallAttempt> urgent = new ArrayDeque<>();
   private final ArrayDeque<CallAttempt> queue = new ArrayDeque<>();
+
+  /** The normal writes that wait for room in the window before they join the queue. */
+  private final ArrayDeque<CallAttempt> backlog = new ArrayDeque<>();
+
+  private final SendWindow window = new SendWindow();
   private final Map<Long, CallAttempt> sent = new LinkedHashMap<>();
   private long lastId;
   private boolean established;
@@ -98,6 +109,7 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
   private long epoch;
   private long lastFrame = System.nanoTime();
   private long lastReceivedNanos;
+  private long lastWriteReplyNanos = openedNanos;
   private long handedOutNanos = System.nanoTime() - HAND_OUT_NANOS;
 
   /**
@@ -161,6 +173,8 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
    */
   boolean isIdle() {
     return queue.isEmpty()
+        && urgent.isEmpty()
+        && backlog.isEmpty()
         && sent.isEmpty()
         && unaryCallsInFlight.isEmpty()
         && System.nanoTime() - handedOutNanos > HAND_OUT_NANOS;
@@ -171,9 +185,20 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
     return lastReceivedNanos;
   }
 
+  /** Returns the {@link System#nanoTime} at which the node last acknowledged a write. */
+  long lastWriteReplyNanos() {
+    return lastWriteReplyNanos;
+  }
+
   void send(CallAttempt attempt) {
-    queue.addLast(attempt);
-    hasQueuedRead |= !attempt.call.isWrite();
+    var call = attempt.call;
+    (call.isWrite(WritePriority.NORMAL) ? backlog : call.isWrite() ? urgent : queue)
+        .addLast(attempt);
+    hasQueuedRead |= !call.isWrite();
+    flushSoon();
+  }
+
+  private void flushSoon() {
     if (!flushQueued) {
       flushQueued = true;
       loop.tryExecute(this::flush);
@@ -182,12 +207,40 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
 
   /**
    * Discards an attempt that is no longer needed because its call has completed. If the request is
-   * still queued, it is never sent. If it was already sent, its response is ignored.
+   * still queued, it is never sent. If it was already sent, its response is ignored, and the node
+   * is asked to stop a long read.
    */
   void abandon(CallAttempt attempt) {
     attempt.abandoned = true;
-    if (attempt.isSent()) {
-      sent.remove(attempt.id());
+    leaveWindow(attempt, false);
+    if (attempt.isSent()
+        && sent.remove(attempt.id()) != null
+        && !attempt.call.isWrite()
+        && attempt.call.isLongRunning()) {
+      stream.sendMessage(ClientFrame.newBuilder().addCanceledIds(attempt.id()).build());
+    }
+  }
+
+  void leaveWindow(CallAttempt attempt, boolean completed) {
+    if (attempt.permit != null) {
+      attempt.permit.release(completed);
+    }
+    if (!backlog.isEmpty()) {
+      flushSoon();
+    }
+  }
+
+  private void fillWindow() {
+    for (var next = backlog.peekFirst(); next != null; next = backlog.peekFirst()) {
+      // The latency of a write that needs an embedder says nothing about the backlog.
+      if (!next.abandoned && !next.call.isLongRunning()) {
+        var bytes = RequestEncoder.size(next.call.request);
+        if (!window.hasRoom(bytes)) {
+          return;
+        }
+        next.permit = window.acquire(bytes);
+      }
+      queue.addLast(backlog.removeFirst());
     }
   }
 
@@ -203,7 +256,8 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
 
   private void flush() {
     flushQueued = false;
-    var wait = queue.isEmpty() ? 0 : batchDelayNanos();
+    fillWindow();
+    var wait = queue.isEmpty() || !urgent.isEmpty() ? 0 : batchDelayNanos();
     if (wait == 0) {
       drain();
     } else if (!flushDelayed) {
@@ -229,23 +283,21 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
   }
 
   private void drain() {
-    while (isUp() && !queue.isEmpty() && stream.isReady()) {
-      var frame = nextFrame();
-      if (frame.getRequestsCount() > 0) {
-        stream.sendMessage(frame);
-        lastFrame = System.nanoTime();
-      }
+    while (isUp() && !(urgent.isEmpty() && queue.isEmpty()) && stream.isReady()) {
+      // The queues take turns, so that lease operations cannot starve other requests.
+      sendFrame(urgent);
+      sendFrame(queue);
     }
     hasQueuedRead &= !queue.isEmpty();
   }
 
-  private ClientFrame nextFrame() {
+  private void sendFrame(ArrayDeque<CallAttempt> from) {
     var now = System.nanoTime();
     var frame = ClientFrame.newBuilder();
     var bytes = 0;
-    for (var attempt = queue.peekFirst();
+    for (var attempt = from.peekFirst();
         attempt != null && frame.getRequestsCount() < FRAME_REQUESTS;
-        attempt = queue.peekFirst()) {
+        attempt = from.peekFirst()) {
       if (!attempt.abandoned) {
         bytes += RequestEncoder.size(attempt.call.request);
         if (bytes > FRAME_BYTES && frame.getRequestsCount() > 0) {
@@ -255,9 +307,12 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
         sent.put(lastId, attempt);
         frame.addRequests(RequestEncoder.request(attempt, now));
       }
-      queue.removeFirst();
+      from.removeFirst();
     }
-    return frame.build();
+    if (frame.getRequestsCount() > 0) {
+      stream.sendMessage(frame.build());
+      lastFrame = System.nanoTime();
+    }
   }
 
   @Override
@@ -316,6 +371,8 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
       }
       var attempt = sent.remove(reply.getId());
       if (attempt != null) {
+        lastWriteReplyNanos = reply.hasWrite() ? lastReceivedNanos : lastWriteReplyNanos;
+        leaveWindow(attempt, reply.hasWrite());
         events.onReply(attempt, reply);
       }
     }
@@ -364,9 +421,11 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
       return;
     }
     var pending = new ArrayList<>(sent.values());
-    queue.stream().filter(attempt -> !attempt.abandoned).forEach(pending::add);
     sent.clear();
-    queue.clear();
+    for (var unsent : List.of(urgent, queue, backlog)) {
+      unsent.stream().filter(attempt -> !attempt.abandoned).forEach(pending::add);
+      unsent.clear();
+    }
     events.onDown(this, reason, pending);
   }
 

@@ -177,9 +177,11 @@ final class HeldLock implements Leadership {
   }
 
   private void release(boolean held) {
+    // The renewals continue meanwhile, so the lock protects those writes until they complete.
+    calls.context().calls.awaitEarlierWrites();
     var released = !held || Uninterruptibly.call(this::handOver);
     try {
-      renewer.closeAndRevoke();
+      renewer.revokeNow();
     } catch (QuorateException e) {
       if (!released) {
         throw e;

@@ -7,6 +7,7 @@ import io.quorate.client.NotFoundException;
 import io.quorate.client.Outcome;
 import io.quorate.client.WriteConcern;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -18,9 +19,18 @@ import org.jspecify.annotations.Nullable;
  * local monotonic clock to report the lease as expired. It does so before the cluster expires the
  * lease, because the client counts the TTL from when it sent a renewal, whereas the cluster counts
  * from when the renewal arrived.
+ *
+ * <p>A renewal is sent every third of the TTL, even if earlier ones are still in progress, and each
+ * reply counts. The lease therefore survives a steady delay of almost two thirds of its TTL.
  */
 final class LeaseRenewer implements LeaseKeepAlive {
   private static final Duration RETRY_DELAY = Duration.ofMillis(200);
+
+  /** The time after which a renewal of a lease with a longer TTL is replaced by a new one. */
+  private static final Duration MAX_TIMEOUT = Duration.ofMinutes(1);
+
+  /** How long renewals may still complete after the renewer has ended. */
+  private static final Duration CANCEL_DELAY = Duration.ofSeconds(1);
 
   private final ClientContext context;
   private final LeaseCalls leases;
@@ -32,10 +42,12 @@ final class LeaseRenewer implements LeaseKeepAlive {
 
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private volatile Lease lease;
+  private long lastRenewedNanos = System.nanoTime();
 
   /** Why the last renewal failed, as a suffix for an error message. Empty if it succeeded. */
   private String lastError = "";
 
+  private final ArrayDeque<CallScope> inProgress = new ArrayDeque<>(1);
   private volatile @Nullable Future<?> renewal;
   private volatile @Nullable Future<?> expiryCheck;
 
@@ -51,10 +63,7 @@ final class LeaseRenewer implements LeaseKeepAlive {
     this.leases = leases;
     this.lease = lease;
     this.revokeOptions = callOptions;
-    // Cap the renewal timeout so that there is time for another attempt before the lease expires.
-    var third = lease.ttl().dividedBy(3);
-    var capped = callOptions.timeout().compareTo(third) > 0 ? callOptions.with(third) : callOptions;
-    this.callOptions = capped.with(renewalConcern);
+    this.callOptions = callOptions.with(renewalConcern);
   }
 
   void start() {
@@ -65,9 +74,16 @@ final class LeaseRenewer implements LeaseKeepAlive {
               context.renewers.remove(this);
               cancel(renewal);
               cancel(expiryCheck);
+              var unusedStop = context.loop.tryExecute(this::cancelRenewals);
             });
     if (!context.loop.tryExecute(this::begin)) {
       close();
+    }
+  }
+
+  private void cancelRenewals() {
+    for (var scope : inProgress) {
+      var unused = context.loop.schedule(() -> context.calls.cancel(scope), CANCEL_DELAY.toNanos());
     }
   }
 
@@ -76,7 +92,9 @@ final class LeaseRenewer implements LeaseKeepAlive {
     // The lease's remaining time may be unknown until its first renewal. In that case, check for
     // expiry after the call timeout.
     scheduleExpiryCheck(
-        lease.remaining().isZero() ? callOptions.timeout().toNanos() : remainingNanos());
+        lease.remaining().isZero()
+            ? Math.min(callOptions.timeout().toNanos(), lease.ttl().toNanos())
+            : remainingNanos());
   }
 
   private void scheduleExpiryCheck(long nanos) {
@@ -90,6 +108,12 @@ final class LeaseRenewer implements LeaseKeepAlive {
     if (remainingNanos > 0) {
       scheduleExpiryCheck(remainingNanos);
       return;
+    }
+    var call = inProgress.isEmpty() ? null : inProgress.getFirst().current();
+    if (call != null) {
+      var attempts =
+          call.history().isEmpty() ? context.calls.members().downReasons() : call.history();
+      lastError = attempts.isEmpty() ? lastError : ": " + attempts.get(attempts.size() - 1);
     }
     var message =
         "lease %d was not renewed in time and may have expired%s".formatted(lease.id(), lastError);
@@ -108,24 +132,28 @@ final class LeaseRenewer implements LeaseKeepAlive {
   }
 
   /**
-   * Renews the lease at once, unless a renewal is in progress. Called on the event loop when the
-   * epoch changes, because a restore or a forced promotion may have discarded the lease.
+   * Renews the lease at once. Called on the event loop when the epoch changes, because a restore or
+   * a forced promotion may have discarded the lease.
    */
   void renewNow() {
-    var scheduled = renewal;
-    if (scheduled != null && scheduled.cancel(false)) {
-      scheduleRenewal(Duration.ZERO);
-    }
+    scheduleRenewal(Duration.ZERO);
   }
 
   private void renew() {
     if (ended.isDone()) {
       return;
     }
+    scheduleRenewal(lease.ttl().dividedBy(3));
+    var scope = new CallScope(Math.min(lease.ttl().toNanos(), MAX_TIMEOUT.toNanos()));
+    inProgress.add(scope);
     var unused =
         leases
-            .keepAlive(callOptions, lease.id(), new CallScope(callOptions.timeout().toNanos()))
-            .whenComplete(this::onRenewal);
+            .keepAlive(callOptions, lease.id(), scope)
+            .whenComplete(
+                (renewed, failure) -> {
+                  inProgress.remove(scope);
+                  onRenewal(renewed, failure);
+                });
   }
 
   private void onRenewal(@Nullable Lease renewedLease, @Nullable Throwable failure) {
@@ -136,14 +164,26 @@ final class LeaseRenewer implements LeaseKeepAlive {
     } else if (cause instanceof NotFoundException notFound) {
       callbacks.execute(() -> ended.completeExceptionally(notFound));
     } else if (renewedLease != null) {
-      lease = renewedLease;
-      scheduleRenewal(renewedLease.ttl().dividedBy(3));
-    } else {
+      onRenewed(renewedLease);
+    } else if (inProgress.isEmpty()) {
       scheduleRenewal(RETRY_DELAY);
     }
   }
 
+  private void onRenewed(Lease renewed) {
+    if (!renewed.ttl().equals(lease.ttl())) {
+      // The application may have described the lease with another TTL than it has.
+      scheduleRenewal(renewed.ttl().dividedBy(3));
+    }
+    // Replies can arrive in any order.
+    if (renewed.asOfNanos() - lastRenewedNanos >= 0) {
+      lastRenewedNanos = renewed.asOfNanos();
+      lease = renewed;
+    }
+  }
+
   private void scheduleRenewal(Duration delay) {
+    cancel(renewal);
     if (!ended.isDone()) {
       renewal = context.loop.schedule(this::renew, TimeUnit.MILLISECONDS.toNanos(delay.toMillis()));
     }
@@ -164,9 +204,21 @@ final class LeaseRenewer implements LeaseKeepAlive {
 
   @Override
   public void closeAndRevoke() {
+    context.calls.awaitEarlierWrites();
+    revokeNow();
+  }
+
+  /** Stops the renewals and revokes the lease, which must not protect any write in progress. */
+  void revokeNow() {
     close();
     try {
-      var unused = new LeasesImpl(context, leases, revokeOptions).revoke(lease.id());
+      var unused =
+          context.blockUninterruptibly(
+              revokeOptions.timeout(),
+              scope -> {
+                scope.mayOvertake = true;
+                return leases.revoke(revokeOptions, lease.id(), scope);
+              });
     } catch (NotFoundException e) {
       // The lease has already expired or been revoked, so there is nothing left to revoke.
     }

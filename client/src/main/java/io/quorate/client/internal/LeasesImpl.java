@@ -27,7 +27,7 @@ record LeasesImpl(ClientContext context, LeaseCalls leases, CallOptions callOpti
   }
 
   private <T> T run(Function<CallScope, CompletableFuture<T>> body) {
-    return context.block(callOptions.timeout(), 0, body);
+    return context.block(callOptions.timeout(), ClientContext.URGENT, body);
   }
 
   @Override

@@ -156,7 +156,7 @@ final class LockAcquisition {
     renewer = null;
     try {
       if (current != null) {
-        current.closeAndRevoke();
+        current.revokeNow();
       }
       return true;
     } catch (QuorateException e) {

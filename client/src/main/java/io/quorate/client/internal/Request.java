@@ -26,7 +26,9 @@ sealed interface Request {
      * response does not indicate a node failure.
      */
     boolean isLongRunning() {
-      return request.hasQueryDocuments() || request.hasSearchDocuments();
+      return request.hasQueryDocuments()
+          || request.hasCountDocuments()
+          || request.hasSearchDocuments();
     }
   }
 

@@ -10,6 +10,7 @@ import io.quorate.retry.Backoff;
 final class RetryPolicy {
   private final RetryBudget budget;
   private final Backoff backoff = new Backoff(5, 200);
+  private final Backoff overloadBackoff = new Backoff(20, 1_000);
 
   RetryPolicy(long now) {
     budget = new RetryBudget(now);
@@ -68,11 +69,11 @@ final class RetryPolicy {
   }
 
   /**
-   * Returns the delay that an overloaded node requested, plus jitter so that clients do not all
-   * retry at the same time.
+   * Returns the delay that an overloaded node requested, plus a growing backoff with jitter so that
+   * clients do not all retry at the same time.
    */
   long delayAfterOverload(Call call, long retryAfterNanos) {
     return retryAfterNanos
-        + Backoff.jitter(Math.max(retryAfterNanos / 2, backoff.delay(call.retries++)));
+        + Backoff.jitter(Math.max(retryAfterNanos / 2, overloadBackoff.delay(call.retries++)));
   }
 }

@@ -276,7 +276,9 @@ final class UnaryRpcClient {
   private Connection connect(CallScope scope, String except) {
     var remaining = Duration.ofNanos(Math.max(1, scope.deadline() - System.nanoTime()));
     var request = new Request.Connection(except);
-    return context.block(remaining, 0, inner -> context.calls.submit(request, inner)).connection();
+    return context
+        .block(remaining, ClientContext.URGENT, inner -> context.calls.submit(request, inner))
+        .connection();
   }
 
   private <Q, A> A callOnce(Channel channel, MethodDescriptor<Q, A> method, Q request, long nanos) {
