@@ -7,6 +7,7 @@ import random
 import threading
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from types import SimpleNamespace
 from typing import Any
 
 import httpx
@@ -65,6 +66,21 @@ def test_keeps_four_batches_in_flight_and_reports_progress() -> None:
         assert client.upsert_all("c", numbered(7500), progress=progress.append) == 7500
     assert server.max_in_flight == 4 and sorted(server.batches) == [500] + [1000] * 7
     assert progress == sorted(set(progress)) and progress[0] < progress[-1] == 7500
+
+
+def test_slows_down_to_one_batch_while_responses_are_slow(monkeypatch: pytest.MonkeyPatch) -> None:
+    clock = SimpleNamespace(monotonic=itertools.count(step=3).__next__)
+    monkeypatch.setattr("quorate._bulk.time", clock)
+    in_flight = []
+
+    async def hook(ids: list[str]) -> None:
+        await asyncio.sleep(0.05)
+        in_flight.append(server.in_flight)
+
+    server = Server(hook)
+    with Client(transport=server) as client:
+        client.upsert_all("c", numbered(10_000))
+    assert in_flight[-4:] == [1] * 4
 
 
 def test_splits_by_size_and_sends_few_texts_at_once() -> None:

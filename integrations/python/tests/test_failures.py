@@ -332,3 +332,55 @@ def test_a_proxy_may_have_sent_a_write_to_another_node_first(
     ):
         client.put("k", "v")
     assert raised.value.outcome is outcome
+
+
+def test_a_late_reply_to_a_renewal_counts() -> None:
+    async def main() -> None:
+        hosts: list[str] = []
+        repeated = asyncio.Event()
+
+        async def answer(request: httpx.Request) -> httpx.Response:
+            hosts.append(request.url.host)
+            if len(hosts) == 2:
+                await repeated.wait()
+            elif len(hosts) > 2:
+                repeated.set()
+                await asyncio.Event().wait()
+            return httpx.Response(200, json={"id": "5", "ttl_ms": 5000, "remaining_ms": 5000})
+
+        async with AsyncClient([A, B], transport=httpx.MockTransport(answer), timeout=1) as client:
+            lease = await client.grant_lease(5)
+            granted = lease._deadline
+            while lease._deadline == granted:
+                assert await lease.wait_lost(0.01) is None
+            assert hosts[:3] == ["a", "a", "b"]
+
+    asyncio.run(main())
+
+
+@pytest.mark.parametrize("kind", ["lock", "lease"])
+def test_a_release_waits_for_earlier_writes(kind: str) -> None:
+    async def main() -> None:
+        received, finish = asyncio.Event(), asyncio.Event()
+
+        async def answer(request: httpx.Request) -> httpx.Response:
+            if request.url.path == "/v1/watch":
+                await asyncio.Event().wait()
+            if request.url.path == "/v1/key":
+                received.set()
+                await finish.wait()
+            assert request.method != "DELETE" or finish.is_set()
+            return httpx.Response(200, json=LEASE.json() | ACQUIRED.json() | WRITTEN.json())
+
+        async with AsyncClient(A, transport=httpx.MockTransport(answer)) as client:
+            lock, lease = client.lock("job"), await client.grant_lease(60)
+            await lock.acquire()
+            put = asyncio.create_task(client.put("k", "v"))
+            await received.wait()
+            release = asyncio.create_task(lock.release() if kind == "lock" else lease.revoke())
+            await lease.renew()
+            await lease.renew()
+            finish.set()
+            await asyncio.gather(put, release)
+
+    asyncio.run(main())

@@ -2,6 +2,7 @@
 
 import asyncio
 import inspect
+import time
 from collections import deque
 from collections.abc import AsyncIterable, Awaitable, Callable, Iterable, Sequence
 from dataclasses import dataclass, field
@@ -64,6 +65,7 @@ class Bulk(Generic[T, R]):
         self._results: list[R] = []
         self._pending = deque[_Batch[T, R]]()
         self._items_per_request = _MAX_ITEMS
+        self._in_flight_limit = _MAX_IN_FLIGHT
         self._error: BaseException | None = None
 
     async def read(self, name: str, items: Iterable[Any] | AsyncIterable[Any]) -> list[R]:
@@ -177,7 +179,7 @@ class Bulk(Generic[T, R]):
         ids = set(batch.ids)
 
         def ready() -> bool:
-            return len(self._pending) < _MAX_IN_FLIGHT and all(
+            return len(self._pending) < self._in_flight_limit and all(
                 ids.isdisjoint(earlier.ids) for earlier in self._pending
             )
 
@@ -213,6 +215,7 @@ class Bulk(Generic[T, R]):
         sent = 0
         while self._error is None and (sent < len(batch.ids) or not batch.results):
             part = batch.items[sent : sent + self._items_per_request]
+            started = time.monotonic()
             try:
                 batch.results.append(await self._request(part))
             except Exception as error:
@@ -228,9 +231,17 @@ class Bulk(Generic[T, R]):
                 # Grow again, because the expensive items may be rare.
                 grown = self._items_per_request + self._items_per_request // 8 + 1
                 self._items_per_request = min(_MAX_ITEMS, grown)
+                self._adapt(time.monotonic() - started)
             batch.outcomes[sent : sent + len(part)] = [outcome] * len(part)
             sent += len(part)
         batch.outcomes[sent:] = [Outcome.NOT_APPLIED] * (len(batch.ids) - sent)
+
+    def _adapt(self, seconds: float) -> None:
+        """Keeps requests well below a third of the timeout, after which they are sent again."""
+        if seconds > self._calls.timeout / 5:
+            self._in_flight_limit = max(1, self._in_flight_limit - 1)
+        elif seconds < self._calls.timeout / 10:
+            self._in_flight_limit = min(_MAX_IN_FLIGHT, self._in_flight_limit + 1)
 
 
 _END = object()

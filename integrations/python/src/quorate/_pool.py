@@ -1,9 +1,10 @@
 """The connections and background tasks that a client has on one event loop."""
 
 import asyncio
+import contextlib
 import ssl
 from collections import defaultdict
-from collections.abc import AsyncGenerator, Coroutine
+from collections.abc import AsyncGenerator, Coroutine, Iterator
 from typing import Any, TypeVar
 
 import httpx
@@ -27,6 +28,21 @@ class Pool:
         self._tasks: set[asyncio.Task[Any]] = set()
         self._finalizer: AsyncGenerator[None, None] | None = None
         self._closed = False
+        self._writes: set[asyncio.Event] = set()
+
+    @contextlib.contextmanager
+    def writing(self) -> Iterator[None]:
+        """Marks a write, with all of its attempts, as in progress."""
+        self._writes.add(done := asyncio.Event())
+        try:
+            yield
+        finally:
+            self._writes.remove(done)
+            done.set()
+
+    async def earlier_writes(self) -> None:
+        for done in list(self._writes):
+            await done.wait()
 
     def spawn(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
         """Runs background work until it ends or the pool is closed."""

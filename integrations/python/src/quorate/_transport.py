@@ -33,6 +33,7 @@ Json = dict[str, Any]
 
 _CONNECT_TIMEOUT = 2.0
 _MIN_ATTEMPT = 0.5
+_COORDINATION = ("/v1/leases", "/v1/lock")
 _LOOPBACK = ("localhost", "127.0.0.1", "::1")
 
 # How often in a row each endpoint must reject the credentials, or be rejected, before a call fails.
@@ -69,6 +70,8 @@ class Request:
     stream: bool = False
     wait: float = 0
     """How long the server waits on purpose, in seconds. This is added to the timeouts."""
+    endpoint: httpx.URL | None = None
+    """The endpoint of the latest attempt."""
 
     def record(self, outcome: Outcome) -> None:
         """Adds the outcome of an attempt. An earlier attempt may be applied although it failed."""
@@ -130,7 +133,10 @@ class Transport:
         if request.body is not None:
             content = json.dumps(without_none(request.body), allow_nan=False).encode()
         try:
-            return await self._retry(request, content)
+            if request.kind is not Kind.WRITE or request.path.startswith(_COORDINATION):
+                return await self._retry(request, content)
+            with self._pool().writing():
+                return await self._retry(request, content)
         except QuorateError as error:
             request.describe(error)
             raise
@@ -143,6 +149,10 @@ class Transport:
         except Exception as e:
             request.record(Outcome.UNKNOWN)
             raise request.describe(QuorateError(f"the request failed unexpectedly: {e!r}")) from e
+
+    async def earlier_writes(self) -> None:
+        """Waits until the data writes in progress on this event loop have completed or failed."""
+        await self._pool().earlier_writes()
 
     async def avoid(self, url: httpx.URL, kind: Kind) -> None:
         """Makes later requests start at another node than the one that served the URL."""
@@ -165,6 +175,7 @@ class Transport:
         earlier = ""
         while not self.closed:
             attempts += 1
+            request.endpoint = endpoint
             limit = deadline - time.monotonic()
             if not request.slow:
                 # Leave time to try another node if this one is frozen.
@@ -196,7 +207,7 @@ class Transport:
             # A timeout that a node reports has a reason, such as an index that is being built.
             if not timed_out or response is not None:
                 earlier = f" (an earlier attempt failed with: {reason})"
-            delay = self._delay(attempts, response)
+            delay = self._delay(attempts, response, error)
             # An attempt without a realistic chance would replace the error with a timeout.
             expired = time.monotonic() + delay + min(0.1, request.timeout / 4) >= deadline
             if not retry or (expired and not self.closed):
@@ -212,13 +223,14 @@ class Transport:
         index = self._endpoints.index(endpoint) if endpoint in self._endpoints else -1
         return self._endpoints[(index + 1) % len(self._endpoints)]
 
-    def _delay(self, attempts: int, response: httpx.Response | None) -> float:
+    def _delay(self, attempts: int, response: httpx.Response | None, error: QuorateError) -> float:
         """Returns the backoff, which starts once every endpoint has been tried."""
         rounds = (attempts - 1) // (len(self._endpoints) + 1)
         overloaded = response is not None and "Retry-After" in response.headers
         if rounds == 0 and not overloaded:
             return 0
-        return random.uniform(0.5, 1) * min(0.25, 0.02 * 2.0 ** min(rounds + 2 * overloaded, 8))
+        most = 1 if isinstance(error, OverloadedError) else 0.25
+        return random.uniform(0.5, 1) * min(most, 0.02 * 2.0 ** min(rounds + 2 * overloaded, 8))
 
     def _redirect(
         self, endpoint: httpx.URL, response: httpx.Response | None, error: QuorateError

@@ -23,6 +23,9 @@ LossCallback = Callable[[str], object]
 # The part of the time to live that the client relies on. The rest allows for clock drift.
 _TRUSTED = 0.9
 
+# Limits the number of renewals that a lease with a long time to live has in progress.
+_MAX_RENEWAL_TIME = 60
+
 # The event loop keeps only weak references to tasks.
 _callbacks: set[asyncio.Future[object]] = set()
 
@@ -89,10 +92,21 @@ class AsyncLease:
         Raises:
             NotFoundError: The lease has expired or was revoked.
         """
-        self._deadline = max(self._deadline, await self._renew(self._calls.timeout))
+        deadline = await self._renew(self._renewal(self._calls.timeout))
+        self._deadline = max(self._deadline, deadline)
 
     async def revoke(self) -> None:
-        """Stops the renewals, and deletes the lease and its keys if it still exists."""
+        """Stops the renewals, and deletes the lease and its keys if it still exists.
+
+        First waits for the writes that this client has already started.
+        """
+        try:
+            await self._calls.transport.earlier_writes()
+        finally:
+            self._stop()
+        await self._revoke_now()
+
+    async def _revoke_now(self) -> None:
         self._stop()
         with contextlib.suppress(NotFoundError):
             await self._calls.write(dict, "DELETE", f"/v1/leases/{self.id}")
@@ -103,31 +117,53 @@ class AsyncLease:
     async def __aexit__(self, *exception: object) -> None:
         await self.revoke()
 
-    async def _renew(self, timeout: float) -> float:
-        """Sends a renewal, and returns the time until which it guarantees the lease."""
-        sent = time.monotonic()
+    def _renewal(self, timeout: float, slow: bool = False) -> Request:
         path = f"/v1/leases/{self.id}/keep-alive"
         query = {"concern": self._calls.concern}
-        await self._calls.send(Request(Kind.WRITE, "POST", path, timeout, query))
+        return Request(Kind.WRITE, "POST", path, timeout, query, slow=slow)
+
+    async def _renew(self, request: Request) -> float:
+        """Sends a renewal, and returns the time until which it guarantees the lease."""
+        sent = time.monotonic()
+        await self._calls.send(request)
         return sent + _TRUSTED * self._info.ttl
 
     async def _keep_alive(self) -> None:
+        """Sends an overdue renewal to another node too, and counts every reply, however late."""
+        ttl, transport = self._info.ttl, self._calls.transport
+        overdue = min(ttl / 5, max(0.5, self._calls.timeout / 3))
         problem = ""
-        while True:
-            pause = min(0.05, self.remaining) if problem else 0
-            await asyncio.sleep(max(pause, self.remaining - self._info.ttl * 0.6))
-            if self.remaining == 0:
-                break
+        renewals: set[asyncio.Task[None]] = set()
+
+        async def renew(request: Request) -> None:
+            nonlocal problem
             try:
-                deadline = await self._renew(min(self.remaining, self._calls.timeout))
+                deadline = await self._renew(request)
             except NotFoundError:
-                return self._lose("the lease has expired or was revoked")
+                self._lose("the lease has expired or was revoked")
             except QuorateError as error:
                 problem = f" ({error})"
             else:
                 # A renewal that arrives late must not bring back a lease that counts as lost.
                 if self.remaining > 0:
-                    self._deadline, problem = deadline, ""
+                    self._deadline, problem = max(self._deadline, deadline), ""
+
+        try:
+            while True:
+                pause = min(0.05, self.remaining) if problem else 0
+                await asyncio.sleep(max(pause, self.remaining - ttl * 0.6))
+                if self.remaining == 0:
+                    break
+                request = self._renewal(min(ttl, _MAX_RENEWAL_TIME), slow=True)
+                renewals.add(task := transport.spawn(renew(request)))
+                task.add_done_callback(renewals.discard)
+                await asyncio.wait([task], timeout=min(overdue, self.remaining))
+                if not task.done() and request.endpoint is not None:
+                    problem = f" (the last renewal has not succeeded at {request.endpoint})"
+                    await transport.avoid(request.endpoint, Kind.WRITE)
+        finally:
+            for task in renewals:
+                task.cancel()
         self._lose(f"the lease was not renewed in time and may have expired{problem}")
 
     def _on_renewer_done(self, renewer: asyncio.Task[None]) -> None:

@@ -99,13 +99,19 @@ class AsyncLock:
         return True
 
     async def release(self) -> None:
-        """Releases the lock if it was acquired. If this fails, the lock expires with its lease."""
+        """Releases the lock if it was acquired. If this fails, the lock expires with its lease.
+
+        The lock is kept until the writes that this client has already started have ended.
+        """
         lease, self._lease = self._lease, None
         if lease is None:
             return
         self._busy = False
-        held = lease.remaining > 0
-        lease._stop()
+        try:
+            await self._calls.transport.earlier_writes()
+            held = lease.remaining > 0
+        finally:
+            lease._stop()
         try:
             if held:
                 # Revoking the lease would be enough, but the next waiter would get the lock later.
@@ -135,7 +141,7 @@ class AsyncLock:
         lease = self._lease
         lost = lease is not None and lease.lost
         await self.release()
-        if lease is not None and lost and kind is None:
+        if lease is not None and (lost or lease._loss) and kind is None:
             reason = lease._loss or "the lease was not renewed in time"
             raise LockLostError(f"lost lock {self._name}: {reason}")
 
@@ -263,6 +269,6 @@ async def _abandon(lease: AsyncLease | None) -> None:
     """Revokes a lease if possible. Otherwise it expires, because it is no longer renewed."""
     if lease is not None:
         try:
-            await lease.revoke()
+            await lease._revoke_now()
         except QuorateError as error:
             _log.info("lease %d was not revoked and will expire: %s", lease.id, error)
