@@ -12,6 +12,7 @@ import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.QuorateException;
 import io.quorate.client.TooLargeException;
 import io.quorate.client.WriteDocumentsResult;
+import io.quorate.retry.SendWindow;
 import io.quorate.server.api.ExceptionMessages;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -48,6 +49,7 @@ final class DocumentImporter {
 
   private final DocumentCollection target;
   private final int window;
+  private final SendWindow pace = new SendWindow();
   private final boolean overwrite;
   private final boolean embeds;
   private final LongConsumer progress;
@@ -158,6 +160,7 @@ final class DocumentImporter {
     if (batch.isEmpty()) return;
     // The first insert goes alone, so that nothing is written if its IDs are already in use.
     if (inFlight.size() == (inserts() && imported == 0 ? 1 : window)) awaitOldest();
+    while (!pace.hasRoom(batchBytes)) awaitOldest();
     var documents = List.copyOf(batch.values());
     var async = target.async();
     CompletableFuture<WriteDocumentsResult> written;
@@ -166,7 +169,8 @@ final class DocumentImporter {
     } catch (IllegalArgumentException e) {
       written = CompletableFuture.failedFuture(e);
     }
-    inFlight.add(new PendingWrite(batch, positions, written));
+    inFlight.add(
+        new PendingWrite(batch, positions, embeds ? written : pace.track(batchBytes, written)));
     positions = new ArrayList<>();
     batch = new LinkedHashMap<>();
     batchBytes = 0;

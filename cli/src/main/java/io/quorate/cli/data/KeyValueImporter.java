@@ -9,6 +9,7 @@ import io.quorate.client.AsyncKv;
 import io.quorate.client.Bytes;
 import io.quorate.client.PutResult;
 import io.quorate.client.QuorateException;
+import io.quorate.retry.SendWindow;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -19,9 +20,10 @@ import java.util.concurrent.CompletionException;
 import java.util.zip.CRC32C;
 
 /**
- * Writes key-value pairs with a bounded number of puts in flight. Results are collected in the
- * order in which the puts were sent. The pairs that count as imported are therefore always the
- * first N of the input, so a single number describes the progress. Not thread-safe.
+ * Writes key-value pairs with as many puts in flight as the cluster completes promptly. Results are
+ * collected in the order in which the puts were sent. The pairs that count as imported are
+ * therefore always the first N of the input, so a single number describes the progress. Not
+ * thread-safe.
  */
 final class KeyValueImporter {
   private static final long JOURNAL_INTERVAL_NANOS = 1_000_000_000;
@@ -42,6 +44,7 @@ final class KeyValueImporter {
 
   private final AsyncKv kv;
   private final int window;
+  private final SendWindow pace = new SendWindow();
   private final ImportJournal journal;
   private final ProgressLine progress;
   private final ArrayDeque<PendingPut> inFlight = new ArrayDeque<>();
@@ -96,11 +99,13 @@ final class KeyValueImporter {
   private void send(KeyValueSource.Cursor cursor, String name) throws IOException {
     for (var next = cursor.next(); next.isPresent(); next = cursor.next()) {
       var pair = next.get();
+      var size = pair.key().size() + pair.value().size();
+      while (!pace.hasRoom(size)) awaitOldest(name);
       // A retry can reorder concurrent puts, so wait for any earlier put of the same key.
       while (inFlight.size() == window || !inFlightKeys.add(pair.key())) awaitOldest(name);
       checksum.add(pair);
       var checkpointAfter = new Checkpoint(sentCount() + 1, checksum.value());
-      var put = kv.put(pair.key(), pair.value(), pair.options());
+      var put = pace.track(size, kv.put(pair.key(), pair.value(), pair.options()));
       inFlight.add(new PendingPut(pair, checkpointAfter, put));
     }
   }
