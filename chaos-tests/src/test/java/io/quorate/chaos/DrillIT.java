@@ -372,6 +372,13 @@ class DrillIT {
     assertEquals(0, json.get("elections").size(), json::toString);
   }
 
+  @Test
+  @Order(10)
+  void aNoisyNeighborTakesNoLockAndCausesNoElection() throws Exception {
+    var json = runPassingDrill("noisy-neighbor");
+    assertEquals(0, json.get("elections").size(), json::toString);
+  }
+
   /**
    * With fast failover disabled, followers detect a dead leader only through the election timeout.
    */

@@ -3,6 +3,7 @@ package io.quorate.harness.drill;
 import io.quorate.harness.fault.CpuStarvationFault;
 import io.quorate.harness.fault.DiskStallFault;
 import io.quorate.harness.fault.Fault;
+import io.quorate.harness.fault.NoisyNeighborFault;
 import io.quorate.harness.fault.PartitionFault;
 import io.quorate.harness.fault.PauseFault;
 import java.util.ArrayList;
@@ -47,6 +48,11 @@ public enum Drill {
       true,
       "Runs six busy processes per CPU next to all nodes for 20 seconds.",
       context -> List.of(new CpuStarvationFault(context.leader()))),
+  NOISY_NEIGHBOR(
+      false,
+      "Overloads the cluster from one client, while another holds and acquires locks.",
+      context ->
+          List.of(new NoisyNeighborFault(context.leader(), context.clients(), context.progress()))),
   ROLLING_RESTART(
       true,
       "Restarts each node in turn (SIGTERM), the leader last, as in a rolling upgrade.",

@@ -3,6 +3,7 @@ package io.quorate.harness.drill;
 import io.quorate.client.Admin;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
+import io.quorate.client.QuorateClientBuilder;
 import io.quorate.client.Replication;
 import io.quorate.harness.fault.Fault;
 import io.quorate.harness.fault.PrimaryKillFault;
@@ -13,6 +14,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * The cluster status and clients that a drill uses to choose its faults and their target nodes.
@@ -26,6 +29,8 @@ public record DrillContext(
     Replication replication,
     Optional<LocalCluster> host,
     List<Path> outputFiles,
+    Supplier<QuorateClientBuilder> clients,
+    Consumer<String> progress,
     Random random) {
 
   String leader() {

@@ -137,7 +137,14 @@ public final class DrillRun {
     var random = new Random(config.seed());
     var context =
         new DrillContext(
-            status, admin(), cluster.replication(), config.host(), config.outputFiles(), random);
+            status,
+            admin(),
+            cluster.replication(),
+            config.host(),
+            config.outputFiles(),
+            () -> config.clients().get().timeout(config.timeout()),
+            config.progress(),
+            random);
     var faults = config.plan().apply(context);
     for (var fault : faults) {
       var reason = fault.unsupportedReason();
@@ -278,6 +285,7 @@ public final class DrillRun {
     }
     Thread.sleep(fault.linger());
     cleanup.run(cleanupEntry);
+    errors.addAll(fault.violations());
     undoneAt.add(System.nanoTime());
     config.progress().accept("fault reverted; waiting for all voters to recover");
     var result = health.await(voters, RECOVERY_TIMEOUT);

@@ -44,6 +44,11 @@ public interface Fault {
   /** Reverts the effects of {@link #inject}, even if the injection was incomplete. */
   default void undo() throws Exception {}
 
+  /** Returns, after {@link #undo}, the guarantees that this fault's own checks found broken. */
+  default List<String> violations() {
+    return List.of();
+  }
+
   /**
    * Returns whether the fault takes the node out of service, so that the remaining nodes must be
    * able to run the cluster.
