@@ -11,8 +11,8 @@ import java.util.regex.Pattern;
  * The format numbers in other files cannot show that, because development builds used them too.
  */
 public enum FormatMarker {
-  DATA_DIRECTORY("data directory", "quorate-data-directory", 2),
-  REPOSITORY("backup repository", "quorate-backup-repository", 2);
+  DATA_DIRECTORY("data directory", "quorate-data-directory", 3),
+  REPOSITORY("backup repository", "quorate-backup-repository", 3);
 
   public static final String NAME = "FORMAT";
 
