@@ -37,6 +37,9 @@ public final class Limits {
    */
   public static final int DOCUMENTS = 1000;
 
+  /** The maximum number of collections, which bounds the memory that a node needs for them. */
+  public static final int COLLECTIONS = 10_000;
+
   public static final int DOCUMENT_ID_BYTES = 512;
   public static final int FIELD_NAME_BYTES = 256;
 

@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DocumentQuery {
   private static final int DEFAULT_LIMIT = 100;
+  private static final int COLLECTION_PAGE_BYTES = 1 << 20;
 
   /**
    * The estimated heap bytes per vector component in a reply, including the boxed copy made for
@@ -65,6 +66,14 @@ public final class DocumentQuery {
     return hasPrefix(state, Keyspace.COLLECTIONS);
   }
 
+  /** Returns the names of all collections, in order. */
+  public static List<String> collectionNames(StateReader state) {
+    var names = new ArrayList<String>();
+    state.scanPrefix(
+        ColumnFamily.DOCUMENT, Keyspace.COLLECTIONS, (key, _) -> names.add(key.from(1).utf8()));
+    return names;
+  }
+
   private static boolean hasPrefix(StateReader state, Bytes prefix) {
     boolean[] found = {false};
     state.scanPrefix(
@@ -90,23 +99,22 @@ public final class DocumentQuery {
           ? list.build()
           : list.addCollections(named.describe(state, indexes)).build();
     }
-    var found = new ArrayList<StoredCollection>();
+    long[] bytes = {0};
     state.scan(
         ColumnFamily.DOCUMENT,
         Keyspace.collection(request.getFrom()),
         Keyspace.COLLECTIONS.prefixEnd(),
         (key, value) -> {
           state.retain(4L * value.size());
-          found.add(StoredCollection.decode(value.bytes()));
-          return found.size() <= Limits.DOCUMENTS;
+          StoredCollection collection = StoredCollection.decode(value.bytes());
+          if (list.getCollectionsCount() == Limits.DOCUMENTS || bytes[0] > COLLECTION_PAGE_BYTES) {
+            list.setNext(collection.options().getName());
+            return false;
+          }
+          bytes[0] += value.size();
+          list.addCollections(collection.describe(state, indexes));
+          return true;
         });
-    for (StoredCollection collection : found) {
-      if (list.getCollectionsCount() < Limits.DOCUMENTS) {
-        list.addCollections(collection.describe(state, indexes));
-      } else {
-        list.setNext(collection.options().getName());
-      }
-    }
     return list.build();
   }
 

@@ -1,5 +1,6 @@
 package io.quorate.document;
 
+import io.quorate.command.Limits;
 import io.quorate.command.Bytes;
 import io.quorate.command.DocumentValidator;
 import io.quorate.command.Filter;
@@ -91,11 +92,18 @@ public final class DocumentTable {
    * Creates an empty collection.
    *
    * @param number a collection number that has never been used in this log
+   * @param existing the current number of collections
    */
-  public OperationResult create(CreateCollection create, long number) {
+  public OperationResult create(CreateCollection create, long number, int existing) {
     String name = create.getCollection().getName();
     if (StoredCollection.find(batch, name) != null) {
       return Results.rejected(ErrorCode.ALREADY_EXISTS, "collection " + name + " already exists");
+    }
+    if (existing >= Limits.COLLECTIONS) {
+      return Results.rejected(
+          ErrorCode.REFUSED,
+          "cannot create collection %s: a cluster can have at most %s collections; drop one, or combine several and filter by an indexed field"
+              .formatted(name, Limits.COLLECTIONS));
     }
     Collection options =
         create.getCollection().toBuilder().setCreateRevision(batch.revision()).build();

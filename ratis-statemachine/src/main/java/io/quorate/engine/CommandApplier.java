@@ -1,5 +1,6 @@
 package io.quorate.engine;
 
+import io.quorate.document.DocumentQuery;
 import com.google.protobuf.ByteString;
 import io.quorate.auth.AuthTable;
 import io.quorate.change.ChangeLog;
@@ -76,6 +77,7 @@ final class CommandApplier {
   private final HeaderTable headers;
   private ReplicatedSettings settings;
   private @Nullable ReplicaSet replicas;
+  private int collectionCount;
 
   /** The session or lease that the current command was not allowed to use, if any. */
   private String denied = "";
@@ -91,6 +93,7 @@ final class CommandApplier {
     expiries = new KeyExpiryIndex(state);
     settings = ClusterTable.settings(state);
     replicas = ClusterTable.replicas(state);
+    collectionCount = DocumentQuery.collectionNames(state).size();
   }
 
   /**
@@ -361,9 +364,9 @@ final class CommandApplier {
         case CLOSE_SESSION -> sessions.close(operation.getCloseSession(), requester, batch);
         case RESOLVE -> sessions.resolve(operation.getResolve(), proposed, batch, sessionLimits());
         case CREATE_COLLECTION ->
-            documents.create(operation.getCreateCollection(), derivedId(ordinal));
+            countCollection(1, documents.create(operation.getCreateCollection(), derivedId(ordinal), collectionCount));
         case ALTER_COLLECTION -> atomically(() -> documents.alter(operation.getAlterCollection()));
-        case DROP_COLLECTION -> documents.drop(operation.getDropCollection());
+        case DROP_COLLECTION -> countCollection(-1, documents.drop(operation.getDropCollection()));
         case PUT_DOCUMENTS -> atomically(() -> documents.put(operation.getPutDocuments()));
         case DELETE_DOCUMENTS -> atomically(() -> documents.delete(operation.getDeleteDocuments()));
         case UPDATE_DOCUMENTS -> atomically(() -> documents.update(operation.getUpdateDocuments()));
@@ -506,6 +509,15 @@ final class CommandApplier {
     @Override
     public void dropped(Collection collection) {
       changes.collection(collection, true, batch);
+    }
+
+    /** Adjusts the number of collections unless the result is a rejection, and returns it. */
+    private OperationResult countCollection(int change, OperationResult result) {
+      if (!result.hasRejected()) {
+        collectionCount += change;
+        batch.onRollBack(() -> collectionCount -= change);
+      }
+      return result;
     }
   }
 }
