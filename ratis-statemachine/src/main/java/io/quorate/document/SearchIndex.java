@@ -141,9 +141,10 @@ public interface SearchIndex {
      * all of them.
      *
      * @param filter a filter on vector hashes, or null to accept all vectors
+     * @param pause a callback that is invoked periodically and may throw to cancel the search
      */
     List<Neighbor> nearest(
-        float[] query, int limit, Effort effort, @Nullable Predicate<Hash128> filter);
+        float[] query, int limit, Effort effort, @Nullable Predicate<Hash128> filter, Runnable pause);
 
     /** Returns how many vectors {@link #nearest} has compared, even if the filter aborted it. */
     long comparisons();

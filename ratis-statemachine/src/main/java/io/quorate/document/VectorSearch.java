@@ -278,7 +278,8 @@ final class VectorSearch {
                 new SearchIndex.Effort(candidates, maxCandidates, mayQuantize()),
                 isFiltered || !snapshot.removedVectors().isEmpty()
                     ? new CandidateFilter(snapshot.removedVectors())
-                    : null);
+                    : null,
+                pause);
     for (int i = 0; i < neighbors.size(); i += READ_BATCH_SIZE) {
       compare(neighbors.subList(i, Math.min(neighbors.size(), i + READ_BATCH_SIZE)));
     }

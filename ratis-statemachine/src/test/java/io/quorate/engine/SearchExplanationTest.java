@@ -196,7 +196,7 @@ class SearchExplanationTest extends EngineFixture {
 
     @Override
     public List<Neighbor> nearest(
-        float[] query, int limit, Effort effort, @Nullable Predicate<Hash128> filter) {
+        float[] query, int limit, Effort effort, @Nullable Predicate<Hash128> filter, Runnable pause) {
       this.candidates = effort.candidates();
       if (isDamaged) {
         throw new UncheckedIOException(new IOException("damaged"));

@@ -1,5 +1,7 @@
 package io.quorate.server.storage.index;
 
+import org.apache.lucene.search.BulkScorer;
+import org.apache.lucene.search.Weight;
 import io.quorate.command.Bytes;
 import io.quorate.document.SearchHit;
 import java.io.IOException;
@@ -42,7 +44,14 @@ final class LiveDocsSearcher extends IndexSearcher {
     }
   }
 
+  private static final int MATCHES_PER_PAUSE = 256;
+
+  /** The range of document IDs between pauses, for queries that match few of their candidates. */
+  private static final int DOCUMENTS_PER_PAUSE = 4_096;
+
   private final List<Segment> segments;
+  private final Runnable pause;
+  private int matches;
 
   /**
    * Creates a searcher over the segments of a reader.
@@ -52,12 +61,8 @@ final class LiveDocsSearcher extends IndexSearcher {
   LiveDocsSearcher(IndexReader reader, List<Segment> segments, Runnable pause) {
     super(reader);
     this.segments = segments;
+    this.pause = pause;
     setQueryCache(null);
-    setTimeout(
-        () -> {
-          pause.run();
-          return false;
-        });
   }
 
   @Override
@@ -98,19 +103,18 @@ final class LiveDocsSearcher extends IndexSearcher {
    */
   List<SearchHit> topHits(Query query, int limit, Predicate<Bytes> filter) throws IOException {
     var collector = new TopHitsCollector(limit, filter);
-    search(
-        query,
-        new CollectorManager<TopHitsCollector, TopHitsCollector>() {
-          @Override
-          public TopHitsCollector newCollector() {
-            return collector;
-          }
-
-          @Override
-          public TopHitsCollector reduce(Collection<TopHitsCollector> all) {
-            return collector;
-          }
-        });
+    Weight weight = createWeight(rewrite(query), collector.scoreMode(), 1);
+    // Lucene's own timeout is checked at intervals that grow without a limit.
+    for (LeafReaderContext leaf : getLeafContexts()) {
+      BulkScorer scorer = weight.bulkScorer(leaf);
+      LeafCollector hits = collector.getLeafCollector(leaf);
+      int next = 0;
+      while (scorer != null && next < leaf.reader().maxDoc()) {
+        pause.run();
+        int end = Math.min(next + DOCUMENTS_PER_PAUSE, leaf.reader().maxDoc());
+        next = scorer.score(hits, leaf.reader().getLiveDocs(), next, end);
+      }
+    }
     return List.copyOf(collector.found);
   }
 
@@ -145,6 +149,9 @@ final class LiveDocsSearcher extends IndexSearcher {
 
         @Override
         public void collect(int document) throws IOException {
+          if (++matches % MATCHES_PER_PAUSE == 0) {
+            pause.run();
+          }
           Scorable current = Objects.requireNonNull(scorer);
           double score = current.score();
           if ((found.size() == limit && score < found.last().score())

@@ -1,5 +1,6 @@
 package io.quorate.server.storage.index;
 
+import java.util.function.IntConsumer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -44,7 +45,7 @@ final class SegmentGraphSearcher {
   private final RandomVectorScorer scorer;
   private final int candidates;
   private final int maxCandidates;
-  private long comparisons;
+  private IntConsumer onCompared = _ -> {};
 
   /**
    * Creates a searcher.
@@ -88,8 +89,9 @@ final class SegmentGraphSearcher {
     return scorer.ordToDoc(ordinal);
   }
 
-  long comparisons() {
-    return comparisons;
+  /** Sets the listener that receives the size of each batch of compared vectors. It may throw. */
+  void onCompared(IntConsumer listener) {
+    onCompared = listener;
   }
 
   /**
@@ -146,21 +148,24 @@ final class SegmentGraphSearcher {
   }
 
   private KnnCollector collector(KnnSearchStrategy strategy) {
-    return new TopKnnCollector(candidates, Integer.MAX_VALUE, strategy);
+    var nearest = new TopKnnCollector(candidates, Integer.MAX_VALUE, strategy);
+    return new KnnCollector.Decorator(nearest) {
+      @Override
+      public void incVisitedCount(int count) {
+        super.incVisitedCount(count);
+        onCompared.accept(count);
+      }
+    };
   }
 
   private ScoreDoc[] walk(KnnCollector collector, @Nullable Bits accepted) throws IOException {
     HnswGraph edges = graph.reader().getGraph(graph.range().field());
-    try {
       // Small fields and the segments of a bulk load have no edges.
       if (edges.size() > HnswGraphSearcher.expectedVisitedNodes(candidates, scorer.maxOrd())) {
         HnswGraphSearcher.search(scorer, collector, edges, accepted);
       } else {
         scan(collector, accepted);
       }
-    } finally {
-      comparisons += collector.visitedCount();
-    }
     return collector.topDocs().scoreDocs;
   }
 
@@ -185,7 +190,7 @@ final class SegmentGraphSearcher {
     int[] ordinals = graph.entryPoints().stream().mapToInt(Integer::intValue).toArray();
     float[] scores = new float[ordinals.length];
     scorer.bulkScore(ordinals, scores, ordinals.length);
-    comparisons += ordinals.length;
+    onCompared.accept(ordinals.length);
     for (int i = 0; i < ordinals.length; i++) {
       int ordinal = ordinals[i];
       if (scores[i] >= minScore && Arrays.stream(found).noneMatch(hit -> hit.doc == ordinal)) {

@@ -44,6 +44,8 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
    */
   private static final int DEVIATIONS = 16;
 
+  private static final int COMPARISONS_PER_PAUSE = 256;
+
   /**
    * A vector and the bounds of its score, which is comparable across graphs: the inner product with
    * the query's direction, or else the negated squared distance.
@@ -56,8 +58,8 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
   private long comparisons;
   private QuantizationUse quantizationUse = QuantizationUse.NOT_NEEDED;
 
-  /** Whether the caller's filter is running or has thrown an exception. */
-  private boolean isInFilter;
+  /** Whether the caller's filter or pause is running or has thrown an exception. */
+  private boolean isInCallback;
 
   /**
    * Creates a searcher over an index snapshot.
@@ -73,8 +75,8 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
 
   @Override
   public List<Neighbor> nearest(
-      float[] query, int limit, Effort effort, @Nullable Predicate<Hash128> filter) {
-    isInFilter = false;
+      float[] query, int limit, Effort effort, @Nullable Predicate<Hash128> filter, Runnable pause) {
+    isInCallback = false;
     try {
       double length = LengthRange.length(query);
       var graphs = new ArrayList<>(index.auxiliaryData());
@@ -86,7 +88,7 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
           break;
         }
         var search = new GraphSearch(graph, query, length, limit, effort, minScore, filter);
-        hits.addAll(search.nearest(effort.mayQuantize()));
+        hits.addAll(search.nearest(effort.mayQuantize(), pause));
         hits.sort(Comparator.comparingDouble(hit -> -hit.min()));
         double threshold = threshold(hits, limit);
         hits.removeIf(hit -> hit.max() < threshold);
@@ -100,7 +102,7 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
       onDamaged.run();
       throw new UncheckedIOException(e);
     } catch (RuntimeException e) {
-      if (isInFilter) {
+      if (isInCallback) {
         throw e;
       }
       // Lucene fails in many ways on a corrupt file whose checksum has not been verified yet.
@@ -167,9 +169,9 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
     }
 
     /** Uses quantized vectors, unless they cannot tell the nearest ones from many others. */
-    List<Hit> nearest(boolean mayQuantize) throws IOException {
+    List<Hit> nearest(boolean mayQuantize, Runnable pause) throws IOException {
       if (mayQuantize && WideVectors.isQuantized(segment)) {
-        List<Hit> hits = search(true);
+        List<Hit> hits = search(true, pause);
         int rank = QuantizationSample.lastRescoredRank(limit);
         if (hits.size() < rank || hits.get(rank - 1).max() < threshold(hits, limit)) {
           record(QuantizationUse.USED);
@@ -179,18 +181,14 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
       } else if (WideVectors.isQuantizationRejected(segment)) {
         record(QuantizationUse.REJECTED);
       }
-      return search(false);
+      return search(false, pause);
     }
 
-    private List<Hit> search(boolean isQuantized) throws IOException {
+    private List<Hit> search(boolean isQuantized, Runnable pause) throws IOException {
       var searcher =
           new SegmentGraphSearcher(graph, target, isQuantized, candidates, maxCandidates);
-      List<ScoreDoc> found;
-      try {
-        found = searcher.nearest(limit, accepted, minGraphScore);
-      } finally {
-        comparisons += searcher.comparisons();
-      }
+      searcher.onCompared(count -> countComparisons(count, pause));
+      List<ScoreDoc> found = searcher.nearest(limit, accepted, minGraphScore);
       double[] errors = isQuantized ? quantizationErrors(found) : new double[found.size()];
       var hits = new ArrayList<Hit>(found.size());
       for (int i = 0; i < errors.length; i++) {
@@ -227,6 +225,15 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
         error = ROUNDING_ERROR * -score + quantizationError / (scale * scale);
       }
       return new Hit(graph.segment(), document, score - error, score + error);
+    }
+  }
+
+  private void countComparisons(int count, Runnable pause) {
+    comparisons += count;
+    if (comparisons % COMPARISONS_PER_PAUSE < count) {
+      isInCallback = true;
+      pause.run();
+      isInCallback = false;
     }
   }
 
@@ -323,9 +330,9 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
     }
 
     private boolean test(Hash128 vector) {
-      isInFilter = true;
+      isInCallback = true;
       boolean isAccepted = filter.test(vector);
-      isInFilter = false;
+      isInCallback = false;
       return isAccepted;
     }
 

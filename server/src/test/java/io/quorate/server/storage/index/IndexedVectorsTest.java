@@ -168,7 +168,7 @@ class IndexedVectorsTest {
           var index = index(view)) {
         prepare(index, view);
         try (var searcher = Objects.requireNonNull(index.searcher(1, view.operations()))) {
-          assertEquals(1, searcher.nearest(vector, 1, EFFORT, null).size());
+          assertEquals(1, searcher.nearest(vector, 1, EFFORT, null, () -> {}).size());
         }
       }
     }
@@ -201,7 +201,7 @@ class IndexedVectorsTest {
           catchUp(index, before);
           try (var searcher = Objects.requireNonNull(index.searcher(1, before.operations()))) {
             assertNull(
-                searcher.nearest(shared, 1, EFFORT, null).getFirst().documentId(),
+                searcher.nearest(shared, 1, EFFORT, null, () -> {}).getFirst().documentId(),
                 "two documents share the vector");
           }
         }
@@ -257,7 +257,7 @@ class IndexedVectorsTest {
             for (var spoke : spokes) {
               var vector = new float[64];
               IntStream.range(0, vector.length).forEach(i -> vector[i] = spoke.getVector(i));
-              var hits = searcher.nearest(vector, 1, EFFORT, null);
+              var hits = searcher.nearest(vector, 1, EFFORT, null, () -> {});
               var nearest = requireNonNull(hits.getFirst().documentId());
               assertEquals(!deleted.contains(spoke), Bytes.utf8(spoke.getId()).equals(nearest));
             }
@@ -410,7 +410,7 @@ class IndexedVectorsTest {
             };
         try (var searcher = requireNonNull(index.searcher(1, view.operations()))) {
           assertThrows(
-              IllegalArgumentException.class, () -> searcher.nearest(vector, 1, EFFORT, filter));
+              IllegalArgumentException.class, () -> searcher.nearest(vector, 1, EFFORT, filter, () -> {}));
         }
         assertFalse(index.isDamaged());
       }
@@ -718,7 +718,7 @@ class IndexedVectorsTest {
             new IndexSnapshot<>(
                 reader, 1, index.position, 0, List.of(), index.auxiliaryData(reader));
         try (var searcher = new VectorSearcher(snapshot, DistanceMetric.EUCLIDEAN, () -> {})) {
-          searcher.nearest(center, 100, new SearchIndex.Effort(300, 300, true), null);
+          searcher.nearest(center, 100, new SearchIndex.Effort(300, 300, true), null, () -> {});
           assertEquals(SearchIndex.QuantizationUse.ABANDONED, searcher.quantizationUse());
         }
       }

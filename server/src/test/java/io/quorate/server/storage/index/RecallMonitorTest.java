@@ -334,7 +334,7 @@ class RecallMonitorTest {
   private record Vectors(List<Hash128> all, long changes) implements SearchIndex.VectorSnapshot {
     @Override
     public List<SearchIndex.Neighbor> nearest(
-        float[] query, int limit, SearchIndex.Effort effort, @Nullable Predicate<Hash128> filter) {
+        float[] query, int limit, SearchIndex.Effort effort, @Nullable Predicate<Hash128> filter, Runnable pause) {
       return all.stream().map(vector -> new SearchIndex.Neighbor(vector, null)).toList();
     }
 
