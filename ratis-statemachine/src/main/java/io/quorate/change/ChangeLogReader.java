@@ -51,6 +51,9 @@ public final class ChangeLogReader {
   }
 
   private static Change expand(ChangeSummary summary) {
+    if (summary.hasCollection()) {
+      return Change.newBuilder().setCollection(summary.getCollection()).build();
+    }
     if (!summary.hasDocument()) {
       return Change.getDefaultInstance();
     }

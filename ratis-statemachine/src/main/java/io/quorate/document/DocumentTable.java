@@ -1,9 +1,9 @@
 package io.quorate.document;
 
-import io.quorate.command.Limits;
 import io.quorate.command.Bytes;
 import io.quorate.command.DocumentValidator;
 import io.quorate.command.Filter;
+import io.quorate.command.Limits;
 import io.quorate.command.MetadataValueOrder;
 import io.quorate.command.PreconditionCheck;
 import io.quorate.command.Results;

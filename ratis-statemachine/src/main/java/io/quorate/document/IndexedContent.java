@@ -1,7 +1,5 @@
 package io.quorate.document;
 
-import io.quorate.store.ColumnFamily;
-import io.quorate.store.Keyspace;
 import io.quorate.store.StateReader;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,22 +28,23 @@ public sealed interface IndexedContent permits DistinctVectors, TextFields {
    */
   String label();
 
-  /** Returns the indexable content of all collections in the given state. */
-  static List<IndexedContent> all(StateReader state) {
+  /**
+   * Returns whether the content has the given size: in documents for vectors, or bytes for text.
+   */
+  default boolean isAtLeast(StateReader state, long size) {
+    return documents() >= size;
+  }
+
+  /** Returns the indexable content of a collection, which is none if it does not exist. */
+  static List<IndexedContent> of(StateReader state, String name) {
     var all = new ArrayList<IndexedContent>();
-    state.scanPrefix(
-        ColumnFamily.DOCUMENT,
-        Keyspace.COLLECTIONS,
-        (key, value) -> {
-          StoredCollection found = StoredCollection.decode(value.bytes());
-          if (found.options().getDimension() > 0) {
-            all.add(DistinctVectors.of(found, state));
-          }
-          if (found.options().getTextFieldsCount() > 0) {
-            all.add(TextFields.of(found, state));
-          }
-          return true;
-        });
+    StoredCollection found = StoredCollection.find(state, name);
+    if (found != null && found.options().getDimension() > 0) {
+      all.add(DistinctVectors.of(found, state));
+    }
+    if (found != null && found.options().getTextFieldsCount() > 0) {
+      all.add(TextFields.of(found, state));
+    }
     return all;
   }
 }

@@ -26,12 +26,12 @@ public interface SearchIndex {
   SearchIndex NONE =
       new SearchIndex() {
         @Override
-        public @Nullable VectorSnapshot vectorIndex(long collection, long changes) {
+        public @Nullable VectorSnapshot vectorIndex(long collection, long changes, Runnable pause) {
           return null;
         }
 
         @Override
-        public @Nullable TextSnapshot textIndex(long collection, long changes) {
+        public @Nullable TextSnapshot textIndex(long collection, long changes, Runnable pause) {
           return null;
         }
 
@@ -47,15 +47,16 @@ public interface SearchIndex {
    *
    * @param changes the change log position of the data, that is, the total number of changes
    *     applied
+   * @param pause a callback that is invoked while the index is being opened, and may throw
    * @return the snapshot, or null if none is usable and the search must compare all vectors
    */
-  @Nullable VectorSnapshot vectorIndex(long collection, long changes);
+  @Nullable VectorSnapshot vectorIndex(long collection, long changes, Runnable pause);
 
   /**
    * Returns a snapshot of a collection's full-text index for searching the data as of change log
    * position {@code changes}. Returns null if no snapshot is usable at that position.
    */
-  @Nullable TextSnapshot textIndex(long collection, long changes);
+  @Nullable TextSnapshot textIndex(long collection, long changes, Runnable pause);
 
   /**
    * Returns an empty full-text index, as a fallback for a collection whose index is missing or too
@@ -144,7 +145,11 @@ public interface SearchIndex {
      * @param pause a callback that is invoked periodically and may throw to cancel the search
      */
     List<Neighbor> nearest(
-        float[] query, int limit, Effort effort, @Nullable Predicate<Hash128> filter, Runnable pause);
+        float[] query,
+        int limit,
+        Effort effort,
+        @Nullable Predicate<Hash128> filter,
+        Runnable pause);
 
     /** Returns how many vectors {@link #nearest} has compared, even if the filter aborted it. */
     long comparisons();

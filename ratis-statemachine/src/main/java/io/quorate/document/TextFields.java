@@ -28,6 +28,9 @@ public record TextFields(long collection, String name, List<String> fields, long
   /** The version of the text analyzer that new collections record. */
   static final int ANALYZER = 1;
 
+  /** The size that a smaller document counts as, because each one takes time to read and index. */
+  private static final int MIN_DOCUMENT_BYTES = 256;
+
   static TextFields of(StoredCollection collection, StateReader state) {
     return new TextFields(
         collection.number(),
@@ -41,6 +44,22 @@ public record TextFields(long collection, String name, List<String> fields, long
     Hash128 fieldsHash =
         RecordHasher.hash(String.join("\0", fields).getBytes(StandardCharsets.UTF_8));
     return "%s-%s-words-%s".formatted(collection, name, fieldsHash);
+  }
+
+  /** Counts all metadata, because a search without an index has to read it. */
+  @Override
+  public boolean isAtLeast(StateReader state, long size) {
+    long[] bytes = {documents * MIN_DOCUMENT_BYTES};
+    if (bytes[0] < size) {
+      state.scanPrefix(
+          ColumnFamily.DOCUMENT,
+          Keyspace.documents(collection),
+          (_, value) -> {
+            bytes[0] += Math.max(0, value.size() - MIN_DOCUMENT_BYTES);
+            return bytes[0] < size;
+          });
+    }
+    return bytes[0] >= size;
   }
 
   /**

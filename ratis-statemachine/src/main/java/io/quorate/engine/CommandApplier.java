@@ -1,6 +1,5 @@
 package io.quorate.engine;
 
-import io.quorate.document.DocumentQuery;
 import com.google.protobuf.ByteString;
 import io.quorate.auth.AuthTable;
 import io.quorate.change.ChangeLog;
@@ -22,6 +21,7 @@ import io.quorate.command.ReplicaSet;
 import io.quorate.command.Requester;
 import io.quorate.command.Results;
 import io.quorate.digest.Digest;
+import io.quorate.document.DocumentQuery;
 import io.quorate.document.DocumentTable;
 import io.quorate.document.DroppedCollections;
 import io.quorate.document.IndexMaintenance;
@@ -364,7 +364,10 @@ final class CommandApplier {
         case CLOSE_SESSION -> sessions.close(operation.getCloseSession(), requester, batch);
         case RESOLVE -> sessions.resolve(operation.getResolve(), proposed, batch, sessionLimits());
         case CREATE_COLLECTION ->
-            countCollection(1, documents.create(operation.getCreateCollection(), derivedId(ordinal), collectionCount));
+            countCollection(
+                1,
+                documents.create(
+                    operation.getCreateCollection(), derivedId(ordinal), collectionCount));
         case ALTER_COLLECTION -> atomically(() -> documents.alter(operation.getAlterCollection()));
         case DROP_COLLECTION -> countCollection(-1, documents.drop(operation.getDropCollection()));
         case PUT_DOCUMENTS -> atomically(() -> documents.put(operation.getPutDocuments()));

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * Lets a search use indexes that lag behind the database snapshot being read. The updates that an
  * index is missing are read from the change log.
  */
-record SearchIndexCatchUp(StateView view, SearchIndex index) implements SearchIndexSet {
+record SearchIndexCatchUp(StateView view, SearchIndex index, Runnable pause)
+    implements SearchIndexSet {
   /**
    * The maximum number of change log records that one search reads to compensate for a lagging
    * index.
@@ -31,13 +32,13 @@ record SearchIndexCatchUp(StateView view, SearchIndex index) implements SearchIn
   @Override
   public @Nullable IndexWithPendingUpdates<SearchIndex.VectorSnapshot> vectorIndex(
       String collection, long number) {
-    return catchUpOrClose(collection, index.vectorIndex(number, view.operations()));
+    return catchUpOrClose(collection, index.vectorIndex(number, view.operations(), pause));
   }
 
   @Override
   public @Nullable IndexWithPendingUpdates<SearchIndex.TextSnapshot> textIndex(
       String collection, long number) {
-    return catchUpOrClose(collection, index.textIndex(number, view.operations()));
+    return catchUpOrClose(collection, index.textIndex(number, view.operations(), pause));
   }
 
   @Override

@@ -244,7 +244,7 @@ public final class StateView implements AutoCloseable {
 
   public SearchResult search(SearchDocuments request, SearchIndex index, Runnable pause) {
     return DocumentSearch.search(
-        reader, request, new SearchIndexCatchUp(this, index), meteredPause(pause));
+        reader, request, new SearchIndexCatchUp(this, index, pause), meteredPause(pause));
   }
 
   /**
@@ -309,8 +309,8 @@ public final class StateView implements AutoCloseable {
 
   /**
    * Reads the change log like {@link #changes}, but decodes only what search indexes need: the
-   * collection, ID and vector hashes of changed documents. Changes that do not affect documents are
-   * returned as empty records.
+   * collection, ID and vector hashes of changed documents, and changes of collections. All other
+   * changes are returned as empty records.
    */
   public List<ChangeRecord> changeSummaries(long from, int limit) {
     return ChangeLogReader.summaries(reader, from, limit);

@@ -179,13 +179,13 @@ class SearchExplanationTest extends EngineFixture {
     private long changes;
 
     @Override
-    public VectorSnapshot vectorIndex(long collection, long changes) {
+    public VectorSnapshot vectorIndex(long collection, long changes, Runnable pause) {
       this.changes = changes;
       return this;
     }
 
     @Override
-    public @Nullable TextSnapshot textIndex(long collection, long changes) {
+    public @Nullable TextSnapshot textIndex(long collection, long changes, Runnable pause) {
       return null;
     }
 
@@ -196,13 +196,17 @@ class SearchExplanationTest extends EngineFixture {
 
     @Override
     public List<Neighbor> nearest(
-        float[] query, int limit, Effort effort, @Nullable Predicate<Hash128> filter, Runnable pause) {
+        float[] query,
+        int limit,
+        Effort effort,
+        @Nullable Predicate<Hash128> filter,
+        Runnable pause) {
       this.candidates = effort.candidates();
       if (isDamaged) {
         throw new UncheckedIOException(new IOException("damaged"));
       }
       try (StateView view = driver.engine.view()) {
-        var vectors = (DistinctVectors) view.read(IndexedContent::all).getFirst();
+        var vectors = (DistinctVectors) view.read(data -> IndexedContent.of(data, "c")).getFirst();
         return view.read(state -> vectors.list(state, null, Integer.MAX_VALUE)).stream()
             .filter(vector -> filter == null || filter.test(vector))
             .limit(Math.min(limit, maxHits))

@@ -57,12 +57,12 @@ class UnindexedTextTest extends EngineFixture {
   /** An index that lacks all documents, and counts those that a search asks it to analyze. */
   private final class EmptyIndex implements SearchIndex, SearchIndex.TextSnapshot {
     @Override
-    public @Nullable VectorSnapshot vectorIndex(long collection, long changes) {
+    public @Nullable VectorSnapshot vectorIndex(long collection, long changes, Runnable pause) {
       return null;
     }
 
     @Override
-    public @Nullable TextSnapshot textIndex(long collection, long changes) {
+    public @Nullable TextSnapshot textIndex(long collection, long changes, Runnable pause) {
       return null;
     }
 

@@ -57,6 +57,11 @@ class TextSearchIT {
     documents.upsert(Document.of(id, new float[0], Map.of("body", text)));
   }
 
+  private void awaitIndex() {
+    write("large enough for an index", "filler ".repeat(5_000));
+    await().until(this::isIndexed);
+  }
+
   /** Returns whether the collection's index has a Lucene segment. */
   private boolean isIndexed() {
     var indexes = node.group().resolve("text").toFile().listFiles();
@@ -151,7 +156,7 @@ class TextSearchIT {
   void reindexesAListThatIsReplacedByAString() {
     documents.create(CollectionOptions.documents().withTextFields("body"));
     documents.upsert("a", new float[0], Map.of("body", List.of("New", "York")));
-    await().until(this::isIndexed);
+    awaitIndex();
     assertEquals(List.of(), ids(documents.search("\"new york\"", 5)));
     write("a", "New, York");
     await()
@@ -167,7 +172,7 @@ class TextSearchIT {
   void searchToleratesAFieldThatNoDocumentHasAnymore() {
     documents.create(CollectionOptions.documents().withTextFields("body", "title"));
     documents.upsert("a", new float[0], Map.of("title", "word", "body", "text"));
-    await().until(this::isIndexed);
+    awaitIndex();
     write("a", "text");
     assertEquals(List.of(), ids(documents.search("word", 5)));
     assertEquals(List.of("a"), ids(documents.search("word text", 5)));

@@ -203,7 +203,7 @@ final class FixtureWriter {
     cli("backup", "restore", repository, "--id", backup.id(), "--in-place", "--accept-loss");
     try (var client = member.clientBuilder().build()) {
       awaitArchived(store, client.kv().put("greeting", "second").write());
-      awaitIndexed(client, "books");
+      awaitIndexed(client, "notes");
     }
     cluster.stop("n1");
     var job = new RestoreJob(store, RestorePlanner.of(store).latest());
@@ -227,6 +227,9 @@ final class FixtureWriter {
     books.insert("emma", new float[] {1, 0}, Map.of("title", "Emma", "year", 1815));
     books.insert("heike", new float[] {0, 1}, Map.of("title", "平家物語", "year", 1330));
     books.insert("raquin", new float[] {1, 1}, Map.of("title", "Thérèse Raquin", "year", 1868));
+    var notes = client.collection("notes");
+    notes.create(CollectionOptions.documents().withTextFields("body"));
+    notes.insert(Document.of("long").with("body", "large enough for an index ".repeat(2_000)));
     var auth = client.admin().auth();
     auth.createRole("reader", List.of(Grant.keys(Permission.READ, "greeting")));
     auth.createUser("ada", List.of("reader"));

@@ -13,7 +13,7 @@ public enum HeapShare {
   WATCH_RESPONSES(8),
   /** The unsent watch responses of all connections, which are held in direct memory. */
   WATCH_UNSENT(32),
-  /** The documents that one Lucene index buffers before it writes a segment. */
+  /** The documents that the Lucene indexes of one kind buffer before they write segments. */
   INDEX_BUFFER(16),
   /** The recent log entries that a mirror keeps for other mirrors. */
   MIRROR_LOG(16);

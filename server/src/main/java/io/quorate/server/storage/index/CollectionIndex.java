@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -23,15 +22,12 @@ import org.apache.lucene.document.Field;
 import org.apache.lucene.document.StringField;
 import org.apache.lucene.index.BinaryDocValues;
 import org.apache.lucene.index.DirectoryReader;
-import org.apache.lucene.index.IndexCommit;
 import org.apache.lucene.index.IndexWriter;
 import org.apache.lucene.index.IndexWriterConfig;
-import org.apache.lucene.index.KeepOnlyLastCommitDeletionPolicy;
 import org.apache.lucene.index.LeafReader;
 import org.apache.lucene.index.LeafReaderContext;
 import org.apache.lucene.index.MultiTerms;
 import org.apache.lucene.index.PostingsEnum;
-import org.apache.lucene.index.SnapshotDeletionPolicy;
 import org.apache.lucene.index.Term;
 import org.apache.lucene.index.Terms;
 import org.apache.lucene.index.TermsEnum;
@@ -75,6 +71,9 @@ abstract class CollectionIndex<C> implements AutoCloseable {
    */
   private static final int BULK_LOAD_SIZE = 10_000;
 
+  /** The number of change log records that take as long to read as one document takes to sweep. */
+  private static final int CHANGES_PER_DOCUMENT = 10;
+
   private static final int BATCH_SIZE = 500;
   private static final long MAX_BATCH_NANOS = Duration.ofSeconds(1).toNanos();
   private static final long QUIET_PERIOD_NANOS = Duration.ofSeconds(2).toNanos();
@@ -84,16 +83,9 @@ abstract class CollectionIndex<C> implements AutoCloseable {
    * The minimum interval between Lucene commits that only record a newer log position, when the
    * indexed content has not changed.
    */
-  private static final long POSITION_COMMIT_INTERVAL_NANOS = Duration.ofMinutes(5).toNanos();
+  static final long POSITION_COMMIT_INTERVAL_NANOS = Duration.ofMinutes(5).toNanos();
 
   private final Path directory;
-
-  /**
-   * The deletion policy that keeps Lucene from deleting a commit's files while they are being
-   * hard-linked for transfer to another node.
-   */
-  private final SnapshotDeletionPolicy commits =
-      new SnapshotDeletionPolicy(new KeepOnlyLastCommitDeletionPolicy());
 
   final IndexWriter writer;
   private DirectoryReader reader;
@@ -122,6 +114,9 @@ abstract class CollectionIndex<C> implements AutoCloseable {
    * them.
    */
   private boolean hasGap;
+
+  /** Whether a full queue kept the index from reading all changes before its last step. */
+  private boolean isLagging;
 
   private final ArrayDeque<DocumentUpdate> pending = new ArrayDeque<>();
 
@@ -165,6 +160,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
 
   private boolean isComplete;
   private boolean hasRoom = true;
+  private int loadingIndexes = 1;
 
   private volatile @Nullable IndexSnapshot<C> currentSnapshot;
   private volatile @Nullable IndexSnapshot<C> previousSnapshot;
@@ -174,7 +170,6 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   CollectionIndex(Path directory, IndexWriterConfig config) throws IOException {
     this.directory = directory;
     config
-        .setIndexDeletionPolicy(commits)
         .setCommitOnClose(false)
         .setRAMBufferSizeMB((double) HeapShare.INDEX_BUFFER.bytes() / (1 << 20))
         .setMaxFullFlushMergeWaitMillis(0)
@@ -291,10 +286,27 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     this.hasRoom = hasRoom;
   }
 
+  /** Sets how many indexes {@linkplain #isLoading share} the memory and the time for indexing. */
+  final void setLoadingIndexes(int count) {
+    loadingIndexes = Math.max(1, count);
+  }
+
+  final boolean isLoading() {
+    return isSweeping || pending.size() >= BATCH_SIZE;
+  }
+
+  private boolean isQueueFull() {
+    return pending.size() >= Math.clamp(2L * MAX_PENDING / loadingIndexes, BATCH_SIZE, MAX_PENDING);
+  }
+
+  private boolean isBatchOver(long startNanos) {
+    return System.nanoTime() - startNanos > MAX_BATCH_NANOS / loadingIndexes;
+  }
+
   private Progress estimateProgress() {
     if (!isSweeping) {
       long indexed = documents - pending.size();
-      if (pending.size() > BULK_LOAD_SIZE) {
+      if (pending.size() > BULK_LOAD_SIZE || isLagging) {
         // The queue is limited, so more documents may be waiting in the change log.
         indexed = Math.min(indexed, reader.numDocs());
       }
@@ -324,15 +336,13 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   }
 
   /**
-   * Connects the index to the node's data after the database has been opened or replaced. Returns
-   * false if the data is still older than the index, in which case the caller must retry later.
+   * Connects a newly opened index to the node's data. Returns false if the data is still older than
+   * the index, in which case the caller must retry later.
    */
   boolean attach(StateView view, long stateGeneration) throws IOException {
     if (stateGeneration == generation) {
       return true;
     }
-    unpublish();
-    caughtUpPosition = null;
     boolean isKnown = position.isUnknown() || position.isInHistoryOf(view);
     if (isKnown && !position.isReachedBy(view)) {
       return false;
@@ -340,9 +350,6 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     pending.clear();
     lastReadChange = position.changes();
     generation = stateGeneration;
-    for (Bytes key : List.copyOf(unrefreshedKeys.keySet())) {
-      reindex(view, key);
-    }
     if (!isKnown || position.isUnknown()) {
       startSweep(view);
     }
@@ -350,11 +357,39 @@ abstract class CollectionIndex<C> implements AutoCloseable {
   }
 
   /**
+   * Makes a newly attached index available to searches if possible, without indexing anything.
+   *
+   * @param indexedUpTo the change up to which the index is known to be current and intact, or 0
+   */
+  final void resume(StateView view, long indexedUpTo) throws IOException {
+    if (indexedUpTo > 0) {
+      lastReadChange = Math.max(lastReadChange, indexedUpTo);
+      unverifiedSegments.clear();
+    }
+    long unread = view.operations() - lastReadChange;
+    if (hasRoom && unread > BATCH_SIZE + CHANGES_PER_DOCUMENT * documents) {
+      startSweep(view);
+    }
+    progress = estimateProgress();
+    if (!isSweeping && (unverifiedSegments.isEmpty() || canServeUnverified())) {
+      publish();
+    }
+  }
+
+  /** Returns the change up to which the index is current, or 0 until it is built and verified. */
+  final long indexedUpTo() {
+    if (isSweeping || !unverifiedSegments.isEmpty()) {
+      return 0;
+    }
+    return pending.isEmpty() ? lastReadChange : pending.getFirst().change() - 1;
+  }
+
+  /**
    * Returns the sequence number of the next change log record that this index needs, or 0 if the
    * index has paused reading the change log.
    */
   long nextChangeToRead() {
-    return pending.size() < MAX_PENDING && !hasGap ? lastReadChange + 1 : 0;
+    return !isQueueFull() && !hasGap ? lastReadChange + 1 : 0;
   }
 
   /**
@@ -371,6 +406,10 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     for (DocumentUpdate each : DocumentUpdateExtractor.of(content().name(), changes)) {
       if (each.change() > lastReadChange) {
         pending.add(each);
+        if (isQueueFull()) {
+          lastReadChange = each.change();
+          return;
+        }
       }
     }
     lastReadChange = changes.getLast().counter();
@@ -404,14 +443,18 @@ abstract class CollectionIndex<C> implements AutoCloseable {
    */
   boolean step(StateView view) throws IOException {
     caughtUpPosition = null;
-    if (hasGap) {
+    isLagging = lastReadChange < view.operations();
+    if (hasGap || (!isQueueFull() && lastReadChange + 1 < view.firstChange())) {
       startSweep(view);
     }
     if (!unverifiedSegments.isEmpty()) {
       continueVerification();
       return true;
     }
-    long backlog = isSweeping ? documents - sweptKeyCount : pending.size();
+    long backlog =
+        isSweeping
+            ? documents - sweptKeyCount
+            : pending.size() + view.operations() - lastReadChange;
     if (hasRoom && scheduleMerges(backlog > BULK_LOAD_SIZE)) {
       isComplete = false;
       commitIfDue();
@@ -424,6 +467,12 @@ abstract class CollectionIndex<C> implements AutoCloseable {
       return true;
     }
     boolean isRefreshDue = System.nanoTime() - refreshedNanos > QUIET_PERIOD_NANOS;
+    IndexSnapshot<C> older = previousSnapshot;
+    if (isRefreshDue && older != null && older.touched().size() > BATCH_SIZE) {
+      // Do not keep the queue of a bulk load on the heap until the next write.
+      previousSnapshot = null;
+      older.reader().decRef();
+    }
     if (pending.size() >= BATCH_SIZE) {
       indexPending(view);
       lastBurstNanos = System.nanoTime();
@@ -511,6 +560,12 @@ abstract class CollectionIndex<C> implements AutoCloseable {
    */
   private void continueSweep(StateView view) throws IOException {
     List<Bytes> next = keys(view, lastSweptKey, BATCH_SIZE);
+    long startNanos = System.nanoTime();
+    int done = 0;
+    while (done < next.size() && (done == 0 || !isBatchOver(startNanos))) {
+      reindex(view, next.get(done++));
+    }
+    next = next.subList(0, done);
     var known = new HashSet<>(next);
     Terms terms = MultiTerms.getTerms(reader, KEY);
     if (terms != null) {
@@ -521,12 +576,12 @@ abstract class CollectionIndex<C> implements AutoCloseable {
         for (BytesRef term = in.term();
             term != null && (end == null || term.compareTo(end) <= 0);
             term = in.next()) {
-          known.add(SegmentKeyReader.bytes(term));
+          Bytes key = SegmentKeyReader.bytes(term);
+          if (!known.contains(key)) {
+            reindex(view, key);
+          }
         }
       }
-    }
-    for (Bytes key : known) {
-      reindex(view, key);
     }
     if (next.isEmpty()) {
       isSweeping = false;
@@ -538,7 +593,8 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     } else {
       lastSweptKey = next.getLast();
       sweptKeyCount += next.size();
-      if (unrefreshedKeys.size() > MAX_PENDING) {
+      if (unrefreshedKeys.size() > MAX_PENDING / loadingIndexes
+          || writer.ramBytesUsed() > HeapShare.INDEX_BUFFER.bytes() / loadingIndexes) {
         refresh(position);
       }
     }
@@ -553,7 +609,7 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     int done = 0;
     long next = lastReadChange + 1;
     for (DocumentUpdate each : pending) {
-      if (System.nanoTime() - startNanos > MAX_BATCH_NANOS) {
+      if (done > 0 && isBatchOver(startNanos)) {
         next = each.change();
         break;
       }
@@ -659,32 +715,6 @@ abstract class CollectionIndex<C> implements AutoCloseable {
     position.write(writer, improvementProgress());
     writer.commit();
     committedNanos = System.nanoTime();
-  }
-
-  /**
-   * Hard-links the files of the last commit into another directory, with a prefix added to their
-   * names. Thread-safe.
-   *
-   * @return the links, or an empty list if there is no commit yet
-   */
-  final List<Path> link(Path target, String prefix) throws IOException {
-    IndexCommit commit;
-    try {
-      commit = commits.snapshot();
-    } catch (IllegalStateException e) {
-      return List.of();
-    }
-    try {
-      var links = new ArrayList<Path>();
-      for (String each : commit.getFileNames()) {
-        Path link = target.resolve(prefix + each);
-        SnapshotIndexFiles.link(directory.resolve(each), link);
-        links.add(link);
-      }
-      return links;
-    } finally {
-      commits.release(commit);
-    }
   }
 
   /**

@@ -2,10 +2,13 @@ package io.quorate.server.storage.index;
 
 import io.quorate.change.ChangeRecord;
 import io.quorate.command.TermIndex;
+import io.quorate.document.DocumentQuery;
 import io.quorate.document.IndexedContent;
 import io.quorate.engine.Engine;
 import io.quorate.engine.StateView;
+import io.quorate.proto.internal.v1.Change;
 import io.quorate.proto.v1.IndexProgress;
+import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.NodeThreads;
@@ -19,18 +22,23 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,9 +46,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Builds and maintains either the vector indexes or the full-text indexes in the background, with
- * one index for each collection that is large enough. An index that cannot be read or written is
- * deleted and rebuilt. Repeated failures are retried with exponential backoff. No thread is started
- * until there is a collection or an index on disk.
+ * one index for each collection that is large enough. Only the indexes in the {@link IndexPool} are
+ * open. The manager follows the change log on behalf of the others. An index that cannot be read or
+ * written is deleted and rebuilt. Repeated failures are retried with exponential backoff. No thread
+ * is started until there is a collection or an index on disk.
  *
  * @param <T> the type of the indexed content
  */
@@ -50,14 +59,25 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
 
   private static final int CHANGE_BATCH_SIZE = 10_000;
 
+  /** The number of change log records that take as long to read as one collection to check. */
+  private static final long CHANGES_PER_COLLECTION = 100;
+
   /** The time from a write to its indexing, and between rounds while work remains. */
   private static final Duration ROUND_DELAY = Duration.ofMillis(50);
 
-  private static final long RECONCILE_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
+  /** The time from a write to the next round while no collection has an index. */
+  private static final Duration DISCOVERY_DELAY = Duration.ofSeconds(1);
+
+  /** Keeps the manifest of a snapshot well below the maximum size of a message. */
+  private static final int MAX_SNAPSHOT_FILES = 20_000;
+
+  /** The time after which the turn of an index that has caught up ends despite optional work. */
+  private static final long TURN_NANOS = Duration.ofSeconds(5).toNanos();
+
   private static final long BOOST_NANOS = Duration.ofSeconds(5).toNanos();
   private static final int MAX_BACKOFF_SECONDS = 60;
   private static final int CLOSE_TIMEOUT_SECONDS = 10;
-  private static final int OPEN_TIMEOUT_SECONDS = 2;
+  private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(2);
 
   /** Opens an index in a directory, which may be empty. */
   interface Opener<T, I> {
@@ -68,23 +88,20 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
    * Describes a kind of index.
    *
    * @param name the name used for threads, directories and messages
-   * @param minDocuments the minimum number of documents for which an index is built
+   * @param minSize the {@linkplain IndexedContent#isAtLeast size} from which an index is built
    * @param isLowPriority whether indexing runs at low CPU priority until searches {@linkplain
    *     #reportMiss miss} the index
    */
   record Kind<T, I>(
-      String name,
-      Class<T> content,
-      int minDocuments,
-      boolean isLowPriority,
-      Opener<T, I> opener) {}
+      String name, Class<T> content, int minSize, boolean isLowPriority, Opener<T, I> opener) {}
 
   private final Kind<T, I> kind;
   private final Path directory;
   private final SnapshotIndexFiles received;
   private final LocalState state;
   private final BooleanSupplier diskIsFull;
-  private final Map<Long, I> indexes = new ConcurrentHashMap<>();
+  private final Map<Long, ManagedIndex<I>> indexes = new ConcurrentHashMap<>();
+  private final AtomicLong searches = new AtomicLong();
   private final Consumer<CorruptStateException> onCorruption;
 
   /**
@@ -105,8 +122,11 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
    */
   private final ExecutorService boostedWorker;
 
-  /** Released once the indexes that were on disk at startup have been opened. */
-  private final CountDownLatch opened;
+  /** The collections whose closed indexes searches are waiting for. */
+  private final Set<Long> requested = ConcurrentHashMap.newKeySet();
+
+  /** Whether searches wait for the first round, which finds the indexes that are on disk. */
+  private volatile boolean isStarting;
 
   /** The last {@link LocalState#generation} for which index files were looked for. */
   private volatile long checkedGeneration = -1;
@@ -119,27 +139,18 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   // The following fields are never accessed concurrently, so they need no lock.
 
   private boolean isPriorityLowered;
-  private long lastReconcileNanos = System.nanoTime() - RECONCILE_INTERVAL_NANOS;
-  private final Map<Long, Failure> failures = new HashMap<>();
+  private final IndexPool<I> pool;
+  private final Map<String, ManagedIndex<I>> byName = new HashMap<>();
+  private long generation = -1;
+  private long savedNanos = System.nanoTime();
+  private boolean hasRoom;
+  private int collections;
+
+  /** The position up to which the closed indexes are current, unless they wait for a turn. */
+  private IndexPosition followed = IndexPosition.NONE;
 
   private record StateVersion(TermIndex applied, long generation) {
     static final StateVersion NONE = new StateVersion(TermIndex.NONE, -1);
-  }
-
-  /**
-   * The number of times that a search index has failed, and the earliest time at which it may be
-   * rebuilt.
-   */
-  private record Failure(int count, long untilNanos) {
-    static Failure after(@Nullable Failure before) {
-      int count = before == null ? 1 : before.count + 1;
-      long seconds = Math.min(MAX_BACKOFF_SECONDS, (1L << Math.min(count, 10)) - 2);
-      return new Failure(count, System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds));
-    }
-
-    boolean isRetryDue() {
-      return System.nanoTime() - untilNanos >= 0;
-    }
   }
 
   /**
@@ -152,6 +163,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
    */
   IndexManager(
       Kind<T, I> kind,
+      IndexPool.Capacity capacity,
       Path groupDirectory,
       LocalState state,
       BooleanSupplier diskIsFull,
@@ -162,7 +174,8 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     this.state = state;
     this.diskIsFull = diskIsFull;
     this.onCorruption = onCorruption;
-    this.opened = new CountDownLatch(Files.isDirectory(directory) ? 1 : 0);
+    this.pool = new IndexPool<>(capacity);
+    this.isStarting = Files.isDirectory(directory);
     this.worker = executor("quorate-" + kind.name + "-indexer");
     this.boostedWorker = executor("quorate-" + kind.name + "-urgent");
     this.poller = new BackgroundTask("quorate-" + kind.name, this::run);
@@ -170,13 +183,13 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   }
 
   private void onStateChange() {
-    long generation = state.generation();
-    boolean isReplaced = generation != checkedGeneration;
-    checkedGeneration = generation;
+    long current = state.generation();
+    boolean isReplaced = current != checkedGeneration;
+    checkedGeneration = current;
     // Data without collections may have replaced data that had indexes, which must be deleted.
     if (state.query(Engine::hasHadCollections).orElse(false)
         || (isReplaced && (Files.isDirectory(directory) || received.exists()))) {
-      poller.wakeIn(ROUND_DELAY);
+      poller.wakeIn(indexes.isEmpty() && !isReplaced ? DISCOVERY_DELAY : ROUND_DELAY);
     }
   }
 
@@ -185,27 +198,36 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   }
 
   /**
-   * Returns the index of the collection with the given number, or null if it has none. Thread-safe.
+   * Returns a collection's index for a search, or null if it has none or the index cannot be opened
+   * within two seconds. Thread-safe.
+   *
+   * @param pause a callback that is invoked while waiting, and may throw or block
    */
-  @Nullable I get(long collection) {
-    return indexes.get(collection);
+  @Nullable I get(long collection, Runnable pause) {
+    if (isStarting) {
+      waitWhile(() -> isStarting, pause);
+      isStarting = false;
+    }
+    ManagedIndex<I> managed = indexes.get(collection);
+    if (managed == null) {
+      return null;
+    }
+    managed.lastSearch = searches.incrementAndGet();
+    managed.usedNanos = System.nanoTime();
+    if (managed.index == null) {
+      requested.add(collection);
+      waitWhile(() -> requested.contains(collection), pause);
+    }
+    return managed.index;
   }
 
-  /**
-   * Waits until the indexes that were on disk at startup have been opened. Gives up after two
-   * seconds, and then no longer waits in later calls. Thread-safe.
-   */
-  void awaitOpened() {
-    if (opened.getCount() == 0) {
-      return;
-    }
+  private void waitWhile(BooleanSupplier condition, Runnable pause) {
     reportMiss();
-    try {
-      if (!opened.await(OPEN_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-        opened.countDown();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+    poller.wake();
+    Deadline deadline = Deadline.after(OPEN_TIMEOUT);
+    while (condition.getAsBoolean() && !closing && !deadline.isPast()) {
+      pause.run();
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
     }
   }
 
@@ -222,8 +244,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
    * Thread-safe.
    */
   Stream<IndexProgress> progress(long collection) {
-    I index = indexes.get(collection);
-    return Stream.ofNullable(index)
+    return Stream.ofNullable(indexes.get(collection))
         .map(
             each ->
                 IndexProgress.newBuilder()
@@ -234,34 +255,46 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   }
 
   /**
-   * Hard-links the files of all indexes into a directory, to be sent to another node. An index that
-   * cannot be linked is skipped, and the receiver rebuilds it. Thread-safe.
+   * Hard-links the files of the largest indexes into a directory, to be sent to another node. The
+   * receiver rebuilds the others, and any that cannot be linked. Thread-safe.
    *
    * @return the links of each index
    */
   List<List<Path>> link(Path target) {
     var links = new ArrayList<List<Path>>();
-    indexes.forEach(
-        (collection, index) -> {
-          try {
-            links.add(index.link(target, SnapshotIndexFiles.name(kind.name, collection, "")));
-          } catch (IOException e) {
-            // The index may be in the process of closing. Skip it, because the receiving node can
-            // rebuild it.
-            LOG.warn(
-                "cannot include the {} index of collection {} in the snapshot: {}",
-                kind.name,
-                collection,
-                e.toString());
-          }
-        });
+    int files = 0;
+    for (ManagedIndex<I> each : largestFirst().toList()) {
+      try {
+        if (files < MAX_SNAPSHOT_FILES && Files.isDirectory(each.directory)) {
+          String prefix = SnapshotIndexFiles.name(kind.name, each.collection, "");
+          links.add(SnapshotIndexFiles.linkCommit(each.directory, target, prefix));
+          files += links.getLast().size();
+        }
+      } catch (IOException e) {
+        warn("the snapshot omits", each, e);
+      }
+    }
     return links;
+  }
+
+  private Stream<ManagedIndex<I>> largestFirst() {
+    // Sort by a copy of the sizes, which the indexer may change meanwhile.
+    return indexes.values().stream()
+        .map(each -> Map.entry(-each.documents, each))
+        .sorted(Map.Entry.comparingByKey())
+        .map(Map.Entry::getValue);
+  }
+
+  private void warn(String action, ManagedIndex<I> managed, Exception e) {
+    LOG.warn("{} the {} index of collection {}: {}", action, kind.name, managed.name, e.toString());
   }
 
   private void run() throws Exception {
     poll();
     if (!isIdle()) {
-      poller.wakeIn(ROUND_DELAY);
+      poller.wakeIn(indexes.isEmpty() && !isStarting ? DISCOVERY_DELAY : ROUND_DELAY);
+    } else if (!pool.open.isEmpty()) {
+      poller.wakeIn(pool.capacity.idleTimeout().dividedBy(4));
     }
   }
 
@@ -274,13 +307,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     // Read the data's version before opening the view, so that a write applied in between is never
     // mistaken for one that has been indexed.
     var current = new StateVersion(state.applied(), state.generation());
-    if (indexes.values().stream().anyMatch(CollectionIndex::isDamaged)) {
-      indexedVersion = StateVersion.NONE;
-    }
-    boolean shouldReconcile = System.nanoTime() - lastReconcileNanos > RECONCILE_INTERVAL_NANOS;
-    if (current.equals(indexedVersion) || (indexes.isEmpty() && !shouldReconcile)) {
-      return;
-    }
+    indexedVersion = StateVersion.NONE;
     if (kind.isLowPriority && !isPriorityLowered && !indexes.isEmpty()) {
       worker.execute(ThreadPriority::lower);
       isPriorityLowered = true;
@@ -291,9 +318,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
         return;
       }
       ExecutorService chosen = System.nanoTime() - boostUntilNanos < 0 ? boostedWorker : worker;
-      boolean isDone =
-          chosen.submit(() -> catchUp(view, current.generation, shouldReconcile)).get();
-      if (isDone) {
+      if (chosen.submit(() -> catchUp(view, current.generation)).get()) {
         indexedVersion = current;
       }
     } catch (RequestException unavailable) {
@@ -306,70 +331,126 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   }
 
   /**
-   * Performs one round of indexing for all indexes, using the given view of the data. Returns true
-   * if no work remains until the next write.
+   * Performs one round of indexing for the open indexes, using the given view of the data. Returns
+   * true if no work remains until the next write.
    */
-  private boolean catchUp(StateView view, long generation, boolean shouldReconcile)
-      throws IOException {
-    if (shouldReconcile) {
-      // Record the time first, so that a failed reconcile() is retried after a second rather than
-      // at every poll.
-      lastReconcileNanos = System.nanoTime();
+  private boolean catchUp(StateView view, long viewGeneration) throws IOException {
+    hasRoom = !diskIsFull.getAsBoolean();
+    if (viewGeneration != generation) {
+      load(view, viewGeneration);
     }
-    boolean isDone = shouldReconcile && reconcile(view.read(IndexedContent::all), generation);
-    var attached = new HashMap<Long, I>();
-    indexes.forEach(
-        (collection, index) -> {
-          if (runStep(collection, () -> index.attach(view, generation))) {
-            attached.put(collection, index);
-          }
-        });
-    readChanges(view, attached.values());
-    boolean isBusy = false;
-    boolean hasRoom = !diskIsFull.getAsBoolean();
-    boolean maySweep = hasRoom;
-    for (var each : attached.entrySet()) {
-      I index = each.getValue();
-      if (closing) {
-        return true;
-      }
-      index.setHasRoom(hasRoom);
-      // To save memory, let only one index at a time rescan all of its documents.
-      if (maySweep || !index.isSweeping()) {
-        maySweep &= !index.isSweeping();
-        isBusy |= runStep(each.getKey(), () -> index.step(view));
-      }
-      isDone &= runStep(each.getKey(), index::isIdle);
+    readChanges(view);
+    boolean isDone = true;
+    for (ManagedIndex<I> each : List.copyOf(pool.open)) {
+      openRequested(view);
+      I index = each.index;
+      isDone &= !closing && index != null && runStep(each, () -> step(view, each, index));
     }
-    if (attached.size() == indexes.size()) {
-      opened.countDown();
+    openRequested(view);
+    if (hasRoom || !pool.isFull()) {
+      pool.nextTurn().filter(_ -> makeRoom(false)).ifPresent(next -> open(view, next));
     }
-    if (isBusy) {
+    if (System.nanoTime() - savedNanos > CollectionIndex.POSITION_COMMIT_INTERVAL_NANOS) {
+      savePositions();
+    }
+    return isDone
+        && requested.isEmpty()
+        && pool.waiting.isEmpty()
+        && pool.open.stream().noneMatch(ManagedIndex::isBusy);
+  }
+
+  /** Advances an open index, and closes it if it is unused. Returns whether it has no work left. */
+  private boolean step(StateView view, ManagedIndex<I> managed, I index) throws IOException {
+    index.setHasRoom(hasRoom);
+    if (!managed.isAttached) {
+      managed.isAttached = index.attach(view, generation);
+      return false;
+    }
+    if ((hasRoom || !index.isSweeping()) && index.step(view)) {
       poller.wake();
     }
-    return isDone && attached.size() == indexes.size();
+    long now = System.nanoTime();
+    if (index.indexedUpTo() >= managed.turnEnd
+        && (index.isComplete() || now - managed.openedNanos > TURN_NANOS)) {
+      managed.turnEnd = 0;
+    }
+    if (isCurrent(index) && now - managed.usedNanos > pool.capacity.idleTimeout().toNanos()) {
+      close(managed);
+      return true;
+    }
+    return isCurrent(index) && index.isIdle();
+  }
+
+  private boolean isCurrent(I index) {
+    return index.isComplete() && index.indexedUpTo() >= followed.changes();
   }
 
   /**
-   * Reads new change log records and passes them to all indexes. A single shared read is cheaper,
-   * because most records are key-value changes that no index needs.
+   * Reads new change log records for the manager and all open indexes. A single shared read is
+   * cheaper, because most records are key-value changes that no index needs.
    */
-  private void readChanges(StateView view, Collection<I> all) {
-    while (true) {
+  private void readChanges(StateView view) {
+    while (!closing) {
+      List<I> all =
+          pool.open.stream()
+              .filter(each -> each.isAttached)
+              .map(each -> Objects.requireNonNull(each.index))
+              .toList();
+      int loading = (int) all.stream().filter(CollectionIndex::isLoading).count();
+      all.forEach(index -> index.setLoadingIndexes(loading));
       long next =
           all.stream()
               .mapToLong(CollectionIndex::nextChangeToRead)
               .filter(wanted -> wanted > 0)
-              .min()
-              .orElse(Long.MAX_VALUE);
+              .reduce(followed.changes() + 1, Math::min);
       if (next > view.operations()) {
         return;
       }
-      List<ChangeRecord> changes = view.changeSummaries(next, CHANGE_BATCH_SIZE);
+      // Without an index, checking every collection is faster than reading a long log.
+      boolean isSkipped =
+          indexes.isEmpty() && view.operations() - next > CHANGES_PER_COLLECTION * collections;
+      List<ChangeRecord> changes =
+          isSkipped ? List.of() : view.changeSummaries(next, CHANGE_BATCH_SIZE);
+      long first = changes.isEmpty() ? view.operations() + 1 : changes.getFirst().counter();
+      if (first > followed.changes() + 1) {
+        indexes.values().forEach(each -> enqueue(each, followed.changes()));
+        reconcileAll(view);
+      }
       if (changes.isEmpty()) {
         return;
       }
       all.forEach(index -> index.onChanges(changes));
+      follow(view, changes);
+    }
+  }
+
+  /** Queues the closed indexes that the changes affect, and reconciles the changed collections. */
+  private void follow(StateView view, List<ChangeRecord> changes) {
+    var counts = new HashMap<String, Integer>();
+    for (ChangeRecord each : changes) {
+      Change change = each.change();
+      if (each.counter() > followed.changes() && change.hasDocument()) {
+        counts.merge(change.getDocument().getCollection(), 1, Integer::sum);
+      } else if (each.counter() > followed.changes() && change.hasCollection()) {
+        counts.putIfAbsent(change.getCollection().getCollection().getName(), 0);
+      }
+    }
+    for (var each : counts.entrySet()) {
+      ManagedIndex<I> managed = byName.get(each.getKey());
+      if (managed != null) {
+        managed.usedNanos = System.nanoTime();
+        managed.backlog.addAndGet(each.getValue());
+        enqueue(managed, followed.changes());
+      }
+      reconcile(view, each.getKey());
+    }
+    followed = followed.at(view, Math.max(followed.changes(), changes.getLast().counter()));
+  }
+
+  /** Lets a closed index wait for a turn, and records where it must resume if it was current. */
+  private void enqueue(ManagedIndex<I> managed, long indexedUpTo) {
+    if (managed.index == null && pool.waiting.add(managed)) {
+      managed.indexedUpTo = indexedUpTo;
     }
   }
 
@@ -380,11 +461,11 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
 
   /**
    * Runs an operation on a collection's index and returns its result. If the operation fails,
-   * closes the index, schedules a rebuild and returns false.
+   * deletes the index, schedules a rebuild and returns false.
    */
-  private boolean runStep(long collection, Step step) {
+  private boolean runStep(ManagedIndex<I> managed, Step step) {
     try {
-      I index = indexes.get(collection);
+      I index = managed.index;
       if (index != null && index.isDamaged()) {
         throw new IOException("a search failed to read the index");
       }
@@ -394,51 +475,72 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     } catch (CorruptStateException damage) {
       onCorruption.accept(damage);
       return false;
-    } catch (IOException | RuntimeException | OutOfMemoryError e) {
+    } catch (IOException | RuntimeException e) {
       if (!closing) {
-        LOG.warn(
-            "rebuilding the {} index of collection {}: {}", kind.name, collection, e.toString());
-        failures.compute(collection, (id, failure) -> Failure.after(failure));
-        close(collection);
+        warn("rebuilding", managed, e);
+        long seconds = Math.min(MAX_BACKOFF_SECONDS, (1L << Math.min(++managed.failures, 10)) - 2);
+        managed.retry = Deadline.after(Duration.ofSeconds(seconds));
+        delete(managed);
+        managed.backlog.set(managed.documents);
+        enqueue(managed, 0);
       }
       return false;
     }
   }
 
-  /**
-   * Opens an index for each collection that is large enough, and removes all other indexes.
-   *
-   * @return false if an index has failed and will be retried later
-   */
-  private boolean reconcile(List<IndexedContent> all, long generation) throws IOException {
-    var wanted = new HashMap<Long, T>();
-    for (IndexedContent each : all) {
-      int minDocuments =
-          indexes.containsKey(each.collection()) ? kind.minDocuments / 2 : kind.minDocuments;
-      if (kind.content.isInstance(each) && each.documents() >= minDocuments) {
-        wanted.put(each.collection(), kind.content.cast(each));
-      }
+  /** Finds the collections of newly opened data, and deletes the index files of all others. */
+  private void load(StateView view, long viewGeneration) throws IOException {
+    List.copyOf(pool.open).forEach(this::close);
+    pool.waiting.clear();
+    indexes.clear();
+    byName.clear();
+    reconcileAll(view);
+    adoptReceived(viewGeneration);
+    deleteAllBut(indexes.values().stream().map(each -> each.directory).collect(Collectors.toSet()));
+    generation = viewGeneration;
+    isStarting = false;
+  }
+
+  private void reconcileAll(StateView view) {
+    var names = new TreeSet<>(byName.keySet());
+    names.addAll(view.read(DocumentQuery::collectionNames));
+    collections = names.size();
+    names.forEach(name -> reconcile(view, name));
+    followed = followed.at(view, view.operations());
+  }
+
+  /** Gives a collection an index if it is large enough, and otherwise deletes its index. */
+  private void reconcile(StateView view, String name) {
+    ManagedIndex<I> managed = byName.get(name);
+    int minSize = managed == null ? kind.minSize : kind.minSize / 2;
+    T content =
+        content(view, name)
+            .filter(it -> view.read(data -> it.isAtLeast(data, minSize)))
+            .orElse(null);
+    if (managed != null && (content == null || !managed.directory.endsWith(content.label()))) {
+      byName.remove(name);
+      indexes.remove(managed.collection);
+      delete(managed);
+      managed = null;
     }
-    adoptReceived(wanted, generation);
-    indexes.forEach(
-        (collection, index) -> {
-          T now = wanted.get(collection);
-          if (now == null || !index.content().label().equals(now.label())) {
-            close(collection);
-          }
-        });
-    for (T each : wanted.values()) {
-      Failure failure = failures.get(each.collection());
-      if (!indexes.containsKey(each.collection()) && (failure == null || failure.isRetryDue())) {
-        open(each, failure != null);
-      }
-      I index = indexes.get(each.collection());
-      if (index != null) {
-        index.update(each);
-      }
+    if (content == null) {
+      return;
     }
-    deleteAllBut(wanted.values().stream().map(each -> directory.resolve(each.label())).toList());
-    return indexes.keySet().containsAll(wanted.keySet());
+    if (managed == null) {
+      managed = new ManagedIndex<>(content, directory.resolve(content.label()));
+      byName.put(name, managed);
+      indexes.put(managed.collection, managed);
+      enqueue(managed, 0);
+    }
+    managed.documents = content.documents();
+    Optional.ofNullable(managed.index).ifPresent(index -> index.update(content));
+  }
+
+  private Optional<T> content(StateView view, String name) {
+    return view.read(data -> IndexedContent.of(data, name)).stream()
+        .filter(kind.content::isInstance)
+        .map(kind.content::cast)
+        .findAny();
   }
 
   /**
@@ -446,20 +548,18 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
    * the new data more closely. A received index is used only if it records which version of the
    * data it reflects.
    */
-  private void adoptReceived(Map<Long, T> wanted, long generation) throws IOException {
+  private void adoptReceived(long viewGeneration) throws IOException {
     Map<Long, Path> all = received.all();
-    if (all.isEmpty() || state.generation() != generation) {
+    if (all.isEmpty() || state.generation() != viewGeneration) {
       return;
     }
     for (var each : all.entrySet()) {
-      T content = wanted.get(each.getKey());
-      Path files = content == null ? null : directory.resolve(content.label());
+      ManagedIndex<I> managed = indexes.get(each.getKey());
+      Path files = managed == null ? null : managed.directory;
       if (files != null && shouldAdopt(each.getValue(), files)) {
-        close(each.getKey());
         DurableFiles.deleteTree(files);
         Files.createDirectories(directory);
         Files.move(each.getValue(), files);
-        failures.remove(each.getKey());
         LOG.info("received the {} index of collection {} in a full sync", kind.name, each.getKey());
       } else {
         DurableFiles.deleteTree(each.getValue());
@@ -476,21 +576,51 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     }
   }
 
-  private void open(T content, boolean rebuild) throws IOException {
-    Path files = directory.resolve(content.label());
-    if (rebuild) {
-      DurableFiles.deleteTree(files);
+  private void openRequested(StateView view) {
+    for (long collection : List.copyOf(requested)) {
+      ManagedIndex<I> managed = indexes.get(collection);
+      if (managed != null && managed.index == null && managed.retry.isPast()) {
+        if (!makeRoom(true)) {
+          return;
+        }
+        open(view, managed);
+      }
+      requested.remove(collection);
     }
+  }
+
+  /** Closes an index if the pool is full, and returns whether another one may be opened. */
+  private boolean makeRoom(boolean isForSearch) {
+    if (pool.isFull()) {
+      pool.evictable(isForSearch).ifPresent(this::close);
+    }
+    return !pool.isFull() && !closing;
+  }
+
+  private void open(StateView view, ManagedIndex<I> managed) {
+    enqueue(managed, followed.changes());
     runStep(
-        content.collection(),
+        managed,
         () -> {
-          I index = kind.opener.open(content, files);
-          index.onDamaged(poller::wake);
-          return indexes.put(content.collection(), index) == null;
+          T content = content(view, managed.name).orElseThrow();
+          I index = kind.opener.open(content, managed.directory);
+          try {
+            index.onDamaged(poller::wake);
+            index.update(content);
+            index.setHasRoom(hasRoom);
+            managed.isAttached = index.attach(view, generation);
+            if (managed.isAttached) {
+              index.resume(view, managed.indexedUpTo);
+            }
+          } finally {
+            // Searches must not see the index earlier, and one that has failed must be closed.
+            pool.add(managed, index, view.operations());
+          }
+          return true;
         });
   }
 
-  private void deleteAllBut(List<Path> directories) throws IOException {
+  private void deleteAllBut(Set<Path> directories) throws IOException {
     if (Files.isDirectory(directory)) {
       try (var found = Files.list(directory)) {
         for (Path obsolete : found.filter(each -> !directories.contains(each)).toList()) {
@@ -500,19 +630,52 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     }
   }
 
-  /**
-   * Closes a collection's index. If the index is no longer needed, the next call to {@link
-   * #reconcile} deletes its files.
-   */
-  private void close(long collection) {
-    I index = indexes.remove(collection);
+  private void delete(ManagedIndex<I> managed) {
+    close(managed);
+    pool.waiting.remove(managed);
     try {
-      if (index != null) {
-        index.close();
+      DurableFiles.deleteTree(managed.directory);
+    } catch (IOException e) {
+      warn("cannot delete", managed, e);
+    }
+  }
+
+  /**
+   * Records in the largest closed indexes that they are still current. Otherwise they would be
+   * swept after a restart or a full sync, once the change log has been trimmed.
+   */
+  private void savePositions() {
+    savedNanos = System.nanoTime();
+    for (ManagedIndex<I> each : largestFirst().limit(pool.capacity.indexes()).toList()) {
+      try {
+        boolean isCurrent = each.index == null && !pool.waiting.contains(each);
+        if (hasRoom && isCurrent && each.indexedUpTo < followed.changes()) {
+          followed.write(each.directory);
+          each.indexedUpTo = followed.changes();
+        }
+      } catch (IOException | RuntimeException e) {
+        warn("cannot update", each, e);
+      }
+    }
+  }
+
+  /** Commits and closes an index if it is open. If it has work left, it waits for another turn. */
+  private void close(ManagedIndex<I> managed) {
+    I index = managed.index;
+    if (index == null) {
+      return;
+    }
+    managed.backlog.set(isCurrent(index) ? 0 : managed.documents - index.progress().documents());
+    managed.index = null;
+    pool.open.remove(managed);
+    try {
+      index.close();
+      if (!isCurrent(index) || index.isDamaged()) {
+        enqueue(managed, index.isDamaged() ? 0 : index.indexedUpTo());
       }
     } catch (IOException | RuntimeException e) {
-      LOG.warn(
-          "cannot close the {} index of collection {}: {}", kind.name, collection, e.toString());
+      warn("cannot close", managed, e);
+      enqueue(managed, 0);
     }
   }
 
@@ -522,14 +685,14 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
   @Override
   public void close() {
     closing = true;
-    opened.countDown();
     poller.close();
     worker.shutdown();
     boostedWorker.shutdown();
     try {
       if (worker.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
           && boostedWorker.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-        List.copyOf(indexes.keySet()).forEach(this::close);
+        savePositions();
+        List.copyOf(pool.open).forEach(this::close);
       } else {
         LOG.warn(
             "the {} indexes are still being written at shutdown and will be rebuilt", kind.name);

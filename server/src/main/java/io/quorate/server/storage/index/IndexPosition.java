@@ -7,6 +7,9 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.lucene.index.IndexWriter;
+import org.apache.lucene.index.IndexWriterConfig;
+import org.apache.lucene.index.IndexWriterConfig.OpenMode;
+import org.apache.lucene.index.NoMergePolicy;
 import org.apache.lucene.index.SegmentInfos;
 import org.apache.lucene.store.FSDirectory;
 
@@ -90,6 +93,15 @@ record IndexPosition(long changes, long asOf, long epoch, TermIndex applied) {
                 "index", Long.toString(applied.index()),
                 "progress", progress)
             .entrySet());
+  }
+
+  /** Commits this position to a closed index. */
+  void write(Path directory) throws IOException {
+    var config = new IndexWriterConfig().setMergePolicy(NoMergePolicy.INSTANCE);
+    try (var files = FSDirectory.open(directory);
+        var writer = new IndexWriter(files, config.setOpenMode(OpenMode.APPEND))) {
+      write(writer, progress(writer));
+    }
   }
 
   /**

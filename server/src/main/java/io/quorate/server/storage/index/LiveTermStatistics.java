@@ -23,8 +23,8 @@ import org.apache.lucene.util.SmallFloat;
  * node. Thread-safe while the segment is open.
  */
 final class LiveTermStatistics {
-  /** The maximum number of terms whose document frequency is cached. */
-  private static final int MAX_CACHED_TERMS = 10_000;
+  /** Keeps the cached document frequencies to about one byte of heap per document. */
+  private static final int DOCUMENTS_PER_CACHED_TERM = 128;
 
   /**
    * The number of documents that have a field, and the field's total number of terms. The total is
@@ -151,7 +151,7 @@ final class LiveTermStatistics {
     Integer found = docFreqCache.get(term);
     if (found == null) {
       found = segment.docFreq(term) - countIn(term, deletedDocs);
-      if (docFreqCache.size() >= MAX_CACHED_TERMS) {
+      if (docFreqCache.size() > segment.maxDoc() / DOCUMENTS_PER_CACHED_TERM) {
         docFreqCache.clear();
       }
       docFreqCache.put(term, found);

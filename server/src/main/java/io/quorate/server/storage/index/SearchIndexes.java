@@ -36,10 +36,10 @@ public final class SearchIndexes implements AutoCloseable {
   private static final int MAX_UNREAD_CHANGES = 10_000;
 
   /**
-   * The minimum number of documents for which a full-text index is built. It is 1 because searching
-   * without an index would have to analyze the text every time, which is slow.
+   * The minimum size of a collection with a full-text index. A search of a smaller one analyzes all
+   * of its text, which takes about as long as opening an index.
    */
-  private static final int MIN_TEXT_DOCUMENTS = 1;
+  private static final int MIN_TEXT_BYTES = 32 << 10;
 
   private final IndexManager<DistinctVectors, VectorIndex> vectors;
   private final IndexManager<TextFields, TextIndex> text;
@@ -66,6 +66,7 @@ public final class SearchIndexes implements AutoCloseable {
                 SearchIndex.MIN_VECTOR_DOCUMENTS,
                 true,
                 VectorIndex::new),
+            IndexPool.Capacity.ofThisProcess(),
             directory,
             state,
             diskIsFull,
@@ -73,7 +74,8 @@ public final class SearchIndexes implements AutoCloseable {
     this.text =
         new IndexManager<>(
             new IndexManager.Kind<>(
-                "text", TextFields.class, MIN_TEXT_DOCUMENTS, false, TextIndex::new),
+                "text", TextFields.class, MIN_TEXT_BYTES, false, TextIndex::new),
+            IndexPool.Capacity.ofThisProcess(),
             directory,
             state,
             diskIsFull,
@@ -101,10 +103,8 @@ public final class SearchIndexes implements AutoCloseable {
   public SearchIndex of(long generation) {
     return new SearchIndex() {
       @Override
-      public @Nullable VectorSnapshot vectorIndex(long collection, long changes) {
-        // Right after a start, waiting for the index is faster than comparing all vectors.
-        vectors.awaitOpened();
-        VectorIndex index = vectors.get(collection);
+      public @Nullable VectorSnapshot vectorIndex(long collection, long changes, Runnable pause) {
+        VectorIndex index = vectors.get(collection, pause);
         if (index == null) {
           return null;
         }
@@ -118,8 +118,8 @@ public final class SearchIndexes implements AutoCloseable {
       }
 
       @Override
-      public @Nullable TextSnapshot textIndex(long collection, long changes) {
-        TextIndex index = text.get(collection);
+      public @Nullable TextSnapshot textIndex(long collection, long changes, Runnable pause) {
+        TextIndex index = text.get(collection, pause);
         return index == null ? null : index.searcher(generation, changes);
       }
 

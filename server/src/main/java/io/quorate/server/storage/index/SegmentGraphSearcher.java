@@ -1,12 +1,12 @@
 package io.quorate.server.storage.index;
 
-import java.util.function.IntConsumer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.function.IntConsumer;
 import org.apache.lucene.codecs.hnsw.FlatVectorScorerUtil;
 import org.apache.lucene.index.KnnVectorValues;
 import org.apache.lucene.index.VectorSimilarityFunction;
@@ -160,12 +160,12 @@ final class SegmentGraphSearcher {
 
   private ScoreDoc[] walk(KnnCollector collector, @Nullable Bits accepted) throws IOException {
     HnswGraph edges = graph.reader().getGraph(graph.range().field());
-      // Small fields and the segments of a bulk load have no edges.
-      if (edges.size() > HnswGraphSearcher.expectedVisitedNodes(candidates, scorer.maxOrd())) {
-        HnswGraphSearcher.search(scorer, collector, edges, accepted);
-      } else {
-        scan(collector, accepted);
-      }
+    // Small fields and the segments of a bulk load have no edges.
+    if (edges.size() > HnswGraphSearcher.expectedVisitedNodes(candidates, scorer.maxOrd())) {
+      HnswGraphSearcher.search(scorer, collector, edges, accepted);
+    } else {
+      scan(collector, accepted);
+    }
     return collector.topDocs().scoreDocs;
   }
 

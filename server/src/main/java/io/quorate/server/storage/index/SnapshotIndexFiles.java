@@ -4,11 +4,16 @@ import io.quorate.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.lucene.index.IndexNotFoundException;
+import org.apache.lucene.index.SegmentInfos;
+import org.apache.lucene.store.FSDirectory;
 
 /**
  * Stages the indexes that arrive with a full sync. In transit, all files share one directory and
@@ -71,10 +76,35 @@ final class SnapshotIndexFiles {
   }
 
   /**
+   * Hard-links the files of an index's last commit into a directory, with a prefix added to their
+   * names. Starts over if a newer commit replaces them meanwhile.
+   *
+   * @return the links, or an empty list if there is no commit yet
+   */
+  static List<Path> linkCommit(Path index, Path target, String prefix) throws IOException {
+    try (var files = FSDirectory.open(index)) {
+      return new SegmentInfos.FindSegmentsFile<List<Path>>(files) {
+        @Override
+        protected List<Path> doBody(String commit) throws IOException {
+          var links = new ArrayList<Path>();
+          for (String each : SegmentInfos.readCommit(files, commit).files(true)) {
+            links.add(target.resolve(prefix + each));
+            Files.deleteIfExists(links.getLast());
+            link(index.resolve(each), links.getLast());
+          }
+          return links;
+        }
+      }.run();
+    } catch (IndexNotFoundException e) {
+      return List.of();
+    }
+  }
+
+  /**
    * Hard-links a file, or copies it if that fails. Sharing is safe because index files are
    * immutable.
    */
-  static void link(Path from, Path to) throws IOException {
+  private static void link(Path from, Path to) throws IOException {
     try {
       Files.createLink(to, from);
     } catch (IOException | UnsupportedOperationException e) {

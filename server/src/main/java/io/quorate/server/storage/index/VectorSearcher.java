@@ -75,7 +75,11 @@ final class VectorSearcher implements SearchIndex.VectorSnapshot {
 
   @Override
   public List<Neighbor> nearest(
-      float[] query, int limit, Effort effort, @Nullable Predicate<Hash128> filter, Runnable pause) {
+      float[] query,
+      int limit,
+      Effort effort,
+      @Nullable Predicate<Hash128> filter,
+      Runnable pause) {
     isInCallback = false;
     try {
       double length = LengthRange.length(query);

@@ -107,7 +107,7 @@ class IndexedVectorsTest {
   }
 
   private VectorIndex index(StateView view) throws IOException {
-    var vectors = (DistinctVectors) view.read(IndexedContent::all).getFirst();
+    var vectors = (DistinctVectors) view.read(data -> IndexedContent.of(data, NAME)).getFirst();
     return new VectorIndex(vectors, directory.resolve("index"));
   }
 
@@ -410,7 +410,8 @@ class IndexedVectorsTest {
             };
         try (var searcher = requireNonNull(index.searcher(1, view.operations()))) {
           assertThrows(
-              IllegalArgumentException.class, () -> searcher.nearest(vector, 1, EFFORT, filter, () -> {}));
+              IllegalArgumentException.class,
+              () -> searcher.nearest(vector, 1, EFFORT, filter, () -> {}));
         }
         assertFalse(index.isDamaged());
       }
@@ -443,11 +444,11 @@ class IndexedVectorsTest {
       put(engine, List.of(document("a", randomVector(new Random(1), 0, 1))));
       try (var manager = newManager(engine);
           var view = engine.view()) {
-        long collection = view.read(IndexedContent::all).getFirst().collection();
-        await().until(() -> manager.get(collection) != null && manager.isIdle());
-        VectorIndex damaged = requireNonNull(manager.get(collection));
+        long collection = view.read(data -> IndexedContent.of(data, NAME)).getFirst().collection();
+        await().until(() -> manager.get(collection, () -> {}) != null && manager.isIdle());
+        VectorIndex damaged = requireNonNull(manager.get(collection, () -> {}));
         damaged.markDamaged();
-        await().until(() -> !damaged.equals(manager.get(collection)) && manager.isIdle());
+        await().until(() -> !damaged.equals(manager.get(collection, () -> {})) && manager.isIdle());
         assertEquals(1, manager.progress(collection).count());
       }
     }
@@ -462,6 +463,7 @@ class IndexedVectorsTest {
   private IndexManager<DistinctVectors, VectorIndex> newManager(Engine engine) {
     return new IndexManager<>(
         new IndexManager.Kind<>("vectors", DistinctVectors.class, 1, false, VectorIndex::new),
+        IndexPool.Capacity.ofThisProcess(),
         directory,
         stateOf(engine),
         () -> false,
@@ -484,7 +486,7 @@ class IndexedVectorsTest {
     try (var engine = open("state")) {
       put(engine, List.of(document("a", randomVector(new Random(1), 0, 1))));
       try (var view = engine.view()) {
-        var vectors = (DistinctVectors) view.read(IndexedContent::all).getFirst();
+        var vectors = (DistinctVectors) view.read(data -> IndexedContent.of(data, NAME)).getFirst();
         var own = directory.resolve("vectors").resolve(vectors.label());
         try (var _ = newManager(engine)) {
           await().ignoreExceptions().until(() -> !IndexPosition.of(own).isUnknown());
@@ -543,12 +545,12 @@ class IndexedVectorsTest {
   static SearchIndex searchIndex(VectorIndex index) {
     return new SearchIndex() {
       @Override
-      public @Nullable VectorSnapshot vectorIndex(long collection, long changes) {
+      public @Nullable VectorSnapshot vectorIndex(long collection, long changes, Runnable pause) {
         return index.searcher(1, changes);
       }
 
       @Override
-      public @Nullable TextSnapshot textIndex(long collection, long changes) {
+      public @Nullable TextSnapshot textIndex(long collection, long changes, Runnable pause) {
         return null;
       }
 
@@ -616,7 +618,7 @@ class IndexedVectorsTest {
       }
       putFrom(engine, 400, random);
       try (var view = engine.view()) {
-        var vectors = (DistinctVectors) view.read(IndexedContent::all).getFirst();
+        var vectors = (DistinctVectors) view.read(data -> IndexedContent.of(data, NAME)).getFirst();
         buildInOneMerge(vectors, view, directory.resolve("index"), 0);
         try (var index = index(view)) {
           prepare(index, view);
@@ -756,7 +758,7 @@ class IndexedVectorsTest {
   private SearchExplanation mergeAndExplain(Engine engine, SearchDocuments request)
       throws IOException {
     try (var view = engine.view()) {
-      var vectors = (DistinctVectors) view.read(IndexedContent::all).getFirst();
+      var vectors = (DistinctVectors) view.read(data -> IndexedContent.of(data, NAME)).getFirst();
       buildInOneMerge(vectors, view, directory.resolve("index"), 0);
       try (var index = index(view)) {
         prepare(index, view);
@@ -792,7 +794,7 @@ class IndexedVectorsTest {
 
   private void assertFindsTheExactScores(Engine engine, List<float[]> queries) throws IOException {
     try (var view = engine.view()) {
-      var vectors = (DistinctVectors) view.read(IndexedContent::all).getFirst();
+      var vectors = (DistinctVectors) view.read(data -> IndexedContent.of(data, NAME)).getFirst();
       try (var index = new VectorIndex(vectors, directory.resolve("index"), 0)) {
         catchUp(index, view);
         index.writer.forceMerge(1);

@@ -102,8 +102,9 @@ class MultilingualSearchTest {
                               assertEquals(List.of(pair.getFirst()), ids(query(text)), text);
                             }));
     check.run();
+    put("large enough for an index", "filler ".repeat(5_000));
     indexerPaused = false;
-    await().atMost(Duration.ofSeconds(30)).until(() -> indexedDocuments() == queries.size());
+    await().atMost(Duration.ofSeconds(30)).until(() -> indexedDocuments() == queries.size() + 1);
     check.run();
   }
 

@@ -10,6 +10,7 @@ import io.quorate.command.Command;
 import io.quorate.command.Entry;
 import io.quorate.command.ProposedCommand;
 import io.quorate.document.DistinctVectors;
+import io.quorate.document.DocumentQuery;
 import io.quorate.document.IndexedContent;
 import io.quorate.document.RecallSample;
 import io.quorate.document.RecallScan;
@@ -306,17 +307,19 @@ class RecallMonitorTest {
       BiConsumer<RecallTarget, Supplier<RecallSample>> sampler)
       implements SearchIndex {
     @Override
-    public VectorSnapshot vectorIndex(long collection, long changes) {
+    public VectorSnapshot vectorIndex(long collection, long changes, Runnable pause) {
       var vectors =
-          view.read(IndexedContent::all).stream()
-              .filter(it -> it instanceof DistinctVectors && it.collection() == collection)
+          view
+              .read(data -> IndexedContent.of(data, DocumentQuery.nameOf(data, collection)))
+              .stream()
+              .filter(DistinctVectors.class::isInstance)
               .map(DistinctVectors.class::cast)
               .flatMap(it -> view.read(reader -> it.list(reader, null, 10_000)).stream());
       return new Vectors(vectors.filter(indexed).toList(), changes);
     }
 
     @Override
-    public @Nullable TextSnapshot textIndex(long collection, long changes) {
+    public @Nullable TextSnapshot textIndex(long collection, long changes, Runnable pause) {
       return null;
     }
 
@@ -334,7 +337,11 @@ class RecallMonitorTest {
   private record Vectors(List<Hash128> all, long changes) implements SearchIndex.VectorSnapshot {
     @Override
     public List<SearchIndex.Neighbor> nearest(
-        float[] query, int limit, SearchIndex.Effort effort, @Nullable Predicate<Hash128> filter, Runnable pause) {
+        float[] query,
+        int limit,
+        SearchIndex.Effort effort,
+        @Nullable Predicate<Hash128> filter,
+        Runnable pause) {
       return all.stream().map(vector -> new SearchIndex.Neighbor(vector, null)).toList();
     }
 

@@ -47,7 +47,8 @@ class SearchCancellationTest {
         await()
             .atMost(Duration.ofMinutes(1))
             .ignoreExceptions()
-            .until(() -> view.search(request.build(), indexes.of(1), () -> {}).getExact() == isText);
+            .until(
+                () -> view.search(request.build(), indexes.of(1), () -> {}).getExact() == isText);
         var canceled = new CancellationException();
         var remaining = new AtomicInteger(isText ? DOCUMENTS / 300 : 2);
         Runnable pause =
@@ -72,7 +73,9 @@ class SearchCancellationTest {
               .mapToObj(
                   i -> {
                     var document = Document.newBuilder().setId("d" + i);
-                    random.doubles(options.getDimension()).forEach(x -> document.addVector((float) (x + 10)));
+                    random
+                        .doubles(options.getDimension())
+                        .forEach(x -> document.addVector((float) (x + 10)));
                     var field = document.getMetadataBuilder().addFieldsBuilder();
                     field.setName("body").getValueBuilder().setText("word");
                     return document.build();

@@ -157,7 +157,7 @@ class SearchIndexesTest {
     try (var indexes = open();
         var view = engine.view()) {
       await().atMost(TIMEOUT).until(() -> !search(indexes).getExact());
-      var collection = view.read(IndexedContent::all).getFirst().collection();
+      var collection = view.read(data -> IndexedContent.of(data, NAME)).getFirst().collection();
       await().until(() -> indexes.of(1).progress(collection).getFirst().getDocuments() == 2_000);
     }
   }

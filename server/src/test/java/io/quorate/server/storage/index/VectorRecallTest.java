@@ -126,7 +126,8 @@ class VectorRecallTest {
       try (var view = engine.view()) {
         var queries = queries(view, source, queryCount);
         for (long threshold : thresholds) {
-          var vectors = (DistinctVectors) view.read(IndexedContent::all).getFirst();
+          var vectors =
+              (DistinctVectors) view.read(data -> IndexedContent.of(data, NAME)).getFirst();
           var files = root.resolve("index-" + threshold);
           IndexedVectorsTest.buildInOneMerge(vectors, view, files, threshold);
           try (var index = new VectorIndex(vectors, files, threshold)) {
