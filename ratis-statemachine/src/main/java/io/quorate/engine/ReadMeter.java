@@ -12,4 +12,7 @@ public interface ReadMeter {
    * @param units the work since the last call; a unit is one record or 4 KiB of data
    */
   default void work(long units) {}
+
+  /** Called repeatedly while the read waits for a search index to open. */
+  default void idle() {}
 }

@@ -243,8 +243,13 @@ public final class StateView implements AutoCloseable {
   }
 
   public SearchResult search(SearchDocuments request, SearchIndex index, Runnable pause) {
+    Runnable whileOpening =
+        () -> {
+          pause.run();
+          meter.idle();
+        };
     return DocumentSearch.search(
-        reader, request, new SearchIndexCatchUp(this, index, pause), meteredPause(pause));
+        reader, request, new SearchIndexCatchUp(this, index, whileOpening), meteredPause(pause));
   }
 
   /**

@@ -147,6 +147,7 @@ final class ReadScheduler implements AutoCloseable {
     private @Nullable Permit slice;
     private @Nullable StateView view;
     private boolean large;
+    private boolean active;
     private long unitsUntilCheck = SMALL_READ_UNITS;
     private long sliceStartNanos;
 
@@ -195,12 +196,28 @@ final class ReadScheduler implements AutoCloseable {
       }
     }
 
-    private void awaitTurn() {
+    @Override
+    public void idle() {
+      becomeLarge();
+      if (slice != null) {
+        slice.close();
+        slice = null;
+      }
+    }
+
+    private void becomeLarge() {
       checkWanted();
       if (!large) {
         countLargeRead(client, 1);
         large = true;
         place.close();
+      }
+    }
+
+    private void awaitTurn() {
+      becomeLarge();
+      if (!active) {
+        active = true;
         place = activeReads.request(client);
         await(place);
       }
