@@ -123,8 +123,8 @@ final class TextSearch implements AutoCloseable {
    */
   private void checkUnindexedText() {
     long characters = 0;
+    pause.run();
     for (String id : changed) {
-      pause.run();
       characters += length(texts.texts(state, id));
       if (characters > MAX_IN_MEMORY_CHARS) {
         throw new IndexBehindException();

@@ -82,8 +82,11 @@ final class TextSearcher implements SearchIndex.TextSnapshot {
       throws IOException {
     var config = new IndexWriterConfig(TextAnalyzer.DOCUMENTS).setCommitOnClose(false);
     try (var writer = new IndexWriter(new ByteBuffersDirectory(), config)) {
+      int visited = 0;
       for (String id : changed) {
-        pause.run();
+        if (visited++ % 8 == 0) {
+          pause.run();
+        }
         SortedMap<String, List<String>> current = texts.apply(id);
         if (!current.isEmpty()) {
           writer.addDocument(TextIndex.document(Bytes.utf8(id), current));
