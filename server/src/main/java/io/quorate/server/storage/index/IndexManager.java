@@ -244,7 +244,7 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
    * Thread-safe.
    */
   Stream<IndexProgress> progress(long collection) {
-    return Stream.ofNullable(indexes.get(collection))
+    return Optional.ofNullable(indexes.get(collection)).stream()
         .map(
             each ->
                 IndexProgress.newBuilder()
@@ -324,7 +324,9 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
     } catch (RequestException unavailable) {
       // The database is being opened or replaced. Try again at the next poll.
     } catch (ExecutionException e) {
-      if (!(e.getCause() instanceof StateReplacedException)) {
+      if (e.getCause() instanceof CorruptStateException damage) {
+        onCorruption.accept(damage);
+      } else if (!(e.getCause() instanceof StateReplacedException)) {
         throw e;
       }
     }
