@@ -103,6 +103,14 @@ public final class VirtualNetwork implements NodePlacement, AutoCloseable {
     Shell.script("tc qdisc del dev " + device(node) + " root");
   }
 
+  /** Returns the number of TCP segments that the kernel of {@code node} has sent again. */
+  public long retransmittedSegments(ClusterNode node) {
+    return Long.parseLong(
+        Shell.script(
+            "ip netns exec %s nstat -asz TcpRetransSegs | awk '/^Tcp/ {print $2}'"
+                .formatted(namespace(node))));
+  }
+
   /** Returns the name of the node's veth device in this JVM's namespace. */
   private static String device(ClusterNode node) {
     return "v" + namespace(node).substring(1);
