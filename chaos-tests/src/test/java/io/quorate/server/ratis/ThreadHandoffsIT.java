@@ -15,9 +15,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
-import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.thirdparty.io.netty.util.internal.ThreadExecutorMap;
-import org.apache.ratis.util.TimeDuration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -50,9 +48,6 @@ class ThreadHandoffsIT {
     leader = RaftMember.of(cluster.node(1));
     follower = RaftMember.of(cluster.node(2));
     var server = leader.division().getRaftServer();
-    // Unlike raft.request_timeout, this affects only the appends, and not the only election.
-    RaftServerConfigKeys.Rpc.setRequestTimeout(
-        server.getProperties(), TimeDuration.valueOf(200, TimeUnit.MILLISECONDS));
     String id = leader.group().self();
     var groupId = RaftServerHost.id(leader.group().origin());
     server.startLeaderElection(
@@ -103,26 +98,27 @@ class ThreadHandoffsIT {
     }
   }
 
-  @Test
-  void unansweredAppendsTimeOut() {
-    try (var _ = follower.stallDisk()) {
-      // The last append can be sent only after an earlier one has timed out.
-      sendAppends(RatisProperties.OUTSTANDING_APPENDS + 1);
-    }
-  }
-
   /** The reply might block if the follower has more than eight later entries to write. */
   @Test
   void followerRepliesOnAnEventLoopUnlessThatMightBlock() {
     for (int backlog : List.of(0, 9)) {
-      try (var stall = follower.stallDisk()) {
-        sendAppends(1);
-        long index = leader.lastIndex();
-        try (var _ = follower.stallDisk()) {
-          sendAppends(backlog);
-          stall.end();
-          await().until(() -> repliedOnEventLoop.containsKey(index));
-          assertEquals(backlog == 0, repliedOnEventLoop.get(index));
+      await().until(this::isIdle);
+      // Fill the leader's window first, so that the backlog is sent in one request.
+      try (var fullWindow = follower.stallDisk()) {
+        sendAppends(RatisProperties.OUTSTANDING_APPENDS - 1);
+        try (var stall = follower.stallDisk()) {
+          sendAppends(1);
+          long index = leader.lastIndex();
+          try (var _ = follower.stallDisk()) {
+            for (int i = 0; i < backlog; i++) {
+              var _ = leader.write();
+            }
+            fullWindow.end();
+            await().until(() -> follower.lastIndex() >= index + backlog);
+            stall.end();
+            await().until(() -> repliedOnEventLoop.containsKey(index));
+            assertEquals(backlog == 0, repliedOnEventLoop.get(index));
+          }
         }
       }
     }

@@ -66,6 +66,7 @@ final class FollowerProgressInterceptor implements LeaderState {
    */
   @Override
   public void onAppendEntriesReply(LogAppender appender, AppendEntriesReplyProto reply) {
+    ((QuorateRpcType.Appender) appender).window().onReply(reply);
     delegate.onAppendEntriesReply(appender, reply);
     tracker.onReply(member, appender.getFollower().getMatchIndex());
     if (reply.getResult() == AppendResult.NOT_LEADER) {

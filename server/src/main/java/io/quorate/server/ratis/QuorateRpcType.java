@@ -1,7 +1,6 @@
 package io.quorate.server.ratis;
 
 import io.quorate.server.raft.ReplicationTracker;
-import io.quorate.server.ratis.workaround.PrivateField;
 import java.util.function.LongUnaryOperator;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcFactory;
@@ -104,13 +103,13 @@ public final class QuorateRpcType implements RpcType {
     }
   }
 
-  private static final class Appender extends GrpcLogAppender {
+  static final class Appender extends GrpcLogAppender {
     private final FollowerProgressInterceptor progress;
     private final long intervalMs;
     private final DiskFence fence;
     private final LongUnaryOperator highWatermark;
     private final CommitNotificationTimer commitNotifier = new CommitNotificationTimer();
-    private final AppendTimeouts timeouts = new AppendTimeouts(System::nanoTime);
+    private final AppendWindow window;
 
     /** The term in which this node was elected leader. */
     private final long term;
@@ -120,6 +119,12 @@ public final class QuorateRpcType implements RpcType {
      * thread.
      */
     private boolean entriesSent;
+
+    /** Whether the appender thread has sent any request. */
+    private boolean started;
+
+    /** How often the appender thread has found the stream congested since it last sent entries. */
+    private long congestedPolls;
 
     /**
      * Whether the replication thread is sleeping, or about to sleep, for so long that it must be
@@ -140,7 +145,21 @@ public final class QuorateRpcType implements RpcType {
       this.highWatermark = highWatermark;
       this.intervalMs = intervalMs;
       this.fence = fence;
-      PrivateField.APPEND_TIMEOUTS.set(this, timeouts);
+      this.window = new AppendWindow(this);
+    }
+
+    AppendWindow window() {
+      return window;
+    }
+
+    @Override
+    public boolean hasPendingDataRequests() {
+      return !window.isEmpty();
+    }
+
+    @Override
+    public boolean hasAppendEntries() {
+      return super.hasAppendEntries() && window.admits(getFollower().getNextIndex());
     }
 
     /**
@@ -192,7 +211,27 @@ public final class QuorateRpcType implements RpcType {
       if (fence.isRaised()) {
         return null;
       }
-      AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, heartbeat);
+      // After a failure, the follower may lack earlier entries and reject these. As after an
+      // election, start at the end of the log, so that a heartbeat finds the follower's position.
+      boolean probe = started && !window.hasStream() && hasAppendEntries();
+      if (probe) {
+        getFollower().updateNextIndex(getRaftLog().getNextIndex());
+      }
+      AppendEntriesRequestProto request =
+          nextRequest(callId, heartbeat || probe || getHeartbeatWaitTimeMs() <= 0);
+      if (request != null) {
+        started = true;
+        window.onRequest(request);
+      }
+      return request;
+    }
+
+    private @Nullable AppendEntriesRequestProto nextRequest(long callId, boolean heartbeat)
+        throws RaftLogIOException {
+      AppendEntriesRequestProto request =
+          heartbeat || (hasAppendEntries() && !window.isCongested())
+              ? super.newAppendEntriesRequest(callId, heartbeat)
+              : null;
       if (request != null) {
         if (isAlreadyAcknowledged(request)) {
           return null;
@@ -230,12 +269,18 @@ public final class QuorateRpcType implements RpcType {
     @Override
     public long getWaitTimeMs() {
       // Ratis calls this method on the appender's thread, before every sleep.
-      timeouts.runDue();
+      window.cancelIfStalled();
       // Set the flag before computing the sleep time, so that any later change to the commit index
       // wakes this thread.
       inLongSleep = true;
-      long maxMs = hasAppendEntries() ? super.getWaitTimeMs() : getHeartbeatWaitTimeMs();
+      long maxMs = getHeartbeatWaitTimeMs();
+      if (hasAppendEntries()) {
+        // Ratis has no callback for the end of congestion, so poll at a growing interval.
+        long pollMs = window.isCongested() ? 1 + congestedPolls++ / 16 : 0;
+        maxMs = Math.min(maxMs, Math.max(pollMs, super.getWaitTimeMs()));
+      }
       if (entriesSent) {
+        congestedPolls = 0;
         entriesSent = false;
         maxMs = Math.min(maxMs, commitNotifier.delayMs());
       }

@@ -46,6 +46,11 @@ public enum PrivateField {
 
   APPENDERS("server.impl.LeaderStateImpl", "senders", "SenderList"),
   APPEND_TIMEOUTS("grpc.server.GrpcLogAppender", "scheduler", "TimeoutExecutor"),
+  APPEND_STREAMS("grpc.server.GrpcLogAppender", "appendLogRequestObserver", "StreamObservers"),
+  ENTRY_STREAM(
+      "grpc.server.GrpcLogAppender$StreamObservers",
+      "appendLog",
+      "CallStreamObserver<AppendEntriesRequestProto>"),
   SERVER_BOSSES("grpc.server.GrpcServicesImpl", "serverBosses", "EventLoopGroup"),
   SERVER_WORKERS("grpc.server.GrpcServicesImpl", "serverWorkers", "EventLoopGroup"),
   CLIENT_FACTORY(
