@@ -167,7 +167,7 @@ final class FollowerAppendMonitor implements ServerInterceptor {
       @Override
       public void onMessage(Q message) {
         // Only a request that names a log entry can show whether the follower's log matches the
-        // leader's, so a heartbeat without a previous entry is ignored.
+        // leader's. Heartbeats name none while entries are in flight.
         if (message instanceof AppendEntriesRequestProto append
             && (append.getEntriesCount() > 0 || append.hasPreviousLog())) {
           int count = append.getEntriesCount();
@@ -178,6 +178,8 @@ final class FollowerAppendMonitor implements ServerInterceptor {
           pending.put(
               append.getServerRequest().getCallId(),
               new Request(index, count, append.getLeaderCommit()));
+        } else if (message instanceof AppendEntriesRequestProto) {
+          syncs.onContact();
         }
         super.onMessage(message);
       }

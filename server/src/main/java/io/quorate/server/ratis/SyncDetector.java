@@ -60,6 +60,14 @@ final class SyncDetector {
     firstMissing = Math.min(firstMissing, nextIndex);
   }
 
+  /** Records a heartbeat that names no entry. It prevents an interruption, but does not end one. */
+  synchronized void onContact() {
+    long now = nanoTime.getAsLong();
+    if (now - lastReplyNanos < INTERRUPTION.toNanos()) {
+      lastReplyNanos = now;
+    }
+  }
+
   /**
    * Records that the member has appended the entries before an index, and returns a description if
    * they are the first of a partial sync. Call {@link #onReply} first.

@@ -38,6 +38,18 @@ class SyncDetectorTest {
   }
 
   @Test
+  void slowEntriesAreNotASyncUnlessHeartbeatsStop() {
+    for (int i = 0; i < 4; i++) {
+      nanos.addAndGet(SyncDetector.INTERRUPTION.toNanos() / 2);
+      detector.onContact();
+    }
+    assertEquals(Optional.empty(), appended(21, 100));
+    nanos.addAndGet(SyncDetector.INTERRUPTION.toNanos());
+    detector.onContact();
+    assertEquals(Optional.of(new PartialSync(21, 80)), appended(50, 100));
+  }
+
+  @Test
   void aMemberThatMissedNothingNeedsNoSync() {
     nanos.addAndGet(SyncDetector.INTERRUPTION.toNanos());
     detector.onReply(11, 10, true);
