@@ -62,7 +62,8 @@ public final class ElectionSettings {
           ofSeconds(1),
           ofSeconds(3),
           ofSeconds(5),
-          "The timeout for a single Raft request between nodes.");
+          "The timeout for a single Raft request between nodes. Log entries may take at least ten"
+              + " times as long.");
 
   public static final Setting<Duration> TRANSFER_TIMEOUT =
       GROUP.constant(

@@ -15,6 +15,8 @@ import org.apache.ratis.util.TimeDuration;
 import org.apache.ratis.util.TimeoutExecutor;
 import org.apache.ratis.util.function.CheckedRunnable;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the requests with entries that are in flight to one follower, until they are answered or
@@ -28,6 +30,11 @@ final class AppendWindow {
   /** The number of request timeouts after which a stream without replies is replaced. */
   private static final int STALL_TIMEOUTS = 10;
 
+  /** How many times longer a stream may take if its link may merely be slow. */
+  private static final long CONGESTION_FACTOR = 6;
+
+  private static final Logger LOG = LoggerFactory.getLogger(AppendWindow.class);
+
   private final GrpcLogAppender appender;
   private final long stallNanos;
 
@@ -39,6 +46,10 @@ final class AppendWindow {
 
   @GuardedBy("this")
   private long progressNanos;
+
+  /** Whether the stream has been congested since its last progress. */
+  @GuardedBy("this")
+  private boolean congested;
 
   /** The number of streams that were canceled since the last reply. Each doubles the timeout. */
   @GuardedBy("this")
@@ -58,6 +69,7 @@ final class AppendWindow {
     if (isEmpty()) {
       callIds.clear();
       progressNanos = System.nanoTime();
+      congested = false;
     }
     if (request.getEntriesCount() > 0) {
       callIds.add(request.getServerRequest().getCallId());
@@ -69,6 +81,7 @@ final class AppendWindow {
   synchronized void onReply(AppendEntriesReplyProto reply) {
     if (callIds.remove(reply.getServerReply().getCallId())) {
       progressNanos = System.nanoTime();
+      congested = false;
       stalls = 0;
     }
   }
@@ -93,14 +106,21 @@ final class AppendWindow {
   }
 
   /**
-   * Cancels a stream that has written all its requests but gets no reply, so that Ratis opens
-   * another. Call on the appender's thread.
+   * Cancels a stream that gets no reply, so that Ratis opens another. Call on the appender's
+   * thread.
    */
   synchronized void cancelIfStalled() {
     ClientCallStreamObserver<?> stream = callIds.isEmpty() ? null : stream();
-    if (stream == null || !stream.isReady()) {
-      progressNanos = System.nanoTime();
-    } else if (System.nanoTime() - progressNanos > (stallNanos << stalls)) {
+    if (stream == null) {
+      return;
+    }
+    congested |= !stream.isReady();
+    long waitedNanos = System.nanoTime() - progressNanos;
+    if (waitedNanos > (congested ? CONGESTION_FACTOR : 1) * (stallNanos << stalls)) {
+      LOG.warn(
+          "{} has not replied to entries for {} s; sending them on a new stream",
+          appender.getFollowerId(),
+          TimeUnit.NANOSECONDS.toSeconds(waitedNanos));
       stalls++;
       stream.cancel("the follower does not reply to entries", null);
     }
