@@ -192,6 +192,7 @@ class FixturesIT {
         Long.parseLong(fixtures.value("fencing-token")),
         client.locks().holder("lock").orElseThrow().fencingToken());
     assertBooks(client.collection("books"));
+    assertEquals(List.of("long"), ids(client.collection("notes").search("index", 1)));
     assertTrue(
         client.admin().elections(10).stream().map(Election::trigger).anyMatch("bootstrap"::equals));
     assertRollback(client);
