@@ -14,7 +14,7 @@ import java.util.SequencedSet;
 final class SendBudget {
   private final String connection;
 
-  /** Guarded by itself. */
+  /** The limit that all connections share. Access requires its monitor. */
   private final FairLimit node;
 
   @GuardedBy("this")
