@@ -28,6 +28,7 @@ import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.ratis.WarmupMember;
 import io.quorate.server.request.write.EarlyAckPolicy;
 import io.quorate.server.request.write.Proposer;
+import io.quorate.server.request.write.ReplicaPacer;
 import io.quorate.server.request.write.WriteConcernWaiter;
 import io.quorate.server.request.write.WriteReplyBuilder;
 import io.quorate.server.request.write.WriteService;
@@ -127,7 +128,8 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
             System::nanoTime,
             (_, _) -> {},
             ticker,
-            EarlyAckPolicy.none());
+            EarlyAckPolicy.none(),
+            ReplicaPacer.none());
     return new WriteService(
         member,
         resources.add(proposer),

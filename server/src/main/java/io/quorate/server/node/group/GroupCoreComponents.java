@@ -40,6 +40,7 @@ import io.quorate.server.ratis.RatisGroup;
 import io.quorate.server.replication.snapshot.SnapshotFetcher;
 import io.quorate.server.request.write.EarlyAckPolicy;
 import io.quorate.server.request.write.Proposer;
+import io.quorate.server.request.write.ReplicaPacer;
 import io.quorate.server.rpc.Dialer;
 import io.quorate.server.shipping.RetentionHolds;
 import io.quorate.server.storage.datadir.GroupDirectory;
@@ -237,7 +238,8 @@ final class GroupCoreComponents implements Proposer.Source {
             (session, timeMs) ->
                 state
                     .query(engine -> engine.sessionCapacity(session, timeMs))
-                    .orElse(SessionCapacity.NONE)));
+                    .orElse(SessionCapacity.NONE)),
+        ReplicaPacer.of(replicator));
   }
 
   @Override

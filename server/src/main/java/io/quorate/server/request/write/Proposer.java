@@ -9,6 +9,7 @@ import io.quorate.proto.WritePriority;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.PutResult;
+import io.quorate.retry.SendWindow;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
@@ -66,7 +67,7 @@ public final class Proposer implements AutoCloseable {
 
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(1);
 
-  private static final int POLL_INTERVAL_MS = 5;
+  private static final long POLL_INTERVAL_NANOS = Duration.ofMillis(5).toNanos();
 
   /** Bounds the delay of a timeout if a scan has missed a command on its way between two queues. */
   private static final Duration DEADLINE_SCAN_INTERVAL = Duration.ofMillis(200);
@@ -143,6 +144,7 @@ public final class Proposer implements AutoCloseable {
   private final LongSupplier nanoTime;
   private final EntryListener listener;
   private final EarlyAckPolicy earlyAckPolicy;
+  private final ReplicaPacer pacer;
   private final WriteQueue<Item> queue;
 
   /**
@@ -322,7 +324,9 @@ public final class Proposer implements AutoCloseable {
       LongSupplier nanoTime,
       EntryListener listener,
       Ticker ticker,
-      EarlyAckPolicy earlyAckPolicy) {
+      EarlyAckPolicy earlyAckPolicy,
+      ReplicaPacer pacer) {
+    this.pacer = pacer;
     this.earlyAckPolicy = earlyAckPolicy;
     this.nanoTime = nanoTime;
     this.listener = listener;
@@ -405,14 +409,15 @@ public final class Proposer implements AutoCloseable {
     try {
       while (!closed) {
         wakeup.drainPermits();
+        long idleNanos = pacer.poll() ? POLL_INTERVAL_NANOS : IDLE_NANOS;
         long lingerNanos = priorityQueue.isEmpty() ? lingerNanos() : 0;
         if (lingerNanos == 0) {
           awaitLeaderReady();
         }
         List<Item> next = lingerNanos == 0 ? next() : List.of();
         if (next.isEmpty()) {
-          var _ =
-              wakeup.tryAcquire(lingerNanos == 0 ? IDLE_NANOS : lingerNanos, TimeUnit.NANOSECONDS);
+          long nanos = lingerNanos == 0 ? idleNanos : Math.min(idleNanos, lingerNanos);
+          var _ = wakeup.tryAcquire(nanos, TimeUnit.NANOSECONDS);
         } else {
           submit(pack(next));
         }
@@ -467,7 +472,7 @@ public final class Proposer implements AutoCloseable {
     while (consensus.isBecomingLeader() && !isOverdue(consensus.leadership().term())) {
       leadershipChanges.drainPermits();
       if (consensus.isBecomingLeader()) {
-        var _ = leadershipChanges.tryAcquire(POLL_INTERVAL_MS, TimeUnit.MILLISECONDS);
+        var _ = leadershipChanges.tryAcquire(POLL_INTERVAL_NANOS, TimeUnit.NANOSECONDS);
       }
     }
   }
@@ -525,6 +530,7 @@ public final class Proposer implements AutoCloseable {
           if (result != null) {
             batch.traces.forEach(trace -> trace.onApplied(result));
             requeueDeferred(batch, result.results());
+            pace(batch, result);
           }
           batch.byExecutor.values().forEach(items -> queue.finish(items, result != null));
           submitted.remove(batch);
@@ -534,6 +540,26 @@ public final class Proposer implements AutoCloseable {
                   AsyncCalls.executeOrRun(
                       replyExecutor, () -> items.forEach(item -> item.complete(result, failure))));
         });
+  }
+
+  /** Leaves it to the pacer to remove the normal writes of an entry from the send window. */
+  private void pace(Batch batch, CommittedEntry entry) {
+    var permits = new ArrayList<SendWindow.Permit>();
+    for (List<Item> items : batch.byExecutor.values()) {
+      queue.takeNormalPermits(items, permits);
+      for (Item item : items) {
+        OperationResult result = entry.results().get(item.offset).result();
+        if (item.priority == WritePriority.URGENT
+            && LockWrites.needsMajority(item.proposed.operation(), result)
+            && pacer.onLockWrite()) {
+          // The window has grown to the speed of the primary's own disk.
+          queue.resetWindows();
+        }
+      }
+    }
+    if (pacer.onCommitted(entry.position().term(), entry.position().index(), permits)) {
+      wakeup.release();
+    }
   }
 
   /**

@@ -208,7 +208,7 @@ final class WriteQueue<T extends WriteQueue.Write> {
     }
   }
 
-  /** Stops counting all writes as in flight, because later ones go to another node. */
+  /** Stops counting all writes as in flight, and measures the receiver's speed again. */
   synchronized void resetWindows() {
     urgent.window = newWindow.get();
     normal.window = newWindow.get();
@@ -218,6 +218,16 @@ final class WriteQueue<T extends WriteQueue.Write> {
   synchronized void leaveWindow(Write write, boolean completed) {
     if (write.permit != null) {
       write.permit.release(completed);
+    }
+  }
+
+  /** Moves the permits of the normal writes to a list. The caller must release them. */
+  synchronized void takeNormalPermits(List<T> writes, List<SendWindow.Permit> permits) {
+    for (Write write : writes) {
+      if (write.priority == WritePriority.NORMAL && write.permit != null) {
+        permits.add(write.permit);
+        write.permit = null;
+      }
     }
   }
 

@@ -27,7 +27,8 @@ final class TestProposers {
         nanoTime,
         (_, _) -> {},
         ticker,
-        EarlyAckPolicy.none());
+        EarlyAckPolicy.none(),
+        ReplicaPacer.none());
   }
 
   private record EmptyState(IntSupplier version, LongSupplier timeMs) implements Proposer.Source {
