@@ -56,15 +56,17 @@ final class PeerConnection {
   private static final class PendingRequest {
     final long id;
     final PeerFrame frame;
+    final Deadline sendBy;
     final Deadline deadline;
     final CompletableFuture<PeerFrame> response = new CompletableFuture<>();
     // This flag needs no lock, because it is accessed only in the connection's gRPC
     // SynchronizationContext.
     boolean sent;
 
-    PendingRequest(long id, PeerFrame frame, Deadline deadline) {
+    PendingRequest(long id, PeerFrame frame, Deadline sendBy, Deadline deadline) {
       this.id = id;
       this.frame = frame;
+      this.sendBy = sendBy;
       this.deadline = deadline;
     }
   }
@@ -167,10 +169,10 @@ final class PeerConnection {
     return roundTrips.shortest();
   }
 
-  CompletableFuture<PeerFrame> request(PeerFrame frame, Deadline deadline) {
+  CompletableFuture<PeerFrame> request(PeerFrame frame, Deadline sendBy, Deadline deadline) {
     long id = lastId.incrementAndGet();
     PendingRequest request =
-        new PendingRequest(id, frames.stamp(frame.toBuilder().setId(id)), deadline);
+        new PendingRequest(id, frames.stamp(frame.toBuilder().setId(id)), sendBy, deadline);
     int size = request.frame.getSerializedSize();
     if (size > Dialer.MAX_FRAME_BYTES) {
       return CompletableFuture.failedFuture(
@@ -201,7 +203,7 @@ final class PeerConnection {
           // were registered earlier, a handshake that completes in the meantime would send the
           // request, and this task would then send it a second time.
           pending.put(id, request);
-          sweepBy.accept(deadline);
+          sweepBy.accept(sendBy);
           send(request);
         });
     sender.execute(context::drain);
@@ -227,13 +229,14 @@ final class PeerConnection {
     context.execute(
         () -> {
           for (PendingRequest request : pending.values()) {
-            if (request.deadline.isPast()) {
+            Deadline due = request.sent ? request.deadline : request.sendBy;
+            if (due.isPast()) {
               fail(
                   request,
                   PeerConnectionException.timedOut(
                       request.sent, "no response from node " + peer + " within the deadline"));
             } else {
-              sweepBy.accept(request.deadline);
+              sweepBy.accept(due);
             }
           }
           Stream current = clock.getAsLong() - nextIdleDialAt >= 0 ? ensureStream() : stream;

@@ -111,7 +111,8 @@ public final class PeerConnectionManager
   }
 
   @Override
-  public CompletableFuture<PeerFrame> request(String peer, PeerFrame request, Deadline deadline) {
+  public CompletableFuture<PeerFrame> request(
+      String peer, PeerFrame request, Deadline sendBy, Deadline deadline) {
     PeerConnection connection = connectionTo(peer);
     if (connection == null) {
       return CompletableFuture.failedFuture(
@@ -119,7 +120,7 @@ public final class PeerConnectionManager
               false,
               closed ? "the peer connections are closed" : "no address is known for node " + peer));
     }
-    return connection.request(request, deadline);
+    return connection.request(request, sendBy, deadline);
   }
 
   @Override

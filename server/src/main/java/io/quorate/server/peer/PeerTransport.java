@@ -17,7 +17,16 @@ public interface PeerTransport {
    * RequestException if the peer returns an error. It fails with OVERLOADED, without sending the
    * request, if too many requests to the peer are in flight.
    */
-  CompletableFuture<PeerFrame> request(String peer, PeerFrame request, Deadline deadline);
+  default CompletableFuture<PeerFrame> request(String peer, PeerFrame request, Deadline deadline) {
+    return request(peer, request, deadline, deadline);
+  }
+
+  /**
+   * Sends a request, and waits until {@code deadline} for the response. The request fails earlier
+   * if it has not been sent by {@code sendBy}.
+   */
+  CompletableFuture<PeerFrame> request(
+      String peer, PeerFrame request, Deadline sendBy, Deadline deadline);
 
   /**
    * Sends a one-way frame on a best-effort basis. The frame is dropped if the connection is not

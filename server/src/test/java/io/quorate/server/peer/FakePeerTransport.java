@@ -44,7 +44,8 @@ public final class FakePeerTransport implements PeerTransport {
   public volatile Consumer<SentRequest> onRequest = sentRequest -> {};
 
   @Override
-  public CompletableFuture<PeerFrame> request(String peer, PeerFrame request, Deadline deadline) {
+  public CompletableFuture<PeerFrame> request(
+      String peer, PeerFrame request, Deadline sendBy, Deadline deadline) {
     var sentRequest = new SentRequest(peer, request, deadline, new CompletableFuture<>());
     requests.add(sentRequest);
     onRequest.accept(sentRequest);

@@ -30,6 +30,7 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.PutResult;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.ManualClock;
@@ -394,6 +395,37 @@ class PeerConnectionManagerTest {
     assertTrue(failure.sent());
     assertTrue(failure.timedOut());
     assertEquals(7, send(TERM).join().getTerm().getTerm(), "the connection should still work");
+  }
+
+  @Test
+  void aRequestThatWasSentInTimeWaitsForALateResponse() {
+    Deadline sendBy = clock.after(Duration.ofMillis(100));
+    var response = connections.request("b", WRITE, sendBy, clock.after(Duration.ofMinutes(1)));
+    var impatient = connections.request("b", READ_INDEX, sendBy);
+    await().until(() -> server.writes.size() == 1);
+    clock.advance(Duration.ofMillis(400));
+    assertTrue(connectionFailure(impatient).timedOut());
+    server.writes.getFirst().complete(WriteReply.getDefaultInstance());
+    assertTrue(response.join().hasForwarded());
+  }
+
+  @Test
+  void aRequestThatCannotBeSentInTimeFailsBeforeItsDeadline() throws IOException {
+    try (ServerSocket unresponsive = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
+      setPeerAddress(
+          "b", unresponsive.getInetAddress().getHostAddress() + ":" + unresponsive.getLocalPort());
+      var response =
+          connections.request(
+              "b", WRITE, clock.after(Duration.ZERO), clock.after(Duration.ofMinutes(1)));
+      await()
+          .until(
+              () -> {
+                connections.sweep();
+                return response.isDone();
+              });
+      assertTrue(connectionFailure(response).timedOut());
+      assertFalse(connectionFailure(response).sent());
+    }
   }
 
   @Test

@@ -61,6 +61,9 @@ public final class WriteForwarder implements WriteApi {
    */
   private static final Duration TIMEOUT_GRACE = Duration.ofMillis(30);
 
+  /** How long a frame whose writes have timed out may still count as in flight. */
+  private static final Duration LATE_RESPONSE_TIMEOUT = Duration.ofSeconds(30);
+
   /** How long the writes in flight may delay the next one. */
   private static final Duration TARGET_DELAY = Duration.ofMillis(200);
 
@@ -133,8 +136,11 @@ public final class WriteForwarder implements WriteApi {
         .orTimeout(write.deadline.remaining().plus(TIMEOUT_GRACE).toNanos(), TimeUnit.NANOSECONDS)
         .whenComplete(
             (_, failure) -> {
-              queue.finish(List.of(write), failure == null);
-              if (failure instanceof TimeoutException) {
+              if (!(failure instanceof TimeoutException)) {
+                queue.finish(List.of(write), failure == null);
+              } else if (!write.sent) {
+                // A sent write may still be queued on the connection; handleResponse finishes it.
+                queue.finish(List.of(write), false);
                 sendQueuedLater();
               }
             })
@@ -270,7 +276,9 @@ public final class WriteForwarder implements WriteApi {
       // Mark the write as sent before sending it. A concurrent timeout reads this flag to decide
       // whether the write may have been applied.
       write.sent = true;
-      if (!write.reply.isDone()) {
+      if (write.reply.isDone()) {
+        queue.finish(List.of(write), false);
+      } else {
         sent.add(write);
         last = last.orLater(write.deadline);
         long remainingMs = Math.max(1, write.deadline.remaining().toMillis());
@@ -280,8 +288,9 @@ public final class WriteForwarder implements WriteApi {
     }
     if (!sent.isEmpty()) {
       Executor replyExecutor = sent.getFirst().origin.replyExecutor;
+      Deadline late = Deadline.after(last.remaining().plus(LATE_RESPONSE_TIMEOUT), last.clock());
       NodeThreads.whenDone(
-          transport.request(leader, PeerFrame.newBuilder().setForward(forward).build(), last),
+          transport.request(leader, PeerFrame.newBuilder().setForward(forward).build(), last, late),
           (response, failure) ->
               AsyncCalls.executeOrRun(
                   replyExecutor, () -> handleResponse(leader, sent, response, failure)));
@@ -306,7 +315,9 @@ public final class WriteForwarder implements WriteApi {
       ForwardedWrite write = frame.get(i);
       ForwardResult result = i < results.size() ? results.get(i) : null;
       if (result != null && result.hasReply()) {
-        write.reply.complete(result.getReply());
+        if (!write.reply.complete(result.getReply())) {
+          queue.finish(List.of(write), true);
+        }
         continue;
       }
       Throwable cause =
@@ -320,6 +331,7 @@ public final class WriteForwarder implements WriteApi {
         retryable.add(write);
       } else {
         write.reply.completeExceptionally(cause);
+        queue.finish(List.of(write), false);
       }
     }
     retryLater(retryable);
@@ -366,7 +378,10 @@ public final class WriteForwarder implements WriteApi {
       if (write.retryDeadline.remaining().compareTo(RETRY_DELAY) <= 0) {
         write.reply.completeExceptionally(
             write.notForwarded(consensus.leaderAddress(), unreachable));
-      } else if (!write.reply.isDone()) {
+      }
+      if (write.reply.isDone()) {
+        queue.finish(List.of(write), false);
+      } else {
         waiting.add(write);
       }
     }

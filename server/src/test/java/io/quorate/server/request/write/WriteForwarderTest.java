@@ -47,6 +47,8 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 class WriteForwarderTest {
@@ -239,6 +241,33 @@ class WriteForwarderTest {
     Error error = error(forward(WriteRequest.getDefaultInstance(), Duration.ofMillis(50)));
     assertEquals(ErrorCode.TIMEOUT, error.getCode());
     assertEquals(Outcome.UNKNOWN, error.getOutcome());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aTimedOutWriteStaysInTheWindowUntilItsFrameIsAnsweredOrLost(boolean lost) {
+    var large = WriteRequest.newBuilder();
+    large.getOperationBuilder().getPutBuilder().setValue(ByteString.copyFrom(new byte[1 << 20]));
+    // A write can also time out before it is sent.
+    while (transport.requests.isEmpty()) {
+      var impatient = forward(large.build(), Duration.ofMillis(1));
+      assertEquals(ErrorCode.TIMEOUT, error(impatient).getCode());
+    }
+    var next = forward(large.setSequence(7).build(), Duration.ofSeconds(20));
+    var renewal = WriteRequest.newBuilder();
+    renewal.getOperationBuilder().getLeaseKeepAliveBuilder().setLeaseId(1);
+    var _ = forward(renewal.build(), Duration.ofSeconds(20));
+    assertTrue(transport.await(1).frame().getForward().getUrgent(), "the renewal comes first");
+    assertEquals(2, transport.requests.size());
+    assertFalse(transport.await(0).deadline().isPast(), "the transport must keep waiting");
+
+    if (lost) {
+      transport.await(0).failConnection(true);
+    } else {
+      reply(transport.await(0));
+    }
+    reply(transport.await(2));
+    assertEquals("did 7", next.join().getNode());
   }
 
   @RepeatedTest(3)
