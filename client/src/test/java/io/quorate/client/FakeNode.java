@@ -34,6 +34,7 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -54,6 +55,7 @@ final class FakeNode {
   private final List<StreamObserver<ServerFrame>> heldStreams = new CopyOnWriteArrayList<>();
   private final List<Request> received = Collections.synchronizedList(new ArrayList<>());
   private final int port;
+  private volatile CompletableFuture<?> pingGate = CompletableFuture.completedFuture(null);
   private volatile @Nullable Server server;
   private volatile boolean frozen;
   private volatile boolean holdsNewStreams;
@@ -100,6 +102,14 @@ final class FakeNode {
     synchronized (received) {
       return List.copyOf(received);
     }
+  }
+
+  /**
+   * Delays the replies to pings until the future completes. The node still sends other frames, as
+   * it would if the pings were queued on a slow link.
+   */
+  void holdPingsUntil(CompletableFuture<?> gate) {
+    pingGate = gate;
   }
 
   int largestFrame() {
@@ -324,7 +334,11 @@ final class FakeNode {
 
   private void handle(Request request, StreamObserver<ServerFrame> stream) {
     if (isPing(request)) {
-      reply(stream, cluster.serve(this, request), 0);
+      if (!pingGate.isDone()) {
+        send(stream, topology());
+      }
+      var pong = cluster.serve(this, request).toBuilder().setId(request.getId()).build();
+      var unused = pingGate.thenRun(() -> reply(stream, pong, 0));
       return;
     }
     received.add(request);

@@ -10,6 +10,7 @@ import io.quorate.client.FakeCluster.Reaction;
 import io.quorate.proto.v1.Operation;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -60,6 +61,34 @@ class PriorityTest {
 
     puts.forEach(put -> put.cancel(true));
     revoked.join();
+  }
+
+  @Test
+  void aCanceledWriteStaysInTheWindowUntilTheNodeHasReceivedIt() {
+    try (var single = new FakeCluster(1);
+        var own = single.client().timeout(Duration.ofMinutes(1)).build()) {
+      var node = single.node(1);
+      var lease = own.leases().grant(Duration.ofMinutes(1));
+      own.kv().put("key", "opens the session");
+      var delivered = new CompletableFuture<Void>();
+      node.holdPingsUntil(delivered);
+      single.script((unused, request) -> delivered.isDone() ? Reaction.SERVE : Reaction.IGNORE);
+      var start = node.received().size();
+      var canceled = own.kv().async().put("key", LARGE);
+      await().until(() -> node.received().size() == start + 1);
+      canceled.cancel(true);
+
+      var next = own.kv().async().put("key", LARGE);
+      // The first renewal may overtake the put anyway, but the second only if the put is held back.
+      for (var count : List.of(2, 3)) {
+        var unused = own.leases().async().keepAlive(lease.id());
+        await().until(() -> node.received().size() >= start + count);
+        assertTrue(
+            node.received().get(start + count - 1).getWrite().getOperation().hasLeaseKeepAlive());
+      }
+      delivered.complete(null);
+      next.join();
+    }
   }
 
   @Test

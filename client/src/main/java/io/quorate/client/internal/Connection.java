@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -92,7 +93,12 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
 
   private final SendWindow window = new SendWindow();
   private final Map<Long, CallAttempt> sent = new LinkedHashMap<>();
+
+  /** The abandoned writes that may still be queued on the stream, by request ID. */
+  private final TreeMap<Long, SendWindow.Permit> undelivered = new TreeMap<>();
+
   private long lastId;
+  private long lastPingId;
   private boolean established;
   private boolean closed;
   private boolean flushQueued;
@@ -208,15 +214,22 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
   /**
    * Discards an attempt that is no longer needed because its call has completed. If the request is
    * still queued, it is never sent. If it was already sent, its response is ignored, and the node
-   * is asked to stop a long read.
+   * is asked to stop a long read. A sent write stays in the window until the node has received it,
+   * which any response to it or to a later request proves.
    */
   void abandon(CallAttempt attempt) {
     attempt.abandoned = true;
+    var inFlight = attempt.isSent() && sent.remove(attempt.id()) != null;
+    if (inFlight && attempt.permit != null) {
+      undelivered.put(attempt.id(), attempt.permit);
+      // The write's own response may have to wait for a member that is down.
+      if (lastPingId < attempt.id()) {
+        sendPing();
+      }
+      return;
+    }
     leaveWindow(attempt, false);
-    if (attempt.isSent()
-        && sent.remove(attempt.id()) != null
-        && !attempt.call.isWrite()
-        && attempt.call.isLongRunning()) {
+    if (inFlight && !attempt.call.isWrite() && attempt.call.isLongRunning()) {
       stream.sendMessage(ClientFrame.newBuilder().addCanceledIds(attempt.id()).build());
     }
   }
@@ -249,9 +262,13 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
    */
   void ping() {
     if (isUp() && stream.isReady()) {
-      stream.sendMessage(
-          ClientFrame.newBuilder().addRequests(RequestEncoder.ping(++lastId)).build());
+      sendPing();
     }
+  }
+
+  private void sendPing() {
+    lastPingId = ++lastId;
+    stream.sendMessage(ClientFrame.newBuilder().addRequests(RequestEncoder.ping(lastId)).build());
   }
 
   private void flush() {
@@ -368,6 +385,12 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
         // will be lost. Close the connection so that pending writes are resent to the new primary.
         close(OUTDATED_EPOCH);
         return;
+      }
+      if (!undelivered.isEmpty()) {
+        var delivered = undelivered.headMap(reply.getId(), true);
+        delivered.values().forEach(permit -> permit.release(false));
+        delivered.clear();
+        flushSoon();
       }
       var attempt = sent.remove(reply.getId());
       if (attempt != null) {
