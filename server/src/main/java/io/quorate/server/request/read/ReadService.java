@@ -320,8 +320,15 @@ public final class ReadService implements ReadApi, AutoCloseable {
   private CompletableFuture<ReadReply> readPinnedPage(
       ScanRange range, PageToken token, RequestContext call) {
     ScanCursorTable.Pin pin = cursors.find(token);
+    RequestContext charged = call.caller().equals(OTHER_MEMBERS) ? chargeToOwner(call, pin) : call;
     return pin.runSerially(
-        () -> scheduler.submit(call, meter -> pinnedPage(range, token, pin, meter)));
+        () -> scheduler.submit(charged, meter -> pinnedPage(range, token, pin, meter)));
+  }
+
+  /** Charges a forwarded page, which does not name its client, to the one that started the scan. */
+  private static RequestContext chargeToOwner(RequestContext call, ScanCursorTable.Pin pin) {
+    call.memory().transferTo(pin.client());
+    return call.withCaller(new Caller(Caller.Origin.NODE, pin.client()));
   }
 
   private static ReadReply pinnedPage(

@@ -205,6 +205,10 @@ final class ScanCursorTable implements AutoCloseable {
       return header;
     }
 
+    String client() {
+      return client;
+    }
+
     PageToken token(ScanRange range, Bytes resume) {
       return new PageToken(id, generation, self, range.hash(), resume);
     }

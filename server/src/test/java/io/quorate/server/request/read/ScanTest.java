@@ -16,6 +16,7 @@ import io.quorate.proto.v1.ScanPage;
 import io.quorate.proto.v1.ScanRequest;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.peer.FakeGroup;
 import io.quorate.server.peer.FakePeerTransport;
 import io.quorate.server.raft.LeaderChangeNotifier;
@@ -129,6 +130,27 @@ class ScanTest {
     assertTrue(read(range("", "").setPage(page).setRelease(true)).join().hasScan());
     assertEquals(0, service.pinnedScans());
     read(range("", "").setPage(page).setRelease(true)).join();
+  }
+
+  @Test
+  void aForwardedPageCountsTowardTheClientThatStartedTheScan() {
+    replica.put(1, 11, "k1", "v".repeat(100_000));
+    ScanRequest greedy = secondPageOf("greedy");
+    ScanRequest modest = secondPageOf("modest");
+    try (var held = RequestMemoryLimiter.ofThisProcess().open("greedy")) {
+      // This is more than one client's share of the limit, which is a quarter of the heap.
+      held.resize(Runtime.getRuntime().maxMemory() / 4 * 5 / 6);
+      assertEquals(ErrorCode.OVERLOADED, Failures.of(service.readForwardedPage(greedy)).getCode());
+      assertEquals(
+          List.of("k1"), keys(service.readForwardedPage(modest).join().getScan().getKvsList()));
+    }
+  }
+
+  private ScanRequest secondPageOf(String client) {
+    var scan = range("", "").setLimit(1).setPin(true);
+    var request = ReadRequest.newBuilder().setOptions(EVENTUAL).setScan(scan).build();
+    var call = context.withCaller(new Caller(Caller.Origin.CLIENT, client));
+    return scan.setPage(service.read(request, call).join().getScan().getNextPage()).build();
   }
 
   @Test
