@@ -54,6 +54,7 @@ final class FakeNode {
   private final List<StreamObserver<ServerFrame>> streams = new CopyOnWriteArrayList<>();
   private final List<StreamObserver<ServerFrame>> heldStreams = new CopyOnWriteArrayList<>();
   private final List<Request> received = Collections.synchronizedList(new ArrayList<>());
+  private final List<Long> canceledIds = new CopyOnWriteArrayList<>();
   private final int port;
   private volatile CompletableFuture<?> pingGate = CompletableFuture.completedFuture(null);
   private volatile @Nullable Server server;
@@ -102,6 +103,11 @@ final class FakeNode {
     synchronized (received) {
       return List.copyOf(received);
     }
+  }
+
+  /** Returns the IDs of the requests that clients have canceled. */
+  List<Long> canceledIds() {
+    return List.copyOf(canceledIds);
   }
 
   /**
@@ -380,6 +386,7 @@ final class FakeNode {
         public void onNext(ClientFrame frame) {
           largestFrame = Math.max(largestFrame, frame.getSerializedSize());
           frames.add(frame.getRequestsCount());
+          canceledIds.addAll(frame.getCanceledIdsList());
           frame.getRequestsList().forEach(request -> handle(request, out));
         }
 

@@ -10,6 +10,7 @@ import io.quorate.client.FakeCluster.Reaction;
 import io.quorate.proto.v1.Operation;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -89,6 +90,26 @@ class PriorityTest {
       delivered.complete(null);
       next.join();
     }
+  }
+
+  @Test
+  void cancelingAQueryAsksTheNodeToStopIt() {
+    cluster.script((node, request) -> Reaction.IGNORE);
+    var query = client.collection("c").async().query(DocumentQuery.where(Filter.lt("n", 0)));
+    var nodes = List.of(cluster.node(1), cluster.node(2), cluster.node(3));
+    var node =
+        await()
+            .until(
+                () -> nodes.stream().filter(it -> !it.received().isEmpty()).findAny(),
+                Optional::isPresent)
+            .orElseThrow();
+    var sent = node.received().get(0);
+    assertTrue(sent.getRead().hasQueryDocuments());
+    assertEquals(List.of(), node.canceledIds());
+
+    query.cancel(true);
+
+    await().until(node::canceledIds, List.of(sent.getId())::equals);
   }
 
   @Test
