@@ -139,17 +139,19 @@ class WatchServiceTest {
     ManagedChannel channel = connect();
     List<Call> stalled =
         Stream.generate(() -> new Call(channel, "prefix: 'a/'", 1)).limit(60).toList();
-    var healthy = new Call(connect());
     stalled.forEach(Call::awaitAnswer);
-    healthy.awaitAnswer();
 
-    for (int i = 0; i < 3; i++) {
-      node.put("a/" + i, "v".repeat(1 << 20));
-    }
-    soon(() -> healthy.events.get() == 3 && node.watches.eventsSent() >= 3 + 25);
+    // Fill the share first, because it is smaller while another connection has unsent events.
+    String large = "v".repeat(1 << 20);
+    node.put("a/0", large);
+    soon(() -> node.watches.eventsSent() >= 26);
+    var healthy = new Call(connect());
+    healthy.awaitAnswer();
+    node.put("a/1", large);
+    node.put("a/2", large);
     node.put("a/last", "x");
-    soon(() -> healthy.events.get() == 4);
-    assertTrue(node.watches.eventsSent() <= 4 + 26, "a connection gets four fifths of 32 MiB");
+    soon(() -> healthy.events.get() == 3);
+    assertEquals(26 + 3, node.watches.eventsSent(), "a connection gets four fifths of 32 MiB");
 
     // Small events still arrive on that connection, even if together they exceed a small response.
     var neighbor = new Call(channel, "prefix: 'b/'", Integer.MAX_VALUE);
