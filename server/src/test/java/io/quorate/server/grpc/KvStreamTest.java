@@ -17,6 +17,7 @@ import io.quorate.proto.v1.Request;
 import io.quorate.proto.v1.Topology;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemoryLimiter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -228,6 +229,45 @@ class KvStreamTest {
         99_999,
         client.awaitReplies(7).getLast().getId(),
         "a request is accepted once a slot is free");
+  }
+
+  @Test
+  void admitsARenewalBeyondTheInFlightLimit() {
+    server.writes.paused = true;
+    TestGrpcServer.Client client = server.stream().receiveAll();
+    client.send(
+        LongStream.rangeClosed(1, KvStream.MAX_IN_FLIGHT).mapToObj(TestGrpcServer::write).toList());
+    assertAdmitsOnlyTheRenewal(client);
+  }
+
+  @Test
+  void admitsARenewalOfAClientThatHasUsedItsShareOfMemory() {
+    server.writes.paused = true;
+    TestGrpcServer.Client client = server.stream().receiveAll();
+    client.send(TestGrpcServer.write(1));
+    await().until(() -> server.writes.pending.size() == 1);
+    String name = server.writes.pending.getFirst().context().caller().client();
+    var held = new ArrayList<RequestMemoryLimiter.Reservation>();
+    try {
+      // Take five sixths of the memory, which includes the whole allowance for small requests.
+      long total = Runtime.getRuntime().maxMemory() / 4 * 5 / 6;
+      for (long bytes = 0; bytes < total; bytes += 16 << 10) {
+        held.add(RequestMemoryLimiter.ofThisProcess().open(name));
+        held.getLast().resize(16 << 10);
+      }
+      assertAdmitsOnlyTheRenewal(client);
+    } finally {
+      held.forEach(RequestMemoryLimiter.Reservation::close);
+    }
+  }
+
+  private void assertAdmitsOnlyTheRenewal(TestGrpcServer.Client client) {
+    var renewal = WriteRequest.newBuilder();
+    renewal.getOperationBuilder().getLeaseKeepAliveBuilder().setLeaseId(7);
+    client.send(TestGrpcServer.write(20_001), request(20_002, renewal.build()));
+    assertEquals(ErrorCode.OVERLOADED, client.awaitReplies(1).getFirst().getError().getCode());
+    await().until(() -> server.writes.pending.getLast().request().equals(renewal.build()));
+    IntStream.range(0, server.writes.pending.size()).forEach(this::completeWrite);
   }
 
   @Test

@@ -4,11 +4,23 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.NodeConfig;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.URI;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -27,6 +39,42 @@ class EmbeddersTest {
   void sendsTheKeyOnlyBelowItsUrl(String url, boolean expected) {
     for (var prefix : new String[] {"https://api.example.com/v1", "https://api.example.com/v1/"}) {
       assertEquals(expected, Embedders.isBelow(URI.create(url), URI.create(prefix)));
+    }
+  }
+
+  @Test
+  @Timeout(60)
+  void oneClientCannotUseAllCallsToAnEmbedder() throws Exception {
+    var settings =
+        Map.of(
+            "node.name",
+            "n1",
+            "node.data_dir",
+            "unused",
+            "embedder.max_requests",
+            "5",
+            "embedder.timeout",
+            "60s");
+    try (var resources = new CloseableStack()) {
+      var silent = resources.add(new ServerSocket(0, 0, InetAddress.getLoopbackAddress()));
+      silent.setSoTimeout(30_000);
+      var embedders = resources.add(new Embedders(NodeConfig.load(null, Map.of(), settings)));
+      var threads = resources.add(Executors.newCachedThreadPool());
+      resources.add(threads::shutdownNow);
+      var collection = Collection.newBuilder();
+      collection.getEmbedderBuilder().setUrl("http://127.0.0.1:" + silent.getLocalPort());
+      var deadline = Deadline.after(Duration.ofMinutes(1));
+      Consumer<String> embed =
+          client -> embedders.embed(collection.build(), List.of("text"), client, deadline);
+      for (int i = 0; i < 4; i++) {
+        var _ = threads.submit(() -> embed.accept("greedy"));
+        resources.add(silent.accept());
+      }
+
+      var refused = assertThrows(RequestException.class, () -> embed.accept("greedy"));
+      assertEquals(ErrorCode.OVERLOADED, refused.error().getCode());
+      var _ = threads.submit(() -> embed.accept("modest"));
+      resources.add(silent.accept());
     }
   }
 
