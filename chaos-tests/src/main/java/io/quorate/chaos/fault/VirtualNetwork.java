@@ -41,9 +41,18 @@ public final class VirtualNetwork implements NodePlacement, AutoCloseable {
     return new VirtualNetwork();
   }
 
+  /** Returns a node's location. A later cluster reuses the namespaces of an earlier one. */
   @Override
   public Location allocate(int number) {
     var namespace = "q" + number;
+    if (!namespaces.contains(namespace)) {
+      addNamespace(namespace, number);
+    }
+    var ip = Shell.tool("ip").orElseThrow();
+    return new Location(SUBNET + number, PORT, List.of(ip, "netns", "exec", namespace));
+  }
+
+  private void addNamespace(String namespace, int number) {
     Shell.script("ip netns add " + namespace);
     namespaces.add(namespace);
     Shell.script("ip link add v" + number + " type veth peer name eth0 netns " + namespace);
@@ -52,8 +61,6 @@ public final class VirtualNetwork implements NodePlacement, AutoCloseable {
     Shell.script("ip -n " + namespace + " addr add " + SUBNET + number + "/24 dev eth0");
     Shell.script("ip -n " + namespace + " link set eth0 up");
     nft(namespace, RULES);
-    var ip = Shell.tool("ip").orElseThrow();
-    return new Location(SUBNET + number, PORT, List.of(ip, "netns", "exec", namespace));
   }
 
   /**
