@@ -136,11 +136,14 @@ public final class WriteForwarder implements WriteApi {
         .orTimeout(write.deadline.remaining().plus(TIMEOUT_GRACE).toNanos(), TimeUnit.NANOSECONDS)
         .whenComplete(
             (_, failure) -> {
-              if (!(failure instanceof TimeoutException)) {
+              boolean timedOut = failure instanceof TimeoutException;
+              if (timedOut && write.sent) {
+                // It may still be queued on the connection, so handleResponse frees its window.
+                queue.remove(write);
+              } else {
                 queue.finish(List.of(write), failure == null);
-              } else if (!write.sent) {
-                // A sent write may still be queued on the connection; handleResponse finishes it.
-                queue.finish(List.of(write), false);
+              }
+              if (timedOut) {
                 sendQueuedLater();
               }
             })
@@ -277,7 +280,7 @@ public final class WriteForwarder implements WriteApi {
       // whether the write may have been applied.
       write.sent = true;
       if (write.reply.isDone()) {
-        queue.finish(List.of(write), false);
+        queue.leaveWindow(write, false);
       } else {
         sent.add(write);
         last = last.orLater(write.deadline);
@@ -315,9 +318,8 @@ public final class WriteForwarder implements WriteApi {
       ForwardedWrite write = frame.get(i);
       ForwardResult result = i < results.size() ? results.get(i) : null;
       if (result != null && result.hasReply()) {
-        if (!write.reply.complete(result.getReply())) {
-          queue.finish(List.of(write), true);
-        }
+        queue.leaveWindow(write, true);
+        write.reply.complete(result.getReply());
         continue;
       }
       Throwable cause =
@@ -330,8 +332,8 @@ public final class WriteForwarder implements WriteApi {
         write.rejection = rejected;
         retryable.add(write);
       } else {
+        queue.leaveWindow(write, false);
         write.reply.completeExceptionally(cause);
-        queue.finish(List.of(write), false);
       }
     }
     retryLater(retryable);
@@ -378,10 +380,7 @@ public final class WriteForwarder implements WriteApi {
       if (write.retryDeadline.remaining().compareTo(RETRY_DELAY) <= 0) {
         write.reply.completeExceptionally(
             write.notForwarded(consensus.leaderAddress(), unreachable));
-      }
-      if (write.reply.isDone()) {
-        queue.finish(List.of(write), false);
-      } else {
+      } else if (!write.reply.isDone()) {
         waiting.add(write);
       }
     }

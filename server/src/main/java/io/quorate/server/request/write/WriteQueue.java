@@ -237,26 +237,31 @@ final class WriteQueue<T extends WriteQueue.Write> {
    * @param completed whether they were sent and succeeded
    */
   synchronized void finish(List<T> writes, boolean completed) {
-    for (T next : writes) {
-      Write write = next;
-      if (!write.pending) {
-        continue;
-      }
-      write.pending = false;
+    for (T write : writes) {
       leaveWindow(write, completed);
-      Lane lane = lane(write);
-      lane.capacity.add(write.client, -weight(write));
-      if (waiting.remove(next) && !lane.queue.remove(next) && next.equals(lane.head)) {
-        lane.head = null;
+      remove(write);
+    }
+  }
+
+  /** Removes a write, which counts as in flight until {@link #leaveWindow} is called. */
+  synchronized void remove(T next) {
+    Write write = next;
+    if (!write.pending) {
+      return;
+    }
+    write.pending = false;
+    Lane lane = lane(write);
+    lane.capacity.add(write.client, -weight(write));
+    if (waiting.remove(next) && !lane.queue.remove(next) && next.equals(lane.head)) {
+      lane.head = null;
+    }
+    SequencedSet<T> own = ordered.get(write.connection);
+    if (own != null && own.remove(next)) {
+      while (!own.isEmpty() && own.getFirst().priority == WritePriority.RELEASE) {
+        urgent.queue.add(own.removeFirst());
       }
-      SequencedSet<T> own = ordered.get(write.connection);
-      if (own != null && own.remove(next)) {
-        while (!own.isEmpty() && own.getFirst().priority == WritePriority.RELEASE) {
-          urgent.queue.add(own.removeFirst());
-        }
-        if (own.isEmpty()) {
-          ordered.remove(write.connection);
-        }
+      if (own.isEmpty()) {
+        ordered.remove(write.connection);
       }
     }
   }

@@ -270,6 +270,18 @@ class WriteForwarderTest {
     assertEquals("did 7", next.join().getNode());
   }
 
+  @Test
+  void aReleaseDoesNotWaitForAWriteThatHasTimedOut() {
+    while (transport.requests.isEmpty()) {
+      var impatient = forward(WriteRequest.getDefaultInstance(), Duration.ofMillis(1));
+      assertEquals(ErrorCode.TIMEOUT, error(impatient).getCode());
+    }
+    var release = WriteRequest.newBuilder();
+    release.getOperationBuilder().getLeaseRevokeBuilder().setLeaseId(1);
+    var _ = forward(release.build(), Duration.ofSeconds(20));
+    assertEquals(2, transport.requests.size(), "the first frame's leader may never respond");
+  }
+
   @RepeatedTest(3)
   void neverReportsASentWriteAsNotAppliedWhenItExpiresDuringBatching() {
     CountDownLatch go = new CountDownLatch(1);
