@@ -7,7 +7,7 @@ import java.util.Optional;
 
 /** The settings of a node's addresses, ports and connections. */
 public final class NetworkSettings {
-  public static final ClientLimits DEFAULT_CONNECTIONS = new ClientLimits(10_000, 10_000);
+  public static final ClientLimits DEFAULT_CONNECTIONS = new ClientLimits(8_000, 10_000);
 
   static final SettingGroup GROUP = new SettingGroup();
 
@@ -60,8 +60,9 @@ public final class NetworkSettings {
           "listen.max_connections",
           integer(1, 1_000_000),
           DEFAULT_CONNECTIONS.total(),
-          "The maximum number of client connections to the gRPC port, and to the HTTP port. An"
-              + " HTTP connection does not count while it serves a watch or waits for a lock.");
+          "The maximum number of client connections to the gRPC port, and to the HTTP port. An HTTP"
+              + " connection does not count while it serves a watch or waits for a lock. A small"
+              + " heap or limit on open files lowers the maximum.");
 
   static final Setting<Integer> MAX_CONNECTIONS_PER_CLIENT =
       GROUP.constant(

@@ -45,12 +45,14 @@ import java.util.stream.Stream;
  * certificate of a node or mirror instead.
  *
  * @param dataCalls counts the open calls for data, apart from watches and lock requests
+ * @param healthCalls counts the calls that need no credentials
  * @param adminCalls counts the other calls, each of which may occupy a thread
  */
 record AuthorizationInterceptor(
     Authorizer authorizer,
     GrpcErrorMapper errors,
     ClientLimiter dataCalls,
+    ClientLimiter healthCalls,
     ClientLimiter adminCalls)
     implements ServerInterceptor {
   private static final int DATA_CALL_BYTES = 3 << 10;
@@ -110,11 +112,12 @@ record AuthorizationInterceptor(
           WatchGrpc.getWatchMethod().getFullMethodName(),
           LockGrpc.getAcquireMethod().getFullMethodName());
 
-  AuthorizationInterceptor(Authorizer authorizer, GrpcErrorMapper errors) {
+  AuthorizationInterceptor(Authorizer authorizer, GrpcErrorMapper errors, int maxConnections) {
     this(
         authorizer,
         errors,
         limiter("open calls", DATA_CALL_BYTES),
+        ClientLimiter.ofHealthCalls(maxConnections),
         limiter("administrative calls", ADMIN_CALL_BYTES));
   }
 
@@ -123,7 +126,11 @@ record AuthorizationInterceptor(
     return new ClientLimiter(calls, limits, "memory.budget", "memory.budget");
   }
 
-  private Authorizer.Registration openCall(Caller caller, Rule rule) {
+  private Authorizer.Registration openCall(Caller caller, Rule rule, String action) {
+    if (rule == PUBLIC) {
+      // Each method has its own share, so that health watches cannot fail an address's probes.
+      return healthCalls.acquire(caller.hostKey() + " (" + action + ")");
+    }
     var ofNode = (rule == AUTHENTICATED ? dataCalls : adminCalls).acquire(caller.client());
     try {
       var ofUser = authorizer.openCall(caller);
@@ -148,12 +155,7 @@ record AuthorizationInterceptor(
     MethodDescriptor<Q, R> method = call.getMethodDescriptor();
     String action = method.getFullMethodName();
     Rule rule = RULES.get(action);
-    if (rule == PUBLIC) {
-      InboundMemoryLimit.onExceeded(
-          reason -> GroupIdentityInterceptor.reject(call, errors, reason));
-    }
-    if (rule == PUBLIC
-        || NodeGrpc.SERVICE_NAME.equals(method.getServiceName())
+    if (NodeGrpc.SERVICE_NAME.equals(method.getServiceName())
         || LogShippingGrpc.SERVICE_NAME.equals(method.getServiceName())
         || SnapshotService.isFullSync(method, headers)) {
       return next.startCall(call, headers);
@@ -173,13 +175,13 @@ record AuthorizationInterceptor(
         ConnectionSlots.of(call).acquire(caller.hostKey());
       }
       // The requests of the Kv service are counted one by one, because a stream carries many.
-      if (!KvGrpc.SERVICE_NAME.equals(method.getServiceName())) {
+      if (rule != PUBLIC && !KvGrpc.SERVICE_NAME.equals(method.getServiceName())) {
         authorizer.countRequest(caller);
       }
       slot =
           LIMITED_SEPARATELY.contains(action)
               ? Authorizer.Registration.NONE
-              : openCall(caller, rule);
+              : openCall(caller, rule, action);
     } catch (RequestException e) {
       return GroupIdentityInterceptor.reject(call, errors, e);
     }

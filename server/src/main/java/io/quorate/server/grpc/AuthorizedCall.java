@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * synchronized. To the service, a revoked call looks like one that the client canceled.
  */
 final class AuthorizedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
+  /** A health watch keeps its request, which is not charged to the request memory. */
+  private static final int MAX_PUBLIC_REQUEST_BYTES = 1 << 10;
+
   private final Authorizer authorizer;
   private final GrpcErrorMapper errors;
   private final Caller caller;
@@ -133,6 +136,10 @@ final class AuthorizedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
     @Override
     public void onMessage(Q message) {
+      if (rule == Rule.PUBLIC
+          && ((Message) message).getSerializedSize() > MAX_PUBLIC_REQUEST_BYTES) {
+        revoke(RequestException.tooLarge("a health request may have at most 1 KiB"));
+      }
       if (!revoked) {
         request = message instanceof Message decoded ? decoded : null;
         super.onMessage(message);

@@ -1,5 +1,6 @@
 package io.quorate.server.grpc;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiators;
@@ -9,14 +10,22 @@ import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.grpc.netty.shaded.io.netty.util.AsciiString;
+import io.quorate.server.config.ClientLimits;
 import io.quorate.server.rpc.GrpcTls;
 import io.quorate.server.security.PortGuard;
 import io.quorate.server.security.TlsContextCache;
 import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.disk.FileDescriptorBudget;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.Optional;
+import java.util.SequencedSet;
+import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -26,17 +35,62 @@ import org.jspecify.annotations.Nullable;
  * keeps clients from exhausting the process's file descriptors (see {@link FileDescriptorBudget}).
  * It is a protocol negotiator, because gRPC has no public API that exposes a connection before the
  * client has sent data. Keep it in sync with {@code RatisConnectionLimiter}.
+ *
+ * <p>At the connection limit, a new connection replaces the one that has had no open call for the
+ * longest time. Refusing it instead would lock out members and operators.
  */
 final class ConnectionLimiter implements ProtocolNegotiator {
+  /** The heap of a connection: about 7 KiB as measured without TLS, plus an allowance for TLS. */
+  private static final int CONNECTION_BYTES = 12 << 10;
+
+  /** The idle connections that may exceed the limit, so that new ones have time to start a call. */
+  private static final int SPARE_CONNECTIONS = 64;
+
   private final ProtocolNegotiator plaintext = InternalProtocolNegotiators.serverPlaintext();
   private final FileDescriptorBudget files;
   private final PortGuard guard;
   private final TlsContextCache<SslContext> contexts;
+  private final int maxConnections;
 
-  ConnectionLimiter(FileDescriptorBudget files, TransportSecurity security) {
+  /** The open connections, each represented by the action that closes it. */
+  @GuardedBy("this")
+  private final Set<Runnable> open = new HashSet<>();
+
+  @GuardedBy("this")
+  private final SequencedSet<Runnable> idle = new LinkedHashSet<>();
+
+  ConnectionLimiter(FileDescriptorBudget files, TransportSecurity security, int maxConnections) {
+    this.maxConnections = maxConnections;
     this.files = files;
     this.guard = new PortGuard("gRPC", security);
     this.contexts = GrpcTls.serverContexts(security);
+  }
+
+  /** Lowers the limits to an eighth of the heap and half of the file descriptors. */
+  static ClientLimits affordable(ClientLimits configured, long fileDescriptors) {
+    return configured.withinHeap(CONNECTION_BYTES).atMost(fileDescriptors / 2);
+  }
+
+  /** Registers a new connection, and returns the one that it replaces. */
+  private synchronized Optional<Runnable> onOpened(Runnable connection) {
+    open.add(connection);
+    idle.add(connection);
+    return open.size() > maxConnections && idle.size() > SPARE_CONNECTIONS
+        ? Optional.of(idle.removeFirst())
+        : Optional.empty();
+  }
+
+  private synchronized void setIdle(Runnable connection, boolean isIdle) {
+    if (isIdle && open.contains(connection)) {
+      idle.add(connection);
+    } else {
+      idle.remove(connection);
+    }
+  }
+
+  private synchronized void onClosed(Runnable connection) {
+    open.remove(connection);
+    idle.remove(connection);
   }
 
   @Override
@@ -90,6 +144,8 @@ final class ConnectionLimiter implements ProtocolNegotiator {
       } else {
         start(context, plaintext);
       }
+      grpc.connection().addListener(new CallListener());
+      onOpened(close).ifPresent(Runnable::run);
       files.onAccepted(FileDescriptorBudget.Caller.CLIENT, close);
       var _ =
           context
@@ -99,6 +155,7 @@ final class ConnectionLimiter implements ProtocolNegotiator {
                   _ -> {
                     stopWaiting();
                     connection.onClosed();
+                    onClosed(close);
                   });
     }
 
@@ -167,6 +224,18 @@ final class ConnectionLimiter implements ProtocolNegotiator {
       files.onActiveOrClosed(close);
       if (timeout != null) {
         timeout.cancel(false);
+      }
+    }
+
+    private final class CallListener extends Http2ConnectionAdapter {
+      @Override
+      public void onStreamActive(Http2Stream stream) {
+        setIdle(close, false);
+      }
+
+      @Override
+      public void onStreamClosed(Http2Stream stream) {
+        setIdle(close, grpc.connection().numActiveStreams() == 0);
       }
     }
   }

@@ -110,16 +110,17 @@ public final class GrpcServer {
     this.errors = errors;
     this.registry = new ServiceRegistry(errors, unavailableReason);
     this.groupHeader = new GroupIdentityInterceptor(errors);
+    var files = FileDescriptorBudget.ofThisProcess();
+    ClientLimits affordable = ConnectionLimiter.affordable(connections, files.limit());
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
-            .protocolNegotiator(
-                new ConnectionLimiter(FileDescriptorBudget.ofThisProcess(), security))
-            .addTransportFilter(new ConnectionSlots(ClientLimiter.ofConnections(connections)))
+            .protocolNegotiator(new ConnectionLimiter(files, security, affordable.total()))
+            .addTransportFilter(new ConnectionSlots(ClientLimiter.ofConnections(affordable)))
             .fallbackHandlerRegistry(registry)
             .addStreamTracerFactory(InboundMemoryLimit.FACTORY)
             // The interceptor that is added last sees a call first.
             .intercept(groupHeader)
-            .intercept(new AuthorizationInterceptor(authorizer, errors))
+            .intercept(new AuthorizationInterceptor(authorizer, errors, affordable.total()))
             .intercept(new CallerInterceptor(security))
             .addService(health.getHealthService())
             .addService(ProtoReflectionServiceV1.newInstance())

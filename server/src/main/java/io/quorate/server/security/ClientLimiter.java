@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClientLimiter {
   private static final int RETRY_AFTER_MS = 1000;
+  private static final String TOTAL_CONNECTIONS =
+      "listen.max_connections, memory.budget or ulimit -n";
 
   private final String resource;
   private final ClientLimits limits;
@@ -38,7 +40,13 @@ public final class ClientLimiter {
   /** Creates the limiter for the connections to one port. */
   public static ClientLimiter ofConnections(ClientLimits limits) {
     return new ClientLimiter(
-        "connections", limits, "listen.max_connections_per_client", "listen.max_connections");
+        "connections", limits, "listen.max_connections_per_client", TOTAL_CONNECTIONS);
+  }
+
+  /** Creates the limiter for gRPC health calls, which allows one address a watch per connection. */
+  public static ClientLimiter ofHealthCalls(int maxConnections) {
+    var limits = new ClientLimits(maxConnections, maxConnections * 5 / 4 + 1);
+    return new ClientLimiter("health calls", limits, TOTAL_CONNECTIONS, TOTAL_CONNECTIONS);
   }
 
   /**

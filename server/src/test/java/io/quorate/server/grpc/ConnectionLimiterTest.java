@@ -1,11 +1,18 @@
 package io.quorate.server.grpc;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.ConnectivityState;
 import io.grpc.Server;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthGrpc;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.quorate.server.config.ClientLimits;
 import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.disk.FileDescriptorBudget;
 import java.io.IOException;
@@ -13,6 +20,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -29,7 +37,8 @@ class ConnectionLimiterTest {
           .protocolNegotiator(
               new ConnectionLimiter(
                   new FileDescriptorBudget(() -> 100, open::get, nanos::get),
-                  TransportSecurity.DISABLED))
+                  TransportSecurity.DISABLED,
+                  100))
           .build();
 
   @BeforeEach
@@ -71,8 +80,50 @@ class ConnectionLimiterTest {
     }
   }
 
+  @Test
+  void idleConnectionsMakeRoomForNewOnesButThoseWithCallsStayOpen() throws IOException {
+    var sockets = new ArrayList<Socket>();
+    try (var node = new TestGrpcServer(new ClientLimits(2, 2))) {
+      var client = node.stream().receiveAll();
+      await().until(() -> !client.frames.isEmpty());
+      // Unlike a socket, a channel answers pings, so the keepalive timeout does not close it.
+      var idle =
+          NettyChannelBuilder.forAddress("127.0.0.1", node.grpcServer.port())
+              .usePlaintext()
+              .build();
+      try {
+        var _ = HealthGrpc.newBlockingStub(idle).check(HealthCheckRequest.getDefaultInstance());
+        while (sockets.size() < 100) {
+          sockets.add(connect(node.grpcServer.port()));
+          handshake(sockets.getLast());
+        }
+        await().until(() -> idle.getState(false) != ConnectivityState.READY);
+      } finally {
+        idle.shutdownNow();
+      }
+      client.send(TestGrpcServer.read(1));
+      client.awaitReplies(1);
+    } finally {
+      for (var socket : sockets) {
+        socket.close();
+      }
+    }
+  }
+
+  @Test
+  void theHeapAndTheFileDescriptorsLowerTheLimit() {
+    var configured = new ClientLimits(1_000_000, 1_000_000);
+    assertEquals(new ClientLimits(49, 50), ConnectionLimiter.affordable(configured, 100));
+    long bytes = ConnectionLimiter.affordable(configured, Long.MAX_VALUE).total() * (12L << 10);
+    assertTrue(bytes <= Runtime.getRuntime().maxMemory() / 8);
+  }
+
   private Socket connect() throws IOException {
-    var socket = new Socket(InetAddress.getLoopbackAddress(), server.getPort());
+    return connect(server.getPort());
+  }
+
+  private static Socket connect(int port) throws IOException {
+    var socket = new Socket(InetAddress.getLoopbackAddress(), port);
     socket.setSoTimeout(30_000);
     return socket;
   }

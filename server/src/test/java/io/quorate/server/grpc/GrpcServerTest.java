@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
@@ -41,6 +42,7 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.ColdReads;
+import io.quorate.server.config.ClientLimits;
 import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.rpc.NodeHandlers;
@@ -49,6 +51,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests the gRPC server's health checks, startup, shutdown and late registration of services. */
@@ -64,6 +67,41 @@ class GrpcServerTest {
       assertEquals(ServingStatus.NOT_SERVING, health(server, ""));
       assertEquals(ServingStatus.NOT_SERVING, health(server, "quorate.v1.Kv"));
     }
+  }
+
+  @Test
+  void healthWatchesAreLimitedAndLeaveRoomForChecks() {
+    try (var server = new TestGrpcServer(new ClientLimits(5, 5));
+        var watches = Context.current().withCancellation()) {
+      watches.run(
+          () -> {
+            var failure =
+                assertThrows(
+                    StatusRuntimeException.class,
+                    () -> IntStream.range(0, 100).forEach(_ -> watchHealth(server, "")));
+            assertEquals(
+                ErrorCode.OVERLOADED, GrpcErrorMapper.fromStatus(failure).error().getCode());
+          });
+      assertEquals(ServingStatus.NOT_SERVING, health(server, ""));
+      watches.cancel(null);
+      await().ignoreExceptions().untilAsserted(() -> watchHealth(server, ""));
+    }
+  }
+
+  @Test
+  void aHealthWatchCannotHoldALargeRequest() {
+    try (TestGrpcServer server = new TestGrpcServer()) {
+      var failure =
+          assertThrows(
+              StatusRuntimeException.class, () -> watchHealth(server, "s".repeat(1 << 20)));
+      assertEquals(ErrorCode.TOO_LARGE, GrpcErrorMapper.fromStatus(failure).error().getCode());
+    }
+  }
+
+  /** Opens a watch, waits for its first response, and leaves it open. */
+  private static void watchHealth(TestGrpcServer server, String service) {
+    var request = HealthCheckRequest.newBuilder().setService(service).build();
+    assertTrue(HealthGrpc.newBlockingStub(server.channel).watch(request).hasNext());
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.quorate.server.grpc;
 
+import io.quorate.server.config.ClientLimits;
 import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.security.Authorizer;
@@ -12,11 +13,16 @@ public final class PlaintextServers {
 
   /** Creates a server on the loopback interface, without starting it. Port 0 picks a free port. */
   public static GrpcServer create(int port, int messageBytes, GrpcErrorMapper errors) {
+    return create(port, messageBytes, NetworkSettings.DEFAULT_CONNECTIONS, errors);
+  }
+
+  static GrpcServer create(
+      int port, int messageBytes, ClientLimits connections, GrpcErrorMapper errors) {
     return new GrpcServer(
         "127.0.0.1",
         port,
         messageBytes,
-        NetworkSettings.DEFAULT_CONNECTIONS,
+        connections,
         errors,
         () -> "this node is starting",
         TransportSecurity.DISABLED,

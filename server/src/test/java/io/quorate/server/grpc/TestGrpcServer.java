@@ -18,6 +18,8 @@ import io.quorate.proto.v1.Request;
 import io.quorate.proto.v1.ServerFrame;
 import io.quorate.proto.v1.Topology;
 import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.config.ClientLimits;
+import io.quorate.server.config.NetworkSettings;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import java.time.Duration;
 import java.util.List;
@@ -38,10 +40,15 @@ final class TestGrpcServer implements AutoCloseable {
   final FakeTopology topology = new FakeTopology();
   final GrpcErrorMapper errors = new GrpcErrorMapper("n1");
   final KvService kv;
-  final GrpcServer grpcServer = PlaintextServers.create(0, MESSAGE_BYTES, errors);
+  final GrpcServer grpcServer;
   final ManagedChannel channel;
 
   TestGrpcServer() {
+    this(NetworkSettings.DEFAULT_CONNECTIONS);
+  }
+
+  TestGrpcServer(ClientLimits connections) {
+    grpcServer = PlaintextServers.create(0, MESSAGE_BYTES, connections, errors);
     kv = new KvService(writes, reads, topology, errors);
     grpcServer.add(kv);
     grpcServer.start();

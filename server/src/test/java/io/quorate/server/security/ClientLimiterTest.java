@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.server.api.LimitExceededException;
 import io.quorate.server.config.ClientLimits;
+import io.quorate.server.config.NetworkSettings;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -22,6 +23,11 @@ class ClientLimiterTest {
   @Test
   void aFewLargeClientsLeaveRoomForAnother() {
     filledBy(4, new ClientLimits(25, 100)).acquire("another");
+  }
+
+  @Test
+  void oneAddressCannotUseAllConnectionsByDefault() {
+    filledBy(1, NetworkSettings.DEFAULT_CONNECTIONS).acquire("another");
   }
 
   @Test
