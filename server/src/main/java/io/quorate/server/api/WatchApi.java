@@ -1,5 +1,8 @@
 package io.quorate.server.api;
 
+import io.quorate.command.DecodedSizeEstimator;
+import io.quorate.command.MetadataValueOrder;
+import io.quorate.proto.v1.WatchEvent;
 import io.quorate.proto.v1.WatchRequest;
 import io.quorate.proto.v1.WatchResponse;
 import java.util.concurrent.CompletableFuture;
@@ -10,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  * reported as {@link RequestException}. Thread-safe; never blocks.
  */
 public interface WatchApi {
+  /** The heap that an event needs in addition to its content. */
+  int EVENT_OVERHEAD_BYTES = 400;
+
   /**
    * Establishes a watch. The caller must close the stream, even if it no longer needs it when the
    * future completes.
@@ -17,6 +23,14 @@ public interface WatchApi {
    * @param context its deadline and memory reservation apply only until the future completes
    */
   CompletableFuture<WatchStream> watch(WatchRequest request, RequestContext context);
+
+  /** Estimates the heap that an event needs, in bytes. */
+  static long heapBytes(WatchEvent event) {
+    long values = MetadataValueOrder.count(event.getDocument().getMetadata());
+    return EVENT_OVERHEAD_BYTES
+        + event.getSerializedSize()
+        + values * DecodedSizeEstimator.OBJECT_BYTES;
+  }
 
   /** The responses of one watch. A consumer that stops polling holds no responses in memory. */
   interface WatchStream extends AutoCloseable {

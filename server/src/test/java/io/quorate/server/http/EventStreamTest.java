@@ -16,6 +16,7 @@ import io.quorate.proto.v1.WatchEvent;
 import io.quorate.proto.v1.WatchResponse;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.WatchApi.WatchStream;
 import io.quorate.testing.EventReader;
 import java.io.IOException;
@@ -28,6 +29,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -60,6 +62,7 @@ class EventStreamTest {
     final Queue<Supplier<WatchResponse>> responses = new ConcurrentLinkedQueue<>();
     volatile Runnable listener = () -> {};
     volatile boolean closed;
+    volatile boolean isBehind;
 
     void send(Supplier<WatchResponse> response) {
       responses.add(response);
@@ -74,7 +77,7 @@ class EventStreamTest {
 
     @Override
     public @Nullable WatchResponse pollRecent(int maxBytes) {
-      throw new UnsupportedOperationException();
+      return isBehind ? null : poll();
     }
 
     @Override
@@ -147,6 +150,23 @@ class EventStreamTest {
   }
 
   @Test
+  void aStalledWatchIsChargedForThePageThatItHolds() throws Exception {
+    // The page must be larger than the socket buffers.
+    var page =
+        WatchResponse.newBuilder()
+            .addAllEvents(Collections.nCopies(100, LARGE_PUT.getEvents(0)))
+            .build();
+    var memory = RequestMemoryLimiter.ofThisProcess();
+    long charged = memory.reserved() + page.getSerializedSize() / 2;
+    try (var _ = openStream()) {
+      streams.getLast().isBehind = true;
+      streams.getLast().send(() -> page);
+      await().until(() -> memory.reserved() > charged);
+    }
+    await().until(() -> memory.reserved() < charged);
+  }
+
+  @Test
   void shutdownEndsStreamsWithoutWaitingForThem() throws Exception {
     try (var events = new EventReader(http, watch());
         var _ = openStalledStream()) {
@@ -184,15 +204,20 @@ class EventStreamTest {
 
   /** Opens a watch with hundreds of megabytes of events, and never reads them. */
   private Socket openStalledStream() throws IOException {
+    Socket socket = openStream();
+    for (int i = 0; i < 1000; i++) {
+      streams.getLast().send(() -> LARGE_PUT);
+    }
+    return socket;
+  }
+
+  private Socket openStream() throws IOException {
     int before = streams.size();
     var socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
     socket
         .getOutputStream()
         .write("GET /v1/watch?key=k HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(UTF_8));
     await().until(() -> streams.size() > before);
-    for (int i = 0; i < 1000; i++) {
-      streams.getLast().send(() -> LARGE_PUT);
-    }
     return socket;
   }
 

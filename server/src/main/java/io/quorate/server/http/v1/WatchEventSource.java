@@ -9,6 +9,8 @@ import io.quorate.proto.v1.WatchEvent;
 import io.quorate.proto.v1.WatchResponse;
 import io.quorate.server.api.DocumentJson;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemoryLimiter;
+import io.quorate.server.api.WatchApi;
 import io.quorate.server.api.WatchApi.WatchStream;
 import io.quorate.server.http.route.EventSource;
 import io.quorate.server.http.route.JsonFields;
@@ -23,6 +25,10 @@ public final class WatchEventSource implements EventSource {
   private final WatchStream stream;
   private final boolean keysOnly;
   private final Consumer<WatchEventSource> onClose;
+
+  /** The memory of the current response, if it was read from disk. */
+  private final RequestMemoryLimiter.Reservation page;
+
   private volatile Runnable listener = () -> {};
   private volatile @Nullable RequestException failure;
 
@@ -97,7 +103,9 @@ public final class WatchEventSource implements EventSource {
           @Nullable String node,
       String cursor) {}
 
-  WatchEventSource(WatchStream stream, boolean keysOnly, Consumer<WatchEventSource> onClose) {
+  WatchEventSource(
+      WatchStream stream, String client, boolean keysOnly, Consumer<WatchEventSource> onClose) {
+    this.page = RequestMemoryLimiter.ofThisProcess().open(client);
     this.stream = stream;
     this.keysOnly = keysOnly;
     this.onClose = onClose;
@@ -116,10 +124,22 @@ public final class WatchEventSource implements EventSource {
       throw reason;
     }
     if (!events.hasNext()) {
-      WatchResponse response = stream.poll();
+      WatchResponse response = nextResponse();
       events = response == null ? Collections.emptyIterator() : eventsOf(response);
     }
     return Iterators.getNext(events, null);
+  }
+
+  /** Recent events are not charged, because all watches share them. */
+  private @Nullable WatchResponse nextResponse() {
+    page.resize(0);
+    WatchResponse recent = stream.pollRecent(Integer.MAX_VALUE);
+    WatchResponse stored = recent == null ? stream.poll() : null;
+    if (stored == null) {
+      return recent;
+    }
+    page.grow(stored.getEventsList().stream().mapToLong(WatchApi::heapBytes).sum());
+    return stored;
   }
 
   private Iterator<Event> eventsOf(WatchResponse response) {
@@ -153,6 +173,7 @@ public final class WatchEventSource implements EventSource {
   @Override
   public void close() {
     stream.close();
+    page.close();
     onClose.accept(this);
   }
 }

@@ -69,7 +69,8 @@ public final class WatchRoutes {
   }
 
   private WatchEventSource register(WatchStream stream, boolean keysOnly, ApiCall call) {
-    var source = new WatchEventSource(stream, keysOnly, open::remove);
+    var source =
+        new WatchEventSource(stream, call.context().caller().client(), keysOnly, open::remove);
     open.add(source);
     try {
       // If the node stopped serving in the meantime, endStreams has missed this stream.

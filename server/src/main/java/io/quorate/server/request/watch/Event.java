@@ -1,8 +1,7 @@
 package io.quorate.server.request.watch;
 
-import io.quorate.command.DecodedSizeEstimator;
-import io.quorate.command.MetadataValueOrder;
 import io.quorate.proto.v1.WatchEvent;
+import io.quorate.server.api.WatchApi;
 
 /**
  * An event that is ready to be sent.
@@ -11,13 +10,8 @@ import io.quorate.proto.v1.WatchEvent;
  * @param heapBytes an estimate of the memory that the event needs
  */
 record Event(WatchCursor cursor, WatchEvent message, int heapBytes) {
-  private static final int OVERHEAD_BYTES = 400;
-
   static Event of(WatchCursor cursor, WatchEvent.Builder event) {
     WatchEvent message = event.setCursor(cursor.encode()).build();
-    long values = MetadataValueOrder.count(message.getDocument().getMetadata());
-    long bytes =
-        OVERHEAD_BYTES + message.getSerializedSize() + values * DecodedSizeEstimator.OBJECT_BYTES;
-    return new Event(cursor, message, Math.toIntExact(bytes));
+    return new Event(cursor, message, Math.toIntExact(WatchApi.heapBytes(message)));
   }
 }
