@@ -33,7 +33,7 @@ public final class EmbeddingClient {
    * The maximum number of texts per request. This is the default limit of Hugging Face's Text
    * Embeddings Inference server, the lowest among common embedding servers.
    */
-  private static final int BATCH_SIZE = 32;
+  public static final int BATCH_SIZE = 32;
 
   /** The limit on a response's size for each text: 4,096 numbers of 40 characters. */
   private static final int RESPONSE_BYTES_PER_TEXT = 4096 * 40;

@@ -10,6 +10,7 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.FairLimit;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.config.EmbedderSettings;
 import io.quorate.server.config.NodeConfig;
 import java.io.IOException;
@@ -29,6 +30,9 @@ import java.util.function.Supplier;
  */
 public final class Embedders implements AutoCloseable {
   private static final int RETRY_AFTER_MS = 100;
+
+  /** The heap for each number of a response, as text and as a parsed JSON value. */
+  private static final int JSON_NUMBER_BYTES = 128;
 
   private final NodeConfig config;
 
@@ -58,7 +62,11 @@ public final class Embedders implements AutoCloseable {
   List<float[]> embed(Collection collection, List<String> texts, String client, Deadline deadline) {
     String url = collection.getEmbedder().getUrl();
     count(collection, client, 1);
-    try {
+    try (var memory = RequestMemoryLimiter.ofThisProcess().open(client)) {
+      long parsed = Math.min(texts.size(), EmbeddingClient.BATCH_SIZE);
+      memory.grow(
+          collection.getDimension()
+              * (parsed * JSON_NUMBER_BYTES + (long) texts.size() * Float.BYTES));
       // Leave a fifth of the time for the write or the search, or for reporting the failure.
       Duration timeout =
           Comparators.min(

@@ -9,6 +9,7 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.CloseableStack;
+import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.NodeConfig;
 import java.net.InetAddress;
@@ -21,6 +22,7 @@ import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -75,6 +77,24 @@ class EmbeddersTest {
       assertEquals(ErrorCode.OVERLOADED, refused.error().getCode());
       var _ = threads.submit(() -> embed.accept("modest"));
       resources.add(silent.accept());
+    }
+  }
+
+  @Test
+  void reservesMemoryForTheResponseBeforeItCallsTheEmbedder() {
+    var collection = Collection.newBuilder().setDimension(1536);
+    collection.getEmbedderBuilder().setUrl("invalid");
+    var settings = Map.of("node.name", "n1", "node.data_dir", "data");
+    try (var embedders = new Embedders(NodeConfig.load(null, Map.of(), settings));
+        var others = RequestMemoryLimiter.ofThisProcess().open("others")) {
+      Executable call =
+          () -> embedders.embed(collection.build(), List.of("a"), "client", Deadline.ofRequest(0));
+      others.resize(Runtime.getRuntime().maxMemory());
+      assertEquals(
+          ErrorCode.OVERLOADED, assertThrows(RequestException.class, call).error().getCode());
+      others.resize(0);
+      assertEquals(
+          ErrorCode.EMBEDDER_FAILED, assertThrows(RequestException.class, call).error().getCode());
     }
   }
 
