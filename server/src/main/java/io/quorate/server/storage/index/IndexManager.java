@@ -585,7 +585,10 @@ final class IndexManager<T extends IndexedContent, I extends CollectionIndex<?>>
         if (!makeRoom(true)) {
           return;
         }
-        open(view, managed);
+        open(view, hasRoom ? pool.overdueTurn().orElse(managed) : managed);
+        if (managed.index == null) {
+          return;
+        }
       }
       requested.remove(collection);
     }

@@ -8,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses which indexes of one kind are open. An index is open, or waiting for a turn because it
@@ -37,6 +38,10 @@ final class IndexPool<I extends CollectionIndex<?>> {
   final Set<ManagedIndex<I>> waiting = new LinkedHashSet<>();
 
   private boolean prefersLargest;
+  private int searchesSinceTurn;
+
+  /** The last index that took the place of a search. It stays open until its turn ends. */
+  private @Nullable ManagedIndex<I> overdue;
 
   IndexPool(Capacity capacity) {
     this.capacity = capacity;
@@ -65,6 +70,27 @@ final class IndexPool<I extends CollectionIndex<?>> {
         || (isFull() && evictable(false).isEmpty())) {
       return Optional.empty();
     }
+    return nextWaiting();
+  }
+
+  /**
+   * Counts a place that was freed for a search. Once searches have replaced the whole pool without
+   * a turn in between, returns a waiting index that gets the place instead.
+   */
+  Optional<ManagedIndex<I>> overdueTurn() {
+    if (++searchesSinceTurn <= capacity.indexes || open.stream().anyMatch(this::isOverdue)) {
+      return Optional.empty();
+    }
+    overdue = nextWaiting().orElse(null);
+    return Optional.ofNullable(overdue);
+  }
+
+  private boolean isOverdue(ManagedIndex<I> managed) {
+    return managed.equals(overdue) && managed.turnEnd > 0;
+  }
+
+  private Optional<ManagedIndex<I>> nextWaiting() {
+    searchesSinceTurn = 0;
     prefersLargest = !prefersLargest;
     var due = waiting.stream().filter(each -> each.retry.isPast());
     return prefersLargest
@@ -80,7 +106,7 @@ final class IndexPool<I extends CollectionIndex<?>> {
     int reserved = isForSearch ? capacity.indexes / 2 : capacity.indexes;
     var kept = open.stream().filter(ManagedIndex::isBusy).limit(reserved).toList();
     return open.stream()
-        .filter(each -> !kept.contains(each))
+        .filter(each -> !kept.contains(each) && !isOverdue(each))
         .filter(each -> System.nanoTime() - each.openedNanos > MIN_OPEN_NANOS)
         .min(Comparator.comparingLong(each -> each.lastSearch));
   }

@@ -23,7 +23,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.apache.lucene.index.DirectoryReader;
 import org.apache.lucene.store.FSDirectory;
@@ -131,6 +134,33 @@ class IndexManagerTest {
       try (var files = FSDirectory.open(files(name));
           var reader = DirectoryReader.open(files)) {
         assertEquals(content(name).documents(), reader.numDocs(), name);
+      }
+    }
+  }
+
+  @Test
+  void searchesOfManyCollectionsDoNotKeepAnotherFromBeingIndexed() {
+    var names = IntStream.range(0, 4 * CAPACITY).mapToObj(i -> "searched" + i).toList();
+    names.forEach(name -> create(name, 1));
+    var searching = new AtomicBoolean(true);
+    try (var manager = newManager(NEVER);
+        var searchers = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (var name : names) {
+        long collection = content(name).collection();
+        searchers.execute(
+            () -> {
+              while (searching.get()) {
+                manager.get(collection, () -> {});
+                LockSupport.parkNanos(1_000_000);
+              }
+            });
+      }
+      try {
+        await().atMost(Duration.ofMinutes(1)).until(() -> opened.size() > names.size());
+        create("quiet", 1);
+        await().atMost(Duration.ofMinutes(1)).until(() -> indexed(manager, "quiet") == 1);
+      } finally {
+        searching.set(false);
       }
     }
   }
