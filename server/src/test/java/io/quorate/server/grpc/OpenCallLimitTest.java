@@ -99,7 +99,12 @@ class OpenCallLimitTest {
                     ClientLimiter.ofConnections(NetworkSettings.DEFAULT_CONNECTIONS)))
             .addStreamTracerFactory(InboundMemoryLimit.FACTORY)
             .intercept(
-                new AuthorizationInterceptor(Authorizer.DISABLED, errors, dataCalls, adminCalls))
+                new AuthorizationInterceptor(
+                    Authorizer.DISABLED,
+                    errors,
+                    dataCalls,
+                    ClientLimiter.ofHealthCalls(10),
+                    adminCalls))
             .intercept(new CallerInterceptor(TransportSecurity.DISABLED))
             .addService(
                 new KvGrpc.KvImplBase() {
