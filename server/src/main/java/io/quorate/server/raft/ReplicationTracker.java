@@ -180,6 +180,10 @@ public final class ReplicationTracker {
         return CompletableFuture.completedFuture(memberIds);
       }
       waiter = new Waiter(index, applied, enough, new CompletableFuture<>());
+      if (!waiters.isEmpty() && waiters.getFirst().future.isDone()) {
+        // While no member makes progress, nothing else removes the waiters that have timed out.
+        waiters.removeIf(other -> other.future.isDone());
+      }
       waiters.add(waiter);
     }
     if (applied) {

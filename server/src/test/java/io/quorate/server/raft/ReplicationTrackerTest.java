@@ -1,9 +1,12 @@
 package io.quorate.server.raft;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -25,6 +28,19 @@ class ReplicationTrackerTest {
     assertEquals(Optional.empty(), tracker.sinceLastReply("b"));
     tracker.onReply(current, 3);
     assertEquals(3, tracker.matchIndex("b"));
+  }
+
+  @Test
+  void forgetsAbandonedWaitersWhileNoMemberReplies() {
+    var abandoned = new WeakReference<>(tracker.await(1, false, _ -> false));
+    Objects.requireNonNull(abandoned.get()).cancel(false);
+    var _ = tracker.await(2, false, _ -> false);
+    await()
+        .until(
+            () -> {
+              System.gc();
+              return abandoned.get() == null;
+            });
   }
 
   @Test
