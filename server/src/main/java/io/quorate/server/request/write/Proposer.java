@@ -542,7 +542,7 @@ public final class Proposer implements AutoCloseable {
         });
   }
 
-  /** Leaves it to the pacer to remove the normal writes of an entry from the send window. */
+  /** Passes the permits of an entry's normal writes to the pacer, and reports its lock writes. */
   private void pace(Batch batch, CommittedEntry entry) {
     var permits = new ArrayList<SendWindow.Permit>();
     for (List<Item> items : batch.byExecutor.values()) {

@@ -20,15 +20,16 @@ public final class ReplicaPacer {
   /** How long after the last grant or renewal locks count as being in use. */
   static final Duration LOCK_USE = Duration.ofMinutes(10);
 
-  /** The lag of the majority above which writes no longer wait for it. */
+  /** How far the majority may be behind when pacing starts, and how long it may then stall. */
   static final Duration MAX_LAG = Duration.ofSeconds(3);
 
-  private record Committed(long index, long nanos, List<SendWindow.Permit> permits) {}
+  private record Committed(
+      long index, long nanos, boolean paced, List<SendWindow.Permit> permits) {}
 
   private final LongSupplier majorityIndex;
   private final LongSupplier nanoTime;
 
-  /** The entries of the last {@link #MAX_LAG} that a majority has not stored, oldest first. */
+  /** The entries that are neither stored by a majority nor overdue, oldest first. */
   private final Deque<Committed> unreplicated = new ArrayDeque<>();
 
   private long term = -1;
@@ -37,6 +38,7 @@ public final class ReplicaPacer {
   private long overdueIndex;
 
   private long lockUseEndNanos;
+  private long progressNanos;
 
   /**
    * Creates a pacer.
@@ -47,6 +49,7 @@ public final class ReplicaPacer {
     this.majorityIndex = majorityIndex;
     this.nanoTime = nanoTime;
     this.lockUseEndNanos = nanoTime.getAsLong();
+    this.progressNanos = lockUseEndNanos;
   }
 
   public static ReplicaPacer of(Replicator replicator) {
@@ -93,7 +96,8 @@ public final class ReplicaPacer {
     if (!paced) {
       permits.forEach(permit -> permit.release(true));
     }
-    unreplicated.add(new Committed(index, nanoTime.getAsLong(), paced ? permits : List.of()));
+    unreplicated.add(
+        new Committed(index, nanoTime.getAsLong(), paced, paced ? permits : List.of()));
     return poll();
   }
 
@@ -109,8 +113,15 @@ public final class ReplicaPacer {
     long now = nanoTime.getAsLong();
     for (Committed next = unreplicated.peek(); next != null; next = unreplicated.peek()) {
       boolean replicated = next.index <= stored;
-      if (!replicated) {
-        if (stored >= 0 && now - next.nanos < MAX_LAG.toNanos()) {
+      if (replicated) {
+        progressNanos = now;
+      } else {
+        long waitedNanos = now - next.nanos;
+        if (next.paced) {
+          // On a slow link, even the few large writes of one window can take longer.
+          waitedNanos = Math.min(waitedNanos, now - progressNanos);
+        }
+        if (stored >= 0 && waitedNanos < MAX_LAG.toNanos()) {
           return;
         }
         overdueIndex = next.index;

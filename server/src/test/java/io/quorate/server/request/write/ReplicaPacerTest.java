@@ -71,6 +71,19 @@ class ReplicaPacerTest {
   }
 
   @Test
+  void writesKeepWaitingForASlowMajorityThatMakesProgress() {
+    pacer.onLockWrite();
+    commit(1, 1);
+    commit(1, 2);
+    for (majorityIndex = 0; majorityIndex < 2; majorityIndex++) {
+      assertTrue(writesWait());
+      clock.advance(ReplicaPacer.MAX_LAG.minusMillis(1));
+      assertTrue(writesWait());
+    }
+    assertFalse(writesWait());
+  }
+
+  @Test
   void aNewTermForgetsTheLagOfDiscardedEntries() {
     pacer.onLockWrite();
     commit(1, 100);
