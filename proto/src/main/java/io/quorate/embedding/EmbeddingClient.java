@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.IntConsumer;
 
 /** Calls an OpenAI-compatible embeddings API. Thread-safe. */
 public final class EmbeddingClient {
@@ -33,7 +34,7 @@ public final class EmbeddingClient {
    * The maximum number of texts per request. This is the default limit of Hugging Face's Text
    * Embeddings Inference server, the lowest among common embedding servers.
    */
-  public static final int BATCH_SIZE = 32;
+  private static final int BATCH_SIZE = 32;
 
   /** The limit on a response's size for each text: 4,096 numbers of 40 characters. */
   private static final int RESPONSE_BYTES_PER_TEXT = 4096 * 40;
@@ -96,10 +97,24 @@ public final class EmbeddingClient {
    */
   public List<float[]> embed(List<String> texts, Duration timeout)
       throws IOException, InterruptedException {
+    return embed(texts, timeout, length -> {});
+  }
+
+  /**
+   * Acts like {@link #embed(List, Duration)}, and lets the caller account for memory.
+   *
+   * @param onParsing receives the length of each response before it is parsed, and 0 afterward
+   */
+  public List<float[]> embed(List<String> texts, Duration timeout, IntConsumer onParsing)
+      throws IOException, InterruptedException {
     var deadline = System.nanoTime() + timeout.toNanos();
     var vectors = new ArrayList<float[]>(texts.size());
     for (var from = 0; from < texts.size(); from += BATCH_SIZE) {
-      embed(texts.subList(from, Math.min(texts.size(), from + BATCH_SIZE)), vectors, deadline);
+      embed(
+          texts.subList(from, Math.min(texts.size(), from + BATCH_SIZE)),
+          vectors,
+          deadline,
+          onParsing);
     }
     return List.copyOf(vectors);
   }
@@ -108,17 +123,20 @@ public final class EmbeddingClient {
    * Embeds a batch of texts and appends the results to {@code vectors}. If the server rejects the
    * input, the batch is split in half and retried.
    */
-  private void embed(List<String> batch, List<float[]> vectors, long deadline)
+  private void embed(
+      List<String> batch, List<float[]> vectors, long deadline, IntConsumer onParsing)
       throws IOException, InterruptedException {
     var response = sendWithRetries(batch, deadline);
     var status = response.statusCode();
     if (status == 200) {
+      onParsing.accept(response.body().length());
       vectors.addAll(parse(response.body(), batch.size()));
+      onParsing.accept(0);
     } else if (!INPUT_REJECTED.contains(status)) {
       throw failure("returned status " + status + quote(response.body()));
     } else if (batch.size() > 1) {
-      embed(batch.subList(0, batch.size() / 2), vectors, deadline);
-      embed(batch.subList(batch.size() / 2, batch.size()), vectors, deadline);
+      embed(batch.subList(0, batch.size() / 2), vectors, deadline, onParsing);
+      embed(batch.subList(batch.size() / 2, batch.size()), vectors, deadline, onParsing);
     } else {
       throw failure(
           "returned status %d for the text at index %d (%d characters)%s"

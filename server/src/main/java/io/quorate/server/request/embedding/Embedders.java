@@ -31,8 +31,8 @@ import java.util.function.Supplier;
 public final class Embedders implements AutoCloseable {
   private static final int RETRY_AFTER_MS = 100;
 
-  /** The heap for each number of a response, as text and as a parsed JSON value. */
-  private static final int JSON_NUMBER_BYTES = 128;
+  /** The heap for each character of a response while it is being parsed. */
+  private static final long JSON_CHARACTER_BYTES = 8;
 
   private final NodeConfig config;
 
@@ -63,10 +63,8 @@ public final class Embedders implements AutoCloseable {
     String url = collection.getEmbedder().getUrl();
     count(collection, client, 1);
     try (var memory = RequestMemoryLimiter.ofThisProcess().open(client)) {
-      long parsed = Math.min(texts.size(), EmbeddingClient.BATCH_SIZE);
-      memory.grow(
-          collection.getDimension()
-              * (parsed * JSON_NUMBER_BYTES + (long) texts.size() * Float.BYTES));
+      long vectorBytes = (long) texts.size() * collection.getDimension() * Float.BYTES;
+      memory.grow(vectorBytes);
       // Leave a fifth of the time for the write or the search, or for reporting the failure.
       Duration timeout =
           Comparators.min(
@@ -76,7 +74,15 @@ public final class Embedders implements AutoCloseable {
       String model = collection.getEmbedder().getModel();
       List<float[]> vectors =
           new EmbeddingClient(http.get(), endpoint, model, headers(endpoint), false)
-              .embed(texts, timeout);
+              .embed(
+                  texts,
+                  timeout,
+                  length -> {
+                    // Reserving this in advance would let a slow embedder hold the memory of
+                    // others.
+                    memory.resize(vectorBytes);
+                    memory.grow(length * JSON_CHARACTER_BYTES);
+                  });
       for (float[] vector : vectors) {
         if (vector.length != collection.getDimension()) {
           throw new IOException(

@@ -81,14 +81,16 @@ class EmbeddersTest {
   }
 
   @Test
-  void reservesMemoryForTheResponseBeforeItCallsTheEmbedder() {
-    var collection = Collection.newBuilder().setDimension(1536);
+  void reservesMemoryForTheVectorsBeforeItCallsTheEmbedder() {
+    var collection = Collection.newBuilder().setDimension(4096);
     collection.getEmbedderBuilder().setUrl("invalid");
     var settings = Map.of("node.name", "n1", "node.data_dir", "data");
     try (var embedders = new Embedders(NodeConfig.load(null, Map.of(), settings));
         var others = RequestMemoryLimiter.ofThisProcess().open("others")) {
       Executable call =
-          () -> embedders.embed(collection.build(), List.of("a"), "client", Deadline.ofRequest(0));
+          () ->
+              embedders.embed(
+                  collection.build(), List.of("a", "b"), "client", Deadline.ofRequest(0));
       others.resize(Runtime.getRuntime().maxMemory());
       assertEquals(
           ErrorCode.OVERLOADED, assertThrows(RequestException.class, call).error().getCode());
