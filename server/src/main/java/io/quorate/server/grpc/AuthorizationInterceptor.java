@@ -45,14 +45,14 @@ import java.util.stream.Stream;
  * certificate of a node or mirror instead.
  *
  * @param dataCalls counts the open calls for data, apart from watches and lock requests
- * @param healthCalls counts the calls that need no credentials
+ * @param healthWatches counts the health watches, which need no credentials
  * @param adminCalls counts the other calls, each of which may occupy a thread
  */
 record AuthorizationInterceptor(
     Authorizer authorizer,
     GrpcErrorMapper errors,
     ClientLimiter dataCalls,
-    ClientLimiter healthCalls,
+    ClientLimiter healthWatches,
     ClientLimiter adminCalls)
     implements ServerInterceptor {
   private static final int DATA_CALL_BYTES = 3 << 10;
@@ -106,9 +106,10 @@ record AuthorizationInterceptor(
                   SnapshotsGrpc.getCloseMethod()))
           .buildOrThrow();
 
-  /** The methods whose services limit the open calls, for HTTP as well. */
-  private static final Set<String> LIMITED_SEPARATELY =
+  /** Probes, which must not fail, and the methods whose services limit the open calls. */
+  private static final Set<String> NOT_COUNTED =
       Set.of(
+          HealthGrpc.getCheckMethod().getFullMethodName(),
           WatchGrpc.getWatchMethod().getFullMethodName(),
           LockGrpc.getAcquireMethod().getFullMethodName());
 
@@ -117,7 +118,7 @@ record AuthorizationInterceptor(
         authorizer,
         errors,
         limiter("open calls", DATA_CALL_BYTES),
-        ClientLimiter.ofHealthCalls(maxConnections),
+        ClientLimiter.ofHealthWatches(maxConnections),
         limiter("administrative calls", ADMIN_CALL_BYTES));
   }
 
@@ -126,10 +127,9 @@ record AuthorizationInterceptor(
     return new ClientLimiter(calls, limits, "memory.budget", "memory.budget");
   }
 
-  private Authorizer.Registration openCall(Caller caller, Rule rule, String action) {
+  private Authorizer.Registration openCall(Caller caller, Rule rule) {
     if (rule == PUBLIC) {
-      // Each method has its own share, so that health watches cannot fail an address's probes.
-      return healthCalls.acquire(caller.hostKey() + " (" + action + ")");
+      return healthWatches.acquire(caller.hostKey());
     }
     var ofNode = (rule == AUTHENTICATED ? dataCalls : adminCalls).acquire(caller.client());
     try {
@@ -178,10 +178,7 @@ record AuthorizationInterceptor(
       if (rule != PUBLIC && !KvGrpc.SERVICE_NAME.equals(method.getServiceName())) {
         authorizer.countRequest(caller);
       }
-      slot =
-          LIMITED_SEPARATELY.contains(action)
-              ? Authorizer.Registration.NONE
-              : openCall(caller, rule, action);
+      slot = NOT_COUNTED.contains(action) ? Authorizer.Registration.NONE : openCall(caller, rule);
     } catch (RequestException e) {
       return GroupIdentityInterceptor.reject(call, errors, e);
     }

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * Admits connections to the gRPC port. It starts TLS or plaintext as {@link PortGuard} decides, and
  * keeps clients from exhausting the process's file descriptors (see {@link FileDescriptorBudget}).
  * It is a protocol negotiator, because gRPC has no public API that exposes a connection before the
- * client has sent data. Keep it in sync with {@code RatisConnectionLimiter}.
+ * client has sent data. {@code RatisConnectionLimiter} does the same for the Raft port.
  *
  * <p>At the connection limit, a new connection replaces the one that has had no open call for the
  * longest time. Refusing it instead would lock out members and operators.

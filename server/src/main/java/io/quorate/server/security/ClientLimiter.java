@@ -43,10 +43,10 @@ public final class ClientLimiter {
         "connections", limits, "listen.max_connections_per_client", TOTAL_CONNECTIONS);
   }
 
-  /** Creates the limiter for gRPC health calls, which allows one address a watch per connection. */
-  public static ClientLimiter ofHealthCalls(int maxConnections) {
+  /** Creates the limiter for gRPC health watches, which allows an address one per connection. */
+  public static ClientLimiter ofHealthWatches(int maxConnections) {
     var limits = new ClientLimits(maxConnections, maxConnections * 5 / 4 + 1);
-    return new ClientLimiter("health calls", limits, TOTAL_CONNECTIONS, TOTAL_CONNECTIONS);
+    return new ClientLimiter("health watches", limits, TOTAL_CONNECTIONS, TOTAL_CONNECTIONS);
   }
 
   /**

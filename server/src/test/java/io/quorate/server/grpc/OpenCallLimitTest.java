@@ -103,7 +103,7 @@ class OpenCallLimitTest {
                     Authorizer.DISABLED,
                     errors,
                     dataCalls,
-                    ClientLimiter.ofHealthCalls(10),
+                    ClientLimiter.ofHealthWatches(10),
                     adminCalls))
             .intercept(new CallerInterceptor(TransportSecurity.DISABLED))
             .addService(
