@@ -423,6 +423,10 @@ final class Operator implements AutoCloseable {
     if (client.admin().status().nodes().stream().noneMatch(it -> it.name().equals(node.name()))) {
       return true;
     }
+    if (!isElected() && cluster.readyLeader().equals(Optional.of(node))) {
+      // The node has become the appointed primary meanwhile, which cannot be removed.
+      var _ = client.replication().promote();
+    }
     var _ = client.admin().forceRemoveNode(node.name());
     return false;
   }
