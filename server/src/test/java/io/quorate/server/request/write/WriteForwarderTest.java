@@ -31,7 +31,6 @@ import io.quorate.server.peer.FakeGroup;
 import io.quorate.server.peer.FakePeerTransport;
 import io.quorate.server.raft.LeaderChangeNotifier;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
@@ -349,15 +348,15 @@ class WriteForwarderTest {
 
   @Test
   void limitsTheNumberOfWritesInFlight() {
-    group.becomeFollower("", 5);
-    List<CompletableFuture<WriteReply>> waiting = new ArrayList<>();
-    for (var write = forward(0); !write.isDone(); write = forward(0)) {
-      waiting.add(write);
-    }
+    var write = WriteRequest.newBuilder().setTimeoutMs(60_000).build();
+    var replies =
+        forwardAll(Collections.nCopies(WriteForwarder.MAX_WRITES, write), Duration.ofMinutes(1));
+    var waiting = replies.stream().filter(reply -> !reply.isDone()).toList();
     assertEquals(0.8 * WriteForwarder.MAX_WRITES, waiting.size(), 5);
     assertEquals(ErrorCode.OVERLOADED, error(forward(0)).getCode());
+    var sent = List.copyOf(transport.requests);
     transport.onRequest = WriteForwarderTest::reply;
-    group.becomeFollower("c", 6);
+    sent.forEach(WriteForwarderTest::reply);
     waiting.forEach(CompletableFuture::join);
     assertFalse(forward(0).isCompletedExceptionally());
   }
