@@ -230,6 +230,10 @@ class ImportExportTest {
   @Test
   void reportsAFailedPutAndResumesFromIt() throws Exception {
     var file = write("many.tsv", LineFormat.TSV, 500);
+    // A small put that is slow is also sent to another node, and its outcome would be unknown.
+    var lines = new ArrayList<>(Files.readAllLines(file));
+    lines.set(400, lines.get(400) + "v".repeat(20_000));
+    Files.write(file, lines);
     cluster.failWith(
         request ->
             request.getWrite().getOperation().getPut().getKey().toStringUtf8().equals("key\t00400")
