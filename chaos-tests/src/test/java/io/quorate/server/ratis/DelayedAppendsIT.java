@@ -73,7 +73,18 @@ class DelayedAppendsIT {
   }
 
   @Test
-  void aReturningMemberGetsHeartbeatsWhileItsBacklogFillsTheConnection() {
+  void aMemberGetsHeartbeatsWhileItsBacklogFillsTheConnection() {
+    // Small entries, such as the one that opens the session, would fill the append window first.
+    assertDeliveredOnce(write(1, 100));
+    var delay = link.hold();
+    var written = write(12, 1 << 20);
+    link.awaitHeartbeats(LONG_DELAY);
+    delay.complete(null);
+    assertDeliveredOnce(written);
+  }
+
+  @Test
+  void aReturningMemberGetsItsBacklogOnce() {
     cluster.stop("n2");
     var written = write(20, 1_000_000);
     var delay = link.hold();
