@@ -16,6 +16,7 @@ import io.quorate.client.DocumentQuery;
 import io.quorate.client.Filter;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ScanOptions;
+import io.quorate.harness.drill.DrillLock;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
@@ -24,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Order;
@@ -182,6 +184,23 @@ class IsolationIT {
     try (var keys = cluster.client().kv().scan(ScanOptions.prefix("quorate-drill"))) {
       assertEquals(0, keys.stream().count());
     }
+  }
+
+  @Test
+  void anInterruptedDrillReleasesItsLock(@TempDir Path directory) throws Exception {
+    var kv = cluster.client().kv();
+    var log = directory.resolve("drill.log").toFile();
+    var endpoint = cluster.leader().address();
+    var drill =
+        new CliRunner(directory)
+            .start(log, log, "--endpoints", endpoint, "drill", "run", "step-down");
+    try {
+      await().until(() -> !kv.scanPage(ScanOptions.prefix("quorate-drill/")).kvs().isEmpty());
+    } finally {
+      drill.destroy();
+      drill.waitFor();
+    }
+    assertEquals(Optional.empty(), kv.get(DrillLock.KEY).valueString());
   }
 
   private static QuorateClient clientOf(ClusterNode node) {

@@ -7,6 +7,7 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Ensures that only one drill (fault-injection test) runs against a cluster at a time. Two
@@ -36,6 +37,7 @@ public final class DrillLock implements AutoCloseable {
 
   private final QuorateClient client;
   private final LeaseKeepAlive keepAlive;
+  private final AtomicBoolean closed = new AtomicBoolean();
 
   private DrillLock(QuorateClient client, LeaseKeepAlive keepAlive) {
     this.client = client;
@@ -59,6 +61,7 @@ public final class DrillLock implements AutoCloseable {
    */
   @Override
   public void close() {
+    if (closed.getAndSet(true)) return;
     keepAlive.close();
     try {
       var _ = client.leases().revoke(keepAlive.lease().id());

@@ -114,7 +114,9 @@ public final class DrillRun {
   private DrillReport run() throws Exception {
     var status = awaitHealthy(List.of(), INITIAL_CHECK_TIMEOUT);
     requireOkToStop(plan(status).getFirst());
-    try (var _ = lock()) {
+    try (var lock = lock()) {
+      // After Ctrl-C, the JVM exits as soon as the shutdown hook has run these actions.
+      cleanup.push("release the drill's lock", lock::close);
       runUnderLoad(status);
     }
     if (injectedFaults.isEmpty()) throw HarnessException.failed(String.join("; ", errors));
