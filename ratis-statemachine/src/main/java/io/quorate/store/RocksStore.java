@@ -493,7 +493,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
                   throw closedException();
                 }
                 records++;
-                Bytes key = Bytes.wrap(rows.key());
+                Bytes key = value.key();
                 if (!visitor.visit(key, value)) {
                   reached = key;
                   break;
@@ -518,7 +518,23 @@ public final class RocksStore implements StateReader, AutoCloseable {
     return database.getPerfContext().getInternalDeleteSkippedCount();
   }
 
-  private record IteratorValue(RocksIterator rows) implements Value {
+  /**
+   * The record at an iterator's position. Small keys and values are copied through the buffer,
+   * because allocating an array from native code takes longer than the additional copy.
+   */
+  private static final class IteratorValue implements Value {
+    private final RocksIterator rows;
+    private final byte[] buffer = new byte[512];
+
+    IteratorValue(RocksIterator rows) {
+      this.rows = rows;
+    }
+
+    Bytes key() {
+      int size = rows.key(buffer);
+      return Bytes.wrap(size <= buffer.length ? Arrays.copyOf(buffer, size) : rows.key());
+    }
+
     @Override
     public int size() {
       return rows.value(Bytes.EMPTY.array());
@@ -526,7 +542,8 @@ public final class RocksStore implements StateReader, AutoCloseable {
 
     @Override
     public Bytes bytes() {
-      return Bytes.wrap(rows.value());
+      int size = rows.value(buffer);
+      return Bytes.wrap(size <= buffer.length ? Arrays.copyOf(buffer, size) : rows.value());
     }
 
     @Override
