@@ -1,5 +1,6 @@
 package io.quorate.server.warmup;
 
+import io.quorate.server.raft.SuccessorRank;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
@@ -88,7 +89,7 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
     var failover =
         resources.add(
             new FastFailover(
-                member, member.electionControl(), connections, true, 0, NOPLogger.NOP_LOGGER));
+                member, member.electionControl(), connections, true, () -> new SuccessorRank(member.self(), 0, false, 0), NOPLogger.NOP_LOGGER));
     var dispatcher = new PeerRequestDispatcher(member, () -> true);
     dispatcher.onNotification(
         KindCase.LEADER_LOST,

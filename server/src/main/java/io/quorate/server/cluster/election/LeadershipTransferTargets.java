@@ -3,10 +3,10 @@ package io.quorate.server.cluster.election;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.cluster.membership.PeerHealth;
 import io.quorate.server.peer.PeerStatusClient;
-import io.quorate.server.raft.ElectionPriority;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.Replicator;
+import io.quorate.server.raft.SuccessorRank;
 import io.quorate.status.NodeRole;
 import io.quorate.status.NodeState;
 import java.time.Duration;
@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CancellationException;
@@ -60,27 +61,24 @@ public final class LeadershipTransferTargets {
   }
 
   /**
-   * Ranks the voters that could take over leadership by election priority, then by log length, then
-   * by most recent response. This favors the voter that can become the leader soonest. Blocks for
-   * up to half a second per peer.
+   * Orders the voters that could take over leadership by their {@link SuccessorRank}. Blocks for up
+   * to half a second per peer.
    */
   public Candidates rank() {
     Membership membership = replicator.membership();
     List<PeerAddress> eligible = new ArrayList<>();
-    Map<String, Integer> priorities = new TreeMap<>();
+    Map<String, SuccessorRank> ranks = new TreeMap<>();
     List<String> rejectionReasons = new ArrayList<>();
     for (PeerAddress peer : membership.peers()) {
       if (!peer.id().equals(replicator.self()) && membership.voters().contains(peer.id())) {
+        long commitIndex = replicator.commitIndex();
         ineligibilityReason(
                 peer,
-                status -> priorities.put(peer.id(), ElectionPriority.of(status.getPriority())))
+                status -> ranks.put(peer.id(), SuccessorRank.of(peer.id(), status, commitIndex)))
             .ifPresentOrElse(rejectionReasons::add, () -> eligible.add(peer));
       }
     }
-    eligible.sort(
-        Comparator.comparingInt((PeerAddress peer) -> priorities.getOrDefault(peer.id(), 0))
-            .thenComparingLong(peer -> health.lagEntries(peer.id()))
-            .thenComparing(peer -> health.timeSinceLastReply(peer.id())));
+    eligible.sort(Comparator.comparing(peer -> Objects.requireNonNull(ranks.get(peer.id()))));
     return new Candidates(eligible, rejectionReasons);
   }
 

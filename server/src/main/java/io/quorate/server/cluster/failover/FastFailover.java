@@ -15,6 +15,7 @@ import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.Role;
+import io.quorate.server.raft.SuccessorRank;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -26,6 +27,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 
 /**
@@ -72,7 +74,7 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
           new ThreadPoolExecutor.DiscardPolicy());
 
   private final boolean enabled;
-  private final int priority;
+  private final Supplier<SuccessorRank> ownRank;
   private final Logger log;
 
   private final ProcessExitObservations suspicionLog = new ProcessExitObservations();
@@ -89,8 +91,7 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
    * Creates the failure detector and starts listening for peer connection events.
    *
    * @param enabled whether this node may start elections early
-   * @param priority this node's election priority; among voters with equal logs, the lowest value
-   *     wins
+   * @param ownRank supplies this node's rank among the voters with equal logs; must not block
    * @param log the logger for failover events
    */
   public FastFailover(
@@ -98,7 +99,7 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
       ElectionControl electionControl,
       PeerConnectionManager connections,
       boolean enabled,
-      int priority,
+      Supplier<SuccessorRank> ownRank,
       Logger log) {
     this.log = log;
     // Silently drop the events that arrive after the executor has been shut down.
@@ -107,7 +108,7 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
     this.electionControl = electionControl;
     this.connections = connections;
     this.enabled = enabled;
-    this.priority = priority;
+    this.ownRank = ownRank;
     connections.addListener(this);
   }
 
@@ -224,6 +225,7 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
       firstDetection = new FirstDetection(peer, now.term(), resigned);
     }
     TermIndex last = electionControl.lastEntry();
+    SuccessorRank rank = ownRank.get();
     PeerFrame frame =
         PeerFrame.newBuilder()
             .setLeaderLost(
@@ -232,15 +234,16 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
                     .setTerm(now.term())
                     .setLastTerm(last.term())
                     .setLastIndex(Math.max(0, last.index()))
-                    .setPriority(priority)
+                    .setPriority(rank.priority())
+                    .setHasBacklog(rank.hasBacklog())
+                    .setRecentStartMs(rank.recentStartMs())
                     .setResigned(resigned))
             .build();
     replicator.membership().peers().stream()
         .map(PeerAddress::id)
         .filter(id -> !id.equals(peer) && !id.equals(replicator.self()))
         .forEach(id -> connections.sendNotification(id, frame));
-    recordSuspicion(
-        new LeaderSuspicion(replicator.self(), peer, now.term(), last, priority, resigned));
+    recordSuspicion(new LeaderSuspicion(rank, peer, now.term(), last, resigned));
     evaluate(peer, now.term());
   }
 
@@ -250,11 +253,14 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
         () -> {
           recordSuspicion(
               new LeaderSuspicion(
-                  from,
+                  new SuccessorRank(
+                      from,
+                      ElectionPriority.of(report.getPriority()),
+                      report.getHasBacklog(),
+                      report.getRecentStartMs()),
                   report.getLeader(),
                   report.getTerm(),
                   new TermIndex(report.getLastTerm(), report.getLastIndex()),
-                  ElectionPriority.of(report.getPriority()),
                   report.getResigned()));
           if (!suspicions.contains(
               replicator.self(), report.getLeader(), report.getTerm(), System.nanoTime())) {
@@ -284,17 +290,17 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
     }
     int count = suspicions.count(leader, term, membership, System.nanoTime());
     if (rank.getAsInt() == 0) {
-      start(leader, term, count);
+      start(leader, term, count, true);
     } else {
       var _ =
           events.schedule(
-              () -> start(leader, term, count),
+              () -> start(leader, term, count, false),
               rank.getAsInt() * STAGGER.toMillis(),
               TimeUnit.MILLISECONDS);
     }
   }
 
-  private void start(String leader, long term, int voters) {
+  private void start(String leader, long term, int voters, boolean first) {
     Leadership now = replicator.leadership();
     if (!follows(leader, now)
         || now.term() != term
@@ -314,7 +320,12 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
                 voters,
                 firstDetection.resigned() ? "reported" : "observed");
     if (started) {
-      log.info("{}; started an election immediately", reason);
+      log.info(
+          "{}; started an election immediately, because this node {}",
+          reason,
+          first
+              ? suspicions.advantage(leader, term, replicator.membership())
+              : "is the next candidate");
     } else {
       log.info(
           "{}, but an election could not be started immediately; falling back to the election"

@@ -2,6 +2,7 @@ package io.quorate.server.cluster.failover;
 
 import io.quorate.command.TermIndex;
 import io.quorate.server.raft.Membership;
+import io.quorate.server.raft.SuccessorRank;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -23,10 +24,7 @@ final class LeaderSuspicionTracker {
   static final Duration REPORT_TTL = Duration.ofMillis(500);
 
   private static final Comparator<LeaderSuspicion> BEST_CANDIDATE_FIRST =
-      Comparator.comparing(LeaderSuspicion::last)
-          .reversed()
-          .thenComparingInt(LeaderSuspicion::priority)
-          .thenComparing(LeaderSuspicion::from, Comparator.reverseOrder());
+      Comparator.comparing(LeaderSuspicion::last).reversed().thenComparing(LeaderSuspicion::rank);
 
   private record Received(LeaderSuspicion suspicion, long nanos) {}
 
@@ -44,9 +42,9 @@ final class LeaderSuspicionTracker {
 
   /**
    * Returns the rank of {@code self} as an election candidate among the voters that reported the
-   * leader's failure. Rank 0 is the voter with the longest log. Returns empty if {@code self} is
-   * not among those voters or if they are not a majority. During a membership change, they must be
-   * a majority of both configurations.
+   * leader's failure. Rank 0 is the voter with the longest log, or the best {@link SuccessorRank}
+   * among several. Returns empty if {@code self} is not among those voters or if they are not a
+   * majority. During a membership change, they must be a majority of both configurations.
    */
   OptionalInt rank(String self, String leader, long term, Membership membership, long nowNanos) {
     List<LeaderSuspicion> suspicions = ofVoters(leader, term, membership, nowNanos);
@@ -61,6 +59,21 @@ final class LeaderSuspicionTracker {
             .map(LeaderSuspicion::from)
             .toList()
             .indexOf(self));
+  }
+
+  /** Returns why the first candidate comes before the second, as a phrase for a log message. */
+  String advantage(String leader, long term, Membership membership) {
+    // The reports may have expired while the election was starting.
+    List<LeaderSuspicion> ranked =
+        latestByVoter.values().stream()
+            .map(Received::suspicion)
+            .filter(report -> report.term() == term && report.leader().equals(leader))
+            .filter(report -> membership.voters().contains(report.from()))
+            .sorted(BEST_CANDIDATE_FIRST)
+            .toList();
+    return ranked.size() > 1 && ranked.get(0).last().equals(ranked.get(1).last())
+        ? ranked.get(0).rank().advantageOver(ranked.get(1).rank())
+        : "has the longest log";
   }
 
   /** Returns the number of voters that have reported that this leader exited or resigned. */
@@ -87,12 +100,15 @@ final class LeaderSuspicionTracker {
   /**
    * A voter's report that the leader of a term has failed or resigned.
    *
-   * @param from the voter's peer ID
    * @param leader the leader's peer ID
    * @param last the last entry in the voter's log
-   * @param priority the voter's election priority; lower values are preferred
    * @param resigned true if the leader announced its resignation, false if its process exited
    */
   record LeaderSuspicion(
-      String from, String leader, long term, TermIndex last, int priority, boolean resigned) {}
+      SuccessorRank rank, String leader, long term, TermIndex last, boolean resigned) {
+    /** Returns the voter's peer ID. */
+    String from() {
+      return rank.id();
+    }
+  }
 }

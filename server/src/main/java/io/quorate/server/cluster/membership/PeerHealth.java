@@ -232,11 +232,4 @@ public final class PeerHealth {
             .toArray(CompletableFuture[]::new);
     CompletableFuture.allOf(replies).join();
   }
-
-  /**
-   * Returns the time since the peer's last append response, or one day if it has never responded.
-   */
-  public Duration timeSinceLastReply(String id) {
-    return replicator.sinceLastReply(id).orElse(Duration.ofDays(1));
-  }
 }

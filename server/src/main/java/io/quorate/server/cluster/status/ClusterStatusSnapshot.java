@@ -6,9 +6,9 @@ import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.PeerContact;
 import io.quorate.proto.v1.ReplicationModeStatus;
-import io.quorate.server.raft.ElectionPriority;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
+import io.quorate.server.raft.SuccessorRank;
 import io.quorate.server.raft.UnreachablePrimaryAdvice;
 import io.quorate.status.ClusterStatusSummarizer;
 import io.quorate.status.MirrorReports;
@@ -383,13 +383,12 @@ record ClusterStatusSnapshot(
     if (leader().isEmpty() || hasAppointedPrimary() || !membership.isMajority(others)) {
       return List.of();
     }
+    long commitIndex = leader().orElseThrow().getCommitIndex();
     return statuses.values().stream()
         .filter(
             node -> others.contains(node.getNodeId()) && NodeState.of(node) == NodeState.RUNNING)
         .filter(node -> NodeRole.of(node) != NodeRole.WITNESS)
-        .sorted(
-            Comparator.comparingInt((NodeStatus node) -> ElectionPriority.of(node.getPriority()))
-                .thenComparing(NodeStatus::getNodeId, Comparator.reverseOrder()))
+        .sorted(Comparator.comparing(node -> SuccessorRank.of(node.getNodeId(), node, commitIndex)))
         .map(NodeStatus::getId)
         .toList();
   }

@@ -34,6 +34,7 @@ import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.raft.Replicator;
+import io.quorate.server.raft.SuccessorRank;
 import io.quorate.server.ratis.PeerAddressRegistry;
 import io.quorate.server.ratis.RaftMemberSupervisor;
 import io.quorate.server.ratis.RatisGroup;
@@ -59,6 +60,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -115,6 +117,9 @@ final class GroupCoreComponents implements Proposer.Source {
    * run in order.
    */
   final List<Consumer<NodeStatus.Builder>> statusFields = new ArrayList<>();
+
+  /** See {@link SuccessorRank#recentStartMs}. */
+  final LongSupplier recentStartMs = SuccessorRank.startingNow();
 
   private final long discardedRevision;
   private volatile Runnable emptyStateListener = () -> {};
@@ -199,7 +204,7 @@ final class GroupCoreComponents implements Proposer.Source {
                 replicator.electionControl(),
                 peerConnections,
                 config.get(ElectionSettings.FAST_FAILOVER),
-                witness ? ElectionPriority.WITNESS : config.get(ElectionSettings.PRIORITY),
+                this::successorRank,
                 LoggerFactory.getLogger(FastFailover.class)));
     this.versions =
         new LogEntryVersions(Entry.VERSION, () -> state.query(Engine::entryVersion).orElse(1));
@@ -218,6 +223,14 @@ final class GroupCoreComponents implements Proposer.Source {
         Executors.newSingleThreadExecutor(NodeThreads.platform().name(name).factory());
     resources.add(thread::shutdown);
     return thread;
+  }
+
+  private SuccessorRank successorRank() {
+    return new SuccessorRank(
+        replicator.self(),
+        witness ? ElectionPriority.WITNESS : config.get(ElectionSettings.PRIORITY),
+        replicator.log().end().index() - state.applied().index() > SuccessorRank.BACKLOG_ENTRIES,
+        recentStartMs.getAsLong());
   }
 
   private Proposer newProposer() {

@@ -47,7 +47,8 @@ record NodeStatusPopulator(GroupCoreComponents core, ConsistencyChecker checker)
     }
     status
         .setRegion(core.config.get(NodeSettings.REGION))
-        .setPriority(core.config.get(ElectionSettings.PRIORITY));
+        .setPriority(core.config.get(ElectionSettings.PRIORITY))
+        .setRecentStartMs(core.recentStartMs.getAsLong());
     status.setReadWeight(core.config.get(RequestSettings.READ_WEIGHT));
     ElectionTimeout timeout = replicator.electionTimeout();
     status

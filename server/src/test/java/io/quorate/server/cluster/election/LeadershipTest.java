@@ -36,6 +36,7 @@ class LeadershipTest {
   private final Map<String, String> states =
       new ConcurrentHashMap<>(Map.of("b", "running", "c", "running"));
   private final Map<String, Integer> priorities = new ConcurrentHashMap<>();
+  private final Map<String, Long> starts = new ConcurrentHashMap<>();
   private final List<LeadershipIntent> announced = new ArrayList<>();
   private final FakeNetwork network = new FakeNetwork();
   private final PeerHealth health =
@@ -51,7 +52,7 @@ class LeadershipTest {
                       NodeStatus.newBuilder()
                           .setState(states.get(id))
                           .setPriority(priorities.getOrDefault(id, 100))
-                          .setLeaderReady(true)
+                          .setAppliedIndex(raft.matchIndex(id)).setRecentStartMs(starts.getOrDefault(id, 0L)).setLeaderReady(true)
                           .build())
                   : CompletableFuture.failedFuture(RequestException.unavailable("no response")));
   private final LeadershipTransfer leadershipTransfer =
@@ -72,17 +73,12 @@ class LeadershipTest {
   }
 
   @Test
-  void theLongestLogComesFirstThenTheMostRecentReply() {
-    raft.matchIndexes.putAll(Map.of("b", 90L, "c", 100L));
-    assertEquals(List.of("c", "b"), order());
-    raft.matchIndexes.put("b", 100L);
-    raft.lastReplyAges.putAll(Map.of("b", Duration.ofMillis(10), "c", Duration.ofMillis(400)));
-    assertEquals(List.of("b", "c"), order());
-  }
-
-  @Test
-  void electionPriorityOutranksLogLength() {
-    raft.matchIndexes.putAll(Map.of("b", 90L, "c", 100L));
+  void ranksByPriorityThenBacklogThenUptime() {
+    starts.put("c", 1000L);
+    assertEquals(List.of("b", "c"), order(), "c has just started");
+    raft.commitIndex = 500;
+    raft.matchIndexes.put("c", 500L);
+    assertEquals(List.of("c", "b"), order(), "b has a backlog");
     priorities.put("b", 1);
     assertEquals(List.of("b", "c"), order());
   }
@@ -189,7 +185,7 @@ class LeadershipTest {
 
   @Test
   void stepDownTriesTheNextVoterAfterARejection() {
-    raft.matchIndexes.put("c", 99L);
+    starts.put("c", 1000L);
     raft.rejectingTargets.add("b");
     assertEquals("c", leadershipTransfer.stepDown("step_down", "", soon()).getLeader());
     assertEquals(List.of("b", "c"), raft.transfers);

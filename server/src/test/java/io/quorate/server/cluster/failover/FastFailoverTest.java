@@ -12,6 +12,7 @@ import io.quorate.server.peer.PeerConnectionManager;
 import io.quorate.server.peer.TestPeerServer;
 import io.quorate.server.raft.ElectionControl;
 import io.quorate.server.raft.Membership;
+import io.quorate.server.raft.SuccessorRank;
 import io.quorate.server.rpc.Dialer;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -57,7 +58,9 @@ class FastFailoverTest {
         group.becomeFollower("n1", TERM);
       }
       connections = new PeerConnectionManager(group, Dialer.plaintext(), ticker, LOG);
-      failover = new FastFailover(group, this, connections, enabled, 0, LOG);
+      failover =
+          new FastFailover(
+              group, this, connections, enabled, () -> new SuccessorRank(name, 100, false, 0), LOG);
       server =
           new TestPeerServer(group, failover::onLeaderLostReport, failover::onLeadershipIntent);
       nodes.add(this);

@@ -8,6 +8,7 @@ import io.quorate.command.TermIndex;
 import io.quorate.server.cluster.FakeReplicator;
 import io.quorate.server.cluster.failover.LeaderSuspicionTracker.LeaderSuspicion;
 import io.quorate.server.raft.Membership;
+import io.quorate.server.raft.SuccessorRank;
 import java.util.OptionalInt;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -19,7 +20,12 @@ class LeaderSuspicionTrackerTest {
 
   private void reportLoss(String voter, long lastIndex, long atMs) {
     tracker.add(
-        new LeaderSuspicion(voter, "x", TERM, new TermIndex(TERM, lastIndex), 100, false),
+        new LeaderSuspicion(
+            new SuccessorRank(voter, 100, false, 0),
+            "x",
+            TERM,
+            new TermIndex(TERM, lastIndex),
+            false),
         atMs * 1_000_000);
   }
 
@@ -53,11 +59,34 @@ class LeaderSuspicionTrackerTest {
   @Test
   void electionPriorityBreaksTiesBetweenEqualLogs() {
     reportLoss("b", 10, 0);
-    tracker.add(new LeaderSuspicion("a", "x", TERM, new TermIndex(TERM, 10), 1, false), 0);
+    tracker.add(
+        new LeaderSuspicion(
+            new SuccessorRank("a", 1, false, 0), "x", TERM, new TermIndex(TERM, 10), false),
+        0);
     assertEquals(OptionalInt.of(0), rank("a", three, 0));
     assertEquals(OptionalInt.of(1), rank("b", three, 0));
     reportLoss("b", 11, 0);
     assertEquals(OptionalInt.of(0), rank("b", three, 0), "b has the longer log");
+  }
+
+  @Test
+  void readinessComesAfterTheLogAndThePriority() {
+    var restarted = new SuccessorRank("b", 100, false, 2000);
+    var older = new SuccessorRank("a", 100, false, 1000);
+    assertEquals("a has been running longest", winner(older, restarted, 10));
+    assertEquals("b has the longest log", winner(older, restarted, 11));
+    assertEquals(
+        "b has the best election priority",
+        winner(older, new SuccessorRank("b", 1, true, 2000), 10));
+    assertEquals(
+        "b has applied its log", winner(new SuccessorRank("a", 100, true, 0), restarted, 10));
+  }
+
+  private String winner(SuccessorRank a, SuccessorRank b, long lastIndexOfB) {
+    tracker.add(new LeaderSuspicion(a, "x", TERM, new TermIndex(TERM, 10), false), 0);
+    tracker.add(new LeaderSuspicion(b, "x", TERM, new TermIndex(TERM, lastIndexOfB), false), 0);
+    return (rank("a", three, 0).orElseThrow() == 0 ? "a " : "b ")
+        + tracker.advantage("x", TERM, three);
   }
 
   @Test
@@ -90,9 +119,15 @@ class LeaderSuspicionTrackerTest {
   @Test
   void ignoresReportsAboutAnotherTermOrLeader() {
     reportLoss("a", 10, 0);
-    tracker.add(new LeaderSuspicion("b", "x", TERM + 1, new TermIndex(TERM, 10), 100, false), 0);
+    tracker.add(
+        new LeaderSuspicion(
+            new SuccessorRank("b", 100, false, 0), "x", TERM + 1, new TermIndex(TERM, 10), false),
+        0);
     assertEquals(OptionalInt.empty(), rank("a", three, 0));
-    tracker.add(new LeaderSuspicion("b", "y", TERM, new TermIndex(TERM, 10), 100, false), 0);
+    tracker.add(
+        new LeaderSuspicion(
+            new SuccessorRank("b", 100, false, 0), "y", TERM, new TermIndex(TERM, 10), false),
+        0);
     assertEquals(OptionalInt.empty(), rank("a", three, 0));
   }
 
