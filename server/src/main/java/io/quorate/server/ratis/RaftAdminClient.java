@@ -1,5 +1,6 @@
 package io.quorate.server.ratis;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
@@ -18,6 +19,9 @@ final class RaftAdminClient {
 
   private volatile Runnable beforeTransfer = () -> {};
   private volatile Runnable afterTransfer = () -> {};
+
+  @GuardedBy("this")
+  private int transfers;
 
   RaftAdminClient(
       RaftServer server, RaftAdminRequestFactory requests, RaftExceptionTranslator failures) {
@@ -38,10 +42,23 @@ final class RaftAdminClient {
   }
 
   CompletableFuture<Void> transferLeadership(String target, Duration timeout) {
-    beforeTransfer.run();
+    beginTransfer();
     return result(
             () -> server.transferLeadershipAsync(requests.transferLeadership(target, timeout)))
-        .whenComplete((done, failure) -> afterTransfer.run());
+        .whenComplete((done, failure) -> endTransfer());
+  }
+
+  private synchronized void beginTransfer() {
+    if (transfers++ == 0) {
+      beforeTransfer.run();
+    }
+  }
+
+  /** Ratis rejects a concurrent transfer at once, which must not count as the end of the first. */
+  private synchronized void endTransfer() {
+    if (--transfers == 0) {
+      afterTransfer.run();
+    }
   }
 
   private interface Call {

@@ -139,11 +139,7 @@ public final class RaftServerHost implements AutoCloseable {
             .build();
     FastEventLoopShutdown.install(server);
     this.connections =
-        new PeerConnections(
-            server,
-            settings.compress(),
-            peers.security().mode().dialsTls(),
-            new RatisTls(peers.security())::channelTo);
+        new PeerConnections(server, settings.compress(), new RatisTls(peers.security())::channelTo);
   }
 
   private static ThreadGroup threadGroup(FatalErrorHandler handler) {
@@ -169,6 +165,11 @@ public final class RaftServerHost implements AutoCloseable {
    */
   public long bytesSent() {
     return connections.bytesSent();
+  }
+
+  /** Returns whether the connections for sending entries and heartbeats to the peer are open. */
+  public boolean isConnected(String peer) {
+    return connections.isConnected(peer);
   }
 
   /** Opens the Raft port, unless it is already open. */

@@ -240,8 +240,8 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   }
 
   /**
-   * Registers actions to run before and after every leadership transfer from this node. The leader
-   * lease must not be trusted during a transfer.
+   * Registers actions to run before and after every leadership transfer from this node, or once for
+   * overlapping transfers. Only the first action may block.
    */
   public void aroundTransfer(Runnable before, Runnable after) {
     admin.aroundTransfer(before, after);

@@ -1,6 +1,5 @@
 package io.quorate.server.warmup;
 
-import io.quorate.server.raft.SuccessorRank;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
@@ -26,6 +25,7 @@ import io.quorate.server.peer.PeerConnectionListener;
 import io.quorate.server.peer.PeerConnectionManager;
 import io.quorate.server.peer.PeerRequestDispatcher;
 import io.quorate.server.raft.ReplicationTracker;
+import io.quorate.server.raft.SuccessorRank;
 import io.quorate.server.ratis.WarmupMember;
 import io.quorate.server.request.write.EarlyAckPolicy;
 import io.quorate.server.request.write.Proposer;
@@ -89,7 +89,12 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
     var failover =
         resources.add(
             new FastFailover(
-                member, member.electionControl(), connections, true, () -> new SuccessorRank(member.self(), 0, false, 0), NOPLogger.NOP_LOGGER));
+                member,
+                member.electionControl(),
+                connections,
+                true,
+                () -> new SuccessorRank(member.self(), 0, false, 0),
+                NOPLogger.NOP_LOGGER));
     var dispatcher = new PeerRequestDispatcher(member, () -> true);
     dispatcher.onNotification(
         KindCase.LEADER_LOST,
@@ -136,6 +141,7 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
         resources.add(proposer),
         new WriteConcernWaiter(member, new ReplicationTracker(Runnable::run), _ -> false),
         (requests, _, _) -> Collections.nCopies(requests.size(), unsupported()),
+        _ -> false,
         new WriteValidator(VALUE_BYTES),
         new WriteReplyBuilder(member.groupId(), member.self(), _ -> 0),
         Optional::empty,

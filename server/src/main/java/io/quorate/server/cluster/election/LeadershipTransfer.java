@@ -14,28 +14,40 @@ import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.Replicator;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Transfers leadership from this node to another voter. A transfer announces the reason to all
- * members, performs the Raft leadership transfer, and blocks until the new leader is serving.
+ * Transfers leadership from this node to another voter. A transfer prepares the target, announces
+ * the reason to all members, performs the Raft leadership transfer, and blocks until the new leader
+ * is serving.
  */
 public final class LeadershipTransfer {
   private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
 
   /**
-   * The maximum duration of one transfer attempt. The leader accepts no writes during a transfer,
-   * so a target that has just frozen must not be able to block writes until the caller's deadline.
+   * The maximum duration of one transfer attempt. The leader holds all writes during a transfer, so
+   * a target that has just frozen must not be able to block writes until the caller's deadline.
    */
   private static final Duration MAX_TRANSFER_TIME = Duration.ofSeconds(2);
 
   private final Replicator replicator;
   private final LeadershipTransferTargets targets;
+  private final BiConsumer<PeerAddress, Deadline> preparation;
   private final StepDownAnnouncer intentPublisher;
 
+  /**
+   * Creates the component.
+   *
+   * @param preparation see {@link TransferPreparation#prepare}
+   */
   public LeadershipTransfer(
-      Replicator replicator, LeadershipTransferTargets targets, StepDownAnnouncer intentPublisher) {
+      Replicator replicator,
+      LeadershipTransferTargets targets,
+      BiConsumer<PeerAddress, Deadline> preparation,
+      StepDownAnnouncer intentPublisher) {
+    this.preparation = preparation;
     this.replicator = replicator;
     this.targets = targets;
     this.intentPublisher = intentPublisher;
@@ -120,6 +132,11 @@ public final class LeadershipTransfer {
             obstacle -> {
               throw RequestException.refused(obstacle + promotionAdvice());
             });
+    // A leader that is unfit to serve must not wait for its successor.
+    if (StepDownAnnouncements.PLANNED.contains(trigger)) {
+      preparation.accept(target, deadline);
+      MembershipChanger.requireLeader(replicator);
+    }
     long start = System.nanoTime();
     Leadership before = replicator.leadership();
     Membership membership = replicator.membership();

@@ -16,7 +16,7 @@ public final class StepDownAnnouncements {
   private static final int MAX_RETAINED = 32;
 
   /** The triggers with which a healthy leader transfers its leadership. */
-  private static final Set<String> PLANNED =
+  static final Set<String> PLANNED =
       Set.of("transfer", "step_down", "drain", "stop", "remove", "demote");
 
   private record Received(LeadershipIntent intent, long nanos) {}

@@ -9,6 +9,7 @@ import io.quorate.server.cluster.election.LeadershipTransferTargets;
 import io.quorate.server.cluster.election.SelfFencing;
 import io.quorate.server.cluster.election.StepDownAnnouncements;
 import io.quorate.server.cluster.election.StepDownAnnouncer;
+import io.quorate.server.cluster.election.TransferPreparation;
 import io.quorate.server.cluster.membership.PeerHealth;
 import io.quorate.server.config.ElectionSettings;
 import io.quorate.server.config.NodeSettings;
@@ -46,10 +47,22 @@ final class LeaderStepDownHandler implements StepDownAnnouncer {
             probe,
             self,
             core.config.get(NodeSettings.REPLACE_AFTER));
+    var preparation =
+        new TransferPreparation(
+            core.replicator, core.state, core.peerConnections, node.ratis()::isConnected);
     this.transfer =
         new LeadershipTransfer(
-            core.replicator, new LeadershipTransferTargets(core.replicator, health, probe), this);
+            core.replicator,
+            new LeadershipTransferTargets(core.replicator, health, probe),
+            preparation::prepare,
+            this);
 
+    core.dispatcher.onRequest(
+        KindCase.PREPARE_TRANSFER,
+        (_, frame) ->
+            preparation
+                .handle(frame.getPrepareTransfer())
+                .thenApply(PeerFrame.newBuilder()::setTransferPrepared));
     core.dispatcher.onNotification(
         KindCase.LEADER_LOST,
         (peer, frame) -> core.failover.onLeaderLostReport(peer, frame.getLeaderLost()));
@@ -57,6 +70,7 @@ final class LeaderStepDownHandler implements StepDownAnnouncer {
         KindCase.LEADERSHIP_INTENT,
         (_, frame) -> {
           intents.add(frame.getLeadershipIntent());
+          core.state.suspendApplyPauses();
           core.replicator.expectElection();
           core.failover.onLeadershipIntent(frame.getLeadershipIntent());
         });

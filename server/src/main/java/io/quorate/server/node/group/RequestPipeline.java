@@ -5,8 +5,12 @@ import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.ReplicationModeStatus;
 import io.quorate.proto.v1.RequestId;
+import io.quorate.proto.v1.WriteReply;
+import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.api.Deadline;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReadApi;
+import io.quorate.server.api.RequestContext;
 import io.quorate.server.cluster.status.DiskFullPolicy;
 import io.quorate.server.config.RequestSettings;
 import io.quorate.server.raft.CommitPolicy;
@@ -35,7 +39,11 @@ import io.quorate.server.security.AuthorizedKv;
 import io.quorate.server.storage.index.SearchIndexes;
 import io.quorate.session.IdempotencyTable;
 import io.quorate.store.CorruptStateException;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
@@ -43,6 +51,8 @@ import java.util.function.Consumer;
  * writes are currently accepted.
  */
 final class RequestPipeline {
+  private static final Duration TRANSFER_DRAIN_TIMEOUT = Duration.ofMillis(500);
+
   final DiskFullPolicy diskFullPolicy;
   final SearchIndexes indexes;
   final ReadService reader;
@@ -60,12 +70,29 @@ final class RequestPipeline {
         new InSyncSetManager(
             core.replicator, core.proposer, core.state, AsyncCalls.VIRTUAL_THREADS, core.ticker));
     LeaderChangeNotifier leaderChanges = new LeaderChangeNotifier(core.replicator);
-    this.writes = newWriteService(leaderChanges);
+    var forwarder =
+        new WriteForwarder(
+            core.replicator,
+            core.peerConnections,
+            this::propose,
+            leaderChanges,
+            () -> UnreachablePrimaryAdvice.check(core.replicator, core.peerConnections::isBroken));
+    this.writes = newWriteService(forwarder);
     this.embedders = core.resources.add(new Embedders(core.config));
     Consumer<CorruptStateException> onCorruption = e -> core.halt(String.valueOf(e.getMessage()));
     LeaderReadIndex readIndex =
         core.resources.add(new LeaderReadIndex(core.replicator, core.peerConnections));
-    core.replicator.aroundTransfer(readIndex.lease()::suspend, readIndex.lease()::resume);
+    core.replicator.aroundTransfer(
+        () -> {
+          forwarder.hold();
+          // A write that is still in flight when this node steps down has an unknown outcome.
+          core.proposer.awaitIdle(Deadline.after(TRANSFER_DRAIN_TIMEOUT));
+          readIndex.lease().suspend();
+        },
+        () -> {
+          readIndex.lease().resume();
+          forwarder.resume();
+        });
     this.indexes =
         core.resources.add(
             new SearchIndexes(core.directory.root(), core.state, core::isDiskFull, onCorruption));
@@ -105,7 +132,12 @@ final class RequestPipeline {
         () -> core.replicator.leadership().ready() && writeRejection().isEmpty());
   }
 
-  private WriteService newWriteService(LeaderChangeNotifier leaderChanges) {
+  private List<CompletableFuture<WriteReply>> propose(
+      List<WriteRequest> requests, RequestContext call, Executor replyExecutor) {
+    return writes.proposeAll(requests, call, replyExecutor);
+  }
+
+  private WriteService newWriteService(WriteForwarder forwarder) {
     RatisGroup replicator = core.replicator;
     return new WriteService(
         replicator,
@@ -115,12 +147,8 @@ final class RequestPipeline {
             core.tracker,
             core.memberCache::isIntendedVoter,
             core.memberCache::isWitness),
-        new TracedForwarder(
-            new WriteForwarder(
-                replicator,
-                core.peerConnections,
-                leaderChanges,
-                () -> UnreachablePrimaryAdvice.check(replicator, core.peerConnections::isBroken))),
+        new TracedForwarder(forwarder),
+        forwarder::mustForward,
         new WriteValidator(core.config.get(RequestSettings.VALUE_BYTES)),
         new WriteReplyBuilder(
             replicator.groupId(),

@@ -37,6 +37,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -68,6 +69,8 @@ public final class Proposer implements AutoCloseable {
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(1);
 
   private static final long POLL_INTERVAL_NANOS = Duration.ofMillis(5).toNanos();
+
+  private static final long IDLE_POLL_NANOS = 500_000;
 
   /** Bounds the delay of a timeout if a scan has missed a command on its way between two queues. */
   private static final Duration DEADLINE_SCAN_INTERVAL = Duration.ofMillis(200);
@@ -399,6 +402,13 @@ public final class Proposer implements AutoCloseable {
   /** Returns the newest log entry version that all members are known to support. */
   int entryVersion() {
     return source.entryVersion();
+  }
+
+  /** Blocks until all queued commands have completed, or until the deadline. */
+  public void awaitIdle(Deadline deadline) {
+    while (!queue.isIdle() && !deadline.isPast()) {
+      LockSupport.parkNanos(IDLE_POLL_NANOS);
+    }
   }
 
   public int queued() {

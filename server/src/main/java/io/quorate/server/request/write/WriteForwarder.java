@@ -44,6 +44,9 @@ import org.jspecify.annotations.Nullable;
  * Forwards writes from a follower or replica to the leader over the peer connection. A backlog
  * stays in a {@link WriteQueue}, because nothing can overtake it on that connection.
  *
+ * <p>The queue also holds the leader's own writes during a leadership transfer. Writes go to this
+ * node's proposer if it is the leader when their turn comes.
+ *
  * <p>A write is retried only if it definitely had no effect: no leader was known, the request was
  * not sent, or the receiver was not ready to act as the leader. Retries stop after {@link
  * #RETRY_TIMEOUT} or at the write's deadline. A write that was sent but got no response is never
@@ -76,6 +79,7 @@ public final class WriteForwarder implements WriteApi {
   private final Consensus consensus;
   private final LeaderChangeNotifier leaderChanges;
   private final PeerTransport transport;
+  private final WriteApi proposer;
   private final Supplier<Optional<String>> unreachablePrimary;
   private final WriteQueue<ForwardedWrite> queue =
       new WriteQueue<>(MAX_WRITES, MAX_BYTES, TARGET_DELAY, System::nanoTime);
@@ -86,37 +90,64 @@ public final class WriteForwarder implements WriteApi {
   /** Used only by the tasks of {@link #sender}. */
   private String lastLeader = "";
 
+  private volatile boolean holding;
+
   /**
    * Creates a forwarder that sends the writes received by this node to the leader.
    *
+   * @param proposer proposes writes on this node
    * @param unreachablePrimary supplies the error message that tells clients what to do while this
    *     replica cannot reach its primary
    */
   public WriteForwarder(
       Consensus consensus,
       PeerTransport transport,
+      WriteApi proposer,
       LeaderChangeNotifier leaderChanges,
       Supplier<Optional<String>> unreachablePrimary) {
     this.unreachablePrimary = unreachablePrimary;
     this.consensus = consensus;
     this.leaderChanges = leaderChanges;
     this.transport = transport;
+    this.proposer = proposer;
     consensus.onLeadershipChange(this::sendQueuedLater);
+  }
+
+  /** Keeps writes in the queue until {@link #resume} is called or their deadlines pass. */
+  public void hold() {
+    holding = true;
+  }
+
+  public void resume() {
+    holding = false;
+    sendQueuedLater();
+  }
+
+  /**
+   * Returns whether a caller's writes must pass through this forwarder even on the leader, because
+   * writes are being held, or because they would overtake earlier ones.
+   */
+  public boolean mustForward(Caller caller) {
+    return holding || (!caller.isNode() && !queue.isIdle());
   }
 
   @Override
   public List<CompletableFuture<WriteReply>> writeAll(
       List<WriteRequest> requests, RequestContext call, Executor replyExecutor) {
     if (call.caller().isNode()) {
+      // The sender keeps the writes until it knows another leader.
       RequestException rejection =
-          notLeader("the node that this write was forwarded to is not the leader");
+          notLeader(
+              holding
+                  ? "the leader is transferring leadership"
+                  : "the node that this write was forwarded to is not the leader");
       return Collections.nCopies(requests.size(), CompletableFuture.failedFuture(rejection));
     }
     List<ForwardedWrite> batch = new ArrayList<>(requests.size());
     var origin = new Origin(call.caller().delegate(), replyExecutor);
     for (WriteRequest request : requests) {
       Deadline deadline = call.deadline().atMost(Deadline.requestTimeout(request.getTimeoutMs()));
-      batch.add(new ForwardedWrite(request, call.caller(), origin, deadline));
+      batch.add(new ForwardedWrite(request, call, origin, deadline));
     }
     for (ForwardedWrite write : queue.addAll(batch)) {
       write.reply.completeExceptionally(
@@ -164,6 +195,9 @@ public final class WriteForwarder implements WriteApi {
   private void sendQueued() {
     sender.execute(
         () -> {
+          if (holding) {
+            return;
+          }
           String leader = consensus.leadership().leader();
           if (!leader.equals(lastLeader)) {
             lastLeader = leader;
@@ -183,13 +217,11 @@ public final class WriteForwarder implements WriteApi {
     batch.forEach(write -> write.retryDeadline = write.retryDeadline.atMost(RETRY_TIMEOUT));
     String leader = consensus.leadership().leader();
     if (leader.equals(consensus.self())) {
-      RequestException rejection =
-          notLeader("this node has just become the leader; retry the request");
-      batch.forEach(write -> write.reply.completeExceptionally(rejection));
+      batch.forEach(this::proposeLocally);
     } else if (leader.isEmpty()) {
       RequestException rejection = RequestException.unavailable("no leader is known");
       batch.forEach(write -> write.rejection = rejection);
-      retryLater(batch);
+      retryLater(batch, leader);
     } else if (!consensus.commitPolicy().forwardsWrites()) {
       RequestException rejection =
           notLeader(
@@ -208,6 +240,24 @@ public final class WriteForwarder implements WriteApi {
           .values()
           .forEach(writes -> send(leader, writes));
     }
+  }
+
+  private void proposeLocally(ForwardedWrite write) {
+    write.sent = true;
+    if (!write.reply.isDone()) {
+      RequestContext call = write.call.withDeadline(write.deadline);
+      NodeThreads.whenDone(
+          proposer.writeAll(List.of(write.request), call, write.origin.replyExecutor).getFirst(),
+          (reply, failure) -> {
+            if (failure == null) {
+              write.reply.complete(reply);
+            } else {
+              write.reply.completeExceptionally(failure);
+            }
+          });
+    }
+    // The proposer's queue keeps the order from here on.
+    queue.finish(List.of(write), false);
   }
 
   /**
@@ -336,7 +386,7 @@ public final class WriteForwarder implements WriteApi {
         write.reply.completeExceptionally(cause);
       }
     }
-    retryLater(retryable);
+    retryLater(retryable, leader);
     sendQueued();
   }
 
@@ -365,10 +415,11 @@ public final class WriteForwarder implements WriteApi {
   }
 
   /**
-   * Retries the writes after a short delay, and fails those that have no time left for a retry.
-   * Must be called only for writes that definitely had no effect.
+   * Retries the writes as soon as there is another leader, or after a short delay, and fails those
+   * that have no time left for a retry. Must be called only for writes that definitely had no
+   * effect.
    */
-  private void retryLater(List<ForwardedWrite> batch) {
+  private void retryLater(List<ForwardedWrite> batch, String triedLeader) {
     List<ForwardedWrite> waiting = new ArrayList<>(batch.size());
     boolean last =
         batch.stream()
@@ -385,14 +436,16 @@ public final class WriteForwarder implements WriteApi {
       }
     }
     if (!waiting.isEmpty()) {
+      CompletableFuture<Void> change = leaderChanges.next(RETRY_DELAY);
+      if (!consensus.leadership().leader().equals(triedLeader)) {
+        change.complete(null);
+      }
       NodeThreads.watch(
-          leaderChanges
-              .next(RETRY_DELAY)
-              .thenRun(
-                  () -> {
-                    queue.retry(waiting, FRAME_WRITES);
-                    sendQueued();
-                  }));
+          change.thenRun(
+              () -> {
+                queue.retry(waiting, FRAME_WRITES);
+                sendQueued();
+              }));
     }
   }
 
@@ -406,6 +459,7 @@ public final class WriteForwarder implements WriteApi {
   /** A write that is being forwarded to the leader. */
   private static final class ForwardedWrite extends WriteQueue.Write {
     final WriteRequest request;
+    final RequestContext call;
     final Origin origin;
     final Deadline deadline;
     volatile Deadline retryDeadline;
@@ -417,9 +471,11 @@ public final class WriteForwarder implements WriteApi {
     /** Whether the write may have been sent to the leader. Set before it is sent. */
     volatile boolean sent;
 
-    ForwardedWrite(WriteRequest request, Caller caller, Origin origin, Deadline deadline) {
-      super(caller, LockWrites.priority(request.getOperation()), request.getSerializedSize());
+    ForwardedWrite(WriteRequest request, RequestContext call, Origin origin, Deadline deadline) {
+      super(
+          call.caller(), LockWrites.priority(request.getOperation()), request.getSerializedSize());
       this.request = request;
+      this.call = call;
       this.origin = origin;
       this.deadline = deadline;
       this.retryDeadline = deadline;

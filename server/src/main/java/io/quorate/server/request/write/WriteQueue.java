@@ -266,6 +266,11 @@ final class WriteQueue<T extends WriteQueue.Write> {
     }
   }
 
+  /** Returns whether all writes have finished. */
+  synchronized boolean isIdle() {
+    return urgent.capacity.used() == 0 && normal.capacity.used() == 0;
+  }
+
   /** Returns the number of writes that have not been taken. */
   synchronized int size() {
     return waiting.size();

@@ -15,6 +15,7 @@ import io.quorate.proto.v1.Rejected;
 import io.quorate.proto.v1.RequestId;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.Principal;
@@ -50,6 +51,7 @@ public final class WriteService implements WriteApi {
   private final Proposer proposer;
   private final WriteConcernWaiter concerns;
   private final WriteApi forwarder;
+  private final Predicate<Caller> mustForward;
   private final WriteValidator validator;
   private final WriteReplyBuilder replies;
   private final Supplier<Optional<WriteRejection>> rejection;
@@ -60,6 +62,7 @@ public final class WriteService implements WriteApi {
    * Creates the service that handles the client writes that this node receives.
    *
    * @param forwarder the handler for writes while this node is not the leader
+   * @param mustForward tests whether a caller's writes go to the forwarder even on the leader
    * @param rejection supplies the reason to reject writes, or empty to accept them; evaluated once
    *     per batch of writes
    * @param isRecorded tests whether an idempotency key has a recorded result; may block
@@ -70,6 +73,7 @@ public final class WriteService implements WriteApi {
       Proposer proposer,
       WriteConcernWaiter concerns,
       WriteApi forwarder,
+      Predicate<Caller> mustForward,
       WriteValidator validator,
       WriteReplyBuilder replies,
       Supplier<Optional<WriteRejection>> rejection,
@@ -82,6 +86,7 @@ public final class WriteService implements WriteApi {
     this.proposer = proposer;
     this.concerns = concerns;
     this.forwarder = forwarder;
+    this.mustForward = mustForward;
     this.validator = validator;
     this.replies = replies;
   }
@@ -89,11 +94,17 @@ public final class WriteService implements WriteApi {
   @Override
   public List<CompletableFuture<WriteReply>> writeAll(
       List<WriteRequest> writes, RequestContext call, Executor replyExecutor) {
-    if (!consensus.leadership().isLeader()) {
+    if (!consensus.leadership().isLeader() || mustForward.test(call.caller())) {
       return proposer.entryVersion() >= Entry.VERSION
           ? forwarder.writeAll(writes, call, replyExecutor)
           : writes.stream().map(write -> forwardDuringUpgrade(write, call, replyExecutor)).toList();
     }
+    return proposeAll(writes, call, replyExecutor);
+  }
+
+  /** Proposes writes on this node, without ever forwarding them. */
+  public List<CompletableFuture<WriteReply>> proposeAll(
+      List<WriteRequest> writes, RequestContext call, Executor replyExecutor) {
     return propose(writes, rejection.get(), call, replyExecutor);
   }
 

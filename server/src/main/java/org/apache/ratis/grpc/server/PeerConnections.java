@@ -21,6 +21,7 @@ import org.apache.ratis.thirdparty.io.grpc.Channel;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.ClientInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.ClientStreamTracer;
+import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
@@ -39,8 +40,6 @@ import org.apache.ratis.util.function.CheckedFunction;
 public final class PeerConnections {
   private final PeerProxyMap<GrpcServerProtocolClient> connections;
 
-  private final boolean connectEarly;
-
   private final Queue<GrpcServerProtocolClient> clients = new ConcurrentLinkedQueue<>();
 
   private final Map<String, LongAdder> bytesSent = new ConcurrentHashMap<>();
@@ -53,16 +52,10 @@ public final class PeerConnections {
    *
    * @param server a server that has no groups yet
    * @param compress whether to compress log entries; heartbeats are never compressed
-   * @param connectEarly whether to connect as soon as a peer is reachable, and stay connected. This
-   *     keeps TLS handshakes out of elections
    * @param channels returns a channel builder with the transport security for an address
    */
   public PeerConnections(
-      RaftServer server,
-      boolean compress,
-      boolean connectEarly,
-      Function<String, NettyChannelBuilder> channels) {
-    this.connectEarly = connectEarly;
+      RaftServer server, boolean compress, Function<String, NettyChannelBuilder> channels) {
     int window = GrpcConfigKeys.flowControlWindow(server.getProperties(), _ -> {}).getSizeInt();
     this.connections = ((GrpcServicesImpl) server.getServerRpc()).getProxies();
     PrivateField.CLIENT_FACTORY
@@ -91,10 +84,9 @@ public final class PeerConnections {
       throw new IllegalStateException("Ratis' stub pool is not supported, because it bypasses TLS");
     }
     builder.proxyDetector(_ -> null).disableRetry();
-    if (connectEarly) {
-      // gRPC treats a timeout of more than 30 days as none.
-      builder.idleTimeout(365, TimeUnit.DAYS);
-    }
+    // Stay connected, so that a new leader need not connect. gRPC treats more than 30 days as no
+    // timeout.
+    builder.idleTimeout(365, TimeUnit.DAYS);
     if (PrivateField.CLIENT_EVENT_LOOPS.find(client) instanceof EventLoopGroup group) {
       builder.channelType(NettyUtils.getSocketChannelClass(group)).eventLoopGroup(group);
     }
@@ -198,12 +190,21 @@ public final class PeerConnections {
     }
   }
 
-  /** Resets the reconnect backoff, so that the next call to the peer connects immediately. */
+  /** Resets the reconnect backoff, and starts to connect to the peer if necessary. */
   public void resetBackoff(String peer) throws IOException {
     GrpcServerProtocolClient client = connections.getProxy(RaftPeerId.valueOf(peer));
     client.resetConnectBackoff();
-    if (connectEarly) {
-      channels(client).forEach(channel -> channel.getState(/* requestConnection= */ true));
+    channels(client).forEach(channel -> channel.getState(/* requestConnection= */ true));
+  }
+
+  /** Returns whether all channels to the peer are connected, and starts to connect the others. */
+  public boolean isConnected(String peer) {
+    try {
+      resetBackoff(peer);
+      return channels(connections.getProxy(RaftPeerId.valueOf(peer)))
+          .allMatch(channel -> channel.getState(false) == ConnectivityState.READY);
+    } catch (IOException e) {
+      return false;
     }
   }
 

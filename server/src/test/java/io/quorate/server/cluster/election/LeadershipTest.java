@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
 /** Tests leadership transfers and draining on node a, the leader of {a, b, c}. */
@@ -38,6 +39,8 @@ class LeadershipTest {
   private final Map<String, Integer> priorities = new ConcurrentHashMap<>();
   private final Map<String, Long> starts = new ConcurrentHashMap<>();
   private final List<LeadershipIntent> announced = new ArrayList<>();
+  private final List<String> prepared = new CopyOnWriteArrayList<>();
+  private final Set<String> frozen = ConcurrentHashMap.newKeySet();
   private final FakeNetwork network = new FakeNetwork();
   private final PeerHealth health =
       new PeerHealth(
@@ -52,11 +55,20 @@ class LeadershipTest {
                       NodeStatus.newBuilder()
                           .setState(states.get(id))
                           .setPriority(priorities.getOrDefault(id, 100))
-                          .setAppliedIndex(raft.matchIndex(id)).setRecentStartMs(starts.getOrDefault(id, 0L)).setLeaderReady(true)
+                          .setAppliedIndex(raft.matchIndex(id))
+                          .setRecentStartMs(starts.getOrDefault(id, 0L))
+                          .setLeaderReady(true)
                           .build())
                   : CompletableFuture.failedFuture(RequestException.unavailable("no response")));
   private final LeadershipTransfer leadershipTransfer =
-      new LeadershipTransfer(raft, targets, announced::add);
+      new LeadershipTransfer(raft, targets, this::prepare, announced::add);
+
+  private void prepare(PeerAddress target, Deadline deadline) {
+    prepared.add(target.id());
+    if (frozen.contains(target.id())) {
+      throw RequestException.refused("no response");
+    }
+  }
 
   private static Deadline soon() {
     return Deadline.after(Duration.ofSeconds(2));
@@ -189,6 +201,20 @@ class LeadershipTest {
     raft.rejectingTargets.add("b");
     assertEquals("c", leadershipTransfer.stepDown("step_down", "", soon()).getLeader());
     assertEquals(List.of("b", "c"), raft.transfers);
+  }
+
+  @Test
+  void writesAreNotPausedForATargetThatDoesNotPrepare() {
+    frozen.add("c");
+    assertEquals("b", leadershipTransfer.stepDown("stop", "", soon()).getLeader());
+    assertEquals(List.of("c", "b"), prepared);
+    assertEquals(List.of("b"), raft.transfers);
+  }
+
+  @Test
+  void aLeaderThatIsUnfitToServeSkipsThePreparation() {
+    assertTrue(leadershipTransfer.tryStepDown("data_mismatch", Duration.ofSeconds(2)));
+    assertEquals(List.of(), prepared);
   }
 
   @Test

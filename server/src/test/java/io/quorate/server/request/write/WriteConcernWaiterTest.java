@@ -61,6 +61,7 @@ class WriteConcernWaiterTest {
           new WriteConcernWaiter(group, new ReplicationTracker(Runnable::run), joining::contains),
           (requests, call, answering) ->
               List.of(CompletableFuture.failedFuture(new AssertionError())),
+          _ -> false,
           new WriteValidator(1 << 20),
           new WriteReplyBuilder(FakeGroup.GROUP, "n1", _ -> 0),
           Optional::empty,

@@ -37,8 +37,10 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -53,8 +55,18 @@ import org.junit.jupiter.params.provider.ValueSource;
 class WriteForwarderTest {
   private final FakeGroup group = new FakeGroup("a", "a", "b", "c").becomeFollower("b", 5);
   private final FakePeerTransport transport = new FakePeerTransport();
+  private final List<Long> proposed = new CopyOnWriteArrayList<>();
   private final WriteForwarder forwarder =
-      new WriteForwarder(group, transport, new LeaderChangeNotifier(group), Optional::empty);
+      new WriteForwarder(
+          group, transport, this::propose, new LeaderChangeNotifier(group), Optional::empty);
+
+  private List<CompletableFuture<WriteReply>> propose(
+      List<WriteRequest> writes, RequestContext call, Executor executor) {
+    writes.forEach(write -> proposed.add(write.getSequence()));
+    return writes.stream()
+        .map(_ -> CompletableFuture.completedFuture(WriteReply.getDefaultInstance()))
+        .toList();
+  }
 
   private CompletableFuture<WriteReply> forward(long sequence) {
     return forward(
@@ -341,9 +353,41 @@ class WriteForwarderTest {
   }
 
   @Test
-  void rejectsWritesOnceThisNodeIsTheLeader() {
+  void proposesWritesOnceThisNodeIsTheLeader() {
+    var reply = forward(7);
     group.becomeLeader(6);
-    assertEquals(ErrorCode.NOT_LEADER, error(forward(7)).getCode());
+    assertTrue(forwarder.mustForward(Caller.SELF), "a later write could overtake it");
+    reject(transport.await(0), RequestException.notLeader("", "not the leader"));
+    reply.join();
+    assertEquals(List.of(7L), proposed);
+    await().until(() -> !forwarder.mustForward(Caller.SELF));
+  }
+
+  @Test
+  void passesHeldWritesToTheNewLeaderInOrder() {
+    group.becomeLeader(6);
+    forwarder.hold();
+    var replies = List.of(forward(1), forward(2));
+    group.becomeFollower("c", 7);
+    forwarder.resume();
+    var sent = transport.await(0);
+    assertEquals("c", sent.peer());
+    reply(sent);
+    assertEquals(
+        List.of("did 1", "did 2"), replies.stream().map(it -> it.join().getNode()).toList());
+    assertEquals(List.of(), proposed);
+  }
+
+  @Test
+  void proposesHeldWritesAfterAFailedTransferUnlessTheyHaveExpired() {
+    group.becomeLeader(6);
+    forwarder.hold();
+    var expired = forward(WriteRequest.getDefaultInstance(), Duration.ofMillis(1));
+    var held = forward(2);
+    assertEquals(Outcome.NOT_APPLIED, error(expired).getOutcome());
+    forwarder.resume();
+    held.join();
+    assertEquals(List.of(2L), proposed);
   }
 
   @Test

@@ -66,6 +66,7 @@ class WriteServiceTest {
               group, new ReplicationTracker(Runnable::run), _ -> false, id -> isWitness.test(id)),
           (requests, call, answering) ->
               List.of(CompletableFuture.failedFuture(new AssertionError())),
+          _ -> false,
           new WriteValidator(1 << 20),
           new WriteReplyBuilder(group.groupId(), "a", _ -> 0),
           Optional::empty,
