@@ -13,10 +13,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Starts, stops and tracks the node processes of a local cluster. Several commands may manage the
@@ -33,6 +35,10 @@ public final class LocalCluster {
   private static final Duration GRACE = Duration.ofSeconds(10);
 
   private final Map<String, String> environment;
+
+  /** The environment with which each node was running when this object stopped it, by name. */
+  private final Map<String, Map<String, String>> formerEnvironments = new ConcurrentHashMap<>();
+
   private ClusterFile file;
 
   public LocalCluster(Map<String, String> environment, ClusterFile file) {
@@ -259,7 +265,10 @@ public final class LocalCluster {
           || NodeConfigFile.wouldBootstrapSecondCluster(file, node)) {
         NodeConfigFile.write(file, node);
       }
-      replace(NodeProcess.start(node, environment));
+      // A restart from another shell must not drop the node's JVM options or settings.
+      var variables = new HashMap<>(formerEnvironments.getOrDefault(node.name(), Map.of()));
+      variables.putAll(environment);
+      replace(NodeProcess.start(node, variables));
     }
   }
 
@@ -375,6 +384,7 @@ public final class LocalCluster {
     var nodes = requested.stream().map(node -> node(node.name())).toList();
     var running = new LinkedHashMap<LocalNode, NodeProcess>();
     for (var node : nodes) NodeProcess.find(node).ifPresent(process -> running.put(node, process));
+    running.forEach((node, process) -> formerEnvironments.put(node.name(), process.environment()));
     running.values().forEach(NodeProcess::terminate);
     var outcomes = new LinkedHashMap<String, String>();
     var deadline = System.nanoTime() + grace.toNanos();

@@ -32,9 +32,8 @@ public final class NodeProcess implements AutoCloseable {
    */
   private static final long START_TIME_TOLERANCE_MS = 2_000;
 
-  /** The environment variables that configure the CLI and must not be passed to nodes. */
-  private static final List<String> CLI_VARIABLES =
-      List.of("QUORATE_ENDPOINTS", NodeJvmOptions.OVERRIDE_VARIABLE);
+  /** An environment variable that configures the CLI and must not be passed to nodes. */
+  private static final String ENDPOINTS_VARIABLE = "QUORATE_ENDPOINTS";
 
   /** The index of the thread count in {@code /proc/PID/stat}, relative to the state field. */
   private static final int THREAD_COUNT_FIELD = 17;
@@ -58,12 +57,10 @@ public final class NodeProcess implements AutoCloseable {
     var command = new ArrayList<>(detached());
     command.addAll(jvm.command(environment));
     command.addAll(List.of("--config", node.config().toString()));
-    var settings = new HashMap<>(environment);
-    settings
-        .keySet()
-        .removeIf(name -> !name.startsWith("QUORATE_") || CLI_VARIABLES.contains(name));
+    var variables = new HashMap<>(environment);
+    variables.remove(ENDPOINTS_VARIABLE);
     var process =
-        builder(command, jvm, settings, node.log()).directory(node.directory().toFile()).start();
+        builder(command, jvm, variables, node.log()).directory(node.directory().toFile()).start();
     var startedMs = startMs(process.toHandle());
     return node.running(process.pid(), startedMs);
   }
@@ -133,7 +130,7 @@ public final class NodeProcess implements AutoCloseable {
     if (isZombie(process.pid())) return false;
     return (node.startedMs() != 0
             && Math.abs(startMs(process) - node.startedMs()) < START_TIME_TOLERANCE_MS)
-        || commandLine(process.pid()).contains(node.config().toString());
+        || procList(process.pid(), "cmdline").contains(node.config().toString());
   }
 
   private static boolean isZombie(long pid) {
@@ -157,15 +154,25 @@ public final class NodeProcess implements AutoCloseable {
     }
   }
 
-  /** Returns the command line of a process, or an empty list if {@code /proc} is unavailable. */
-  private static List<String> commandLine(long pid) {
+  /** Returns the environment of the process, or an empty map if {@code /proc} is unavailable. */
+  Map<String, String> environment() {
+    var variables = new HashMap<String, String>();
+    for (var entry : procList(pid(), "environ")) {
+      var parts = entry.split("=", 2);
+      if (parts.length == 2) variables.put(parts[0], parts[1]);
+    }
+    return variables;
+  }
+
+  /** Returns the NUL-separated entries of {@code /proc/PID/FILE}, or none if it is unreadable. */
+  private static List<String> procList(long pid, String file) {
     try {
-      var bytes = Files.readAllBytes(Path.of("/proc", Long.toString(pid), "cmdline"));
+      var bytes = Files.readAllBytes(Path.of("/proc", Long.toString(pid), file));
       return bytes.length == 0
           ? List.of()
           : List.of(new String(bytes, StandardCharsets.UTF_8).split("\0"));
     } catch (IOException e) {
-      // The command line is unreadable if the process has exited or belongs to another user.
+      // The file is unreadable if the process has exited or belongs to another user.
       return List.of();
     }
   }
