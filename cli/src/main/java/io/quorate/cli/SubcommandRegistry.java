@@ -27,6 +27,7 @@ import io.quorate.cli.local.NodeSubcommand.KillCommand;
 import io.quorate.cli.local.NodeSubcommand.PauseCommand;
 import io.quorate.cli.local.NodeSubcommand.ResumeCommand;
 import io.quorate.cli.local.NodeSubcommand.StartCommand;
+import io.quorate.cli.local.RestartCommand;
 import io.quorate.cli.local.UpCommand;
 import io.quorate.cli.lock.ElectCommand;
 import io.quorate.cli.lock.LockCommand;
@@ -62,6 +63,7 @@ final class SubcommandRegistry {
     ALL.put("pause", PauseCommand::new);
     ALL.put("resume", ResumeCommand::new);
     ALL.put("start", StartCommand::new);
+    ALL.put("restart", RestartCommand::new);
     ALL.put("server", ServerCommand::new);
     ALL.put("config", ConfigCommand::new);
     ALL.put("kv", KvCommand::new);

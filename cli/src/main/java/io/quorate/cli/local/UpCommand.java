@@ -128,7 +128,7 @@ public final class UpCommand extends Subcommand {
       paramLabel = "KEY=VALUE",
       description =
           "Sets a configuration key on all nodes. May be repeated. Running nodes apply the change"
-              + " when they restart.")
+              + " when they restart, as with `quorate restart`.")
   private Map<String, String> settings = new TreeMap<>();
 
   @Option(

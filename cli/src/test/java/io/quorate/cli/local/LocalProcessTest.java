@@ -76,6 +76,24 @@ class LocalProcessTest {
   }
 
   @Test
+  void restartRejectsUnknownPausedAndStoppedNodes() throws Exception {
+    assertRestartFails("unknown node 'n9'; expected one of n1", "restart", "n9");
+    run("pause", "n1");
+    org.awaitility.Awaitility.await().until(this::state, state -> state == 'T');
+    assertRestartFails("n1 is paused", "restart", "n1");
+    assertRestartFails("n1 is paused", "restart");
+    run("kill", "n1");
+    assertRestartFails("start it with `quorate start n1`", "restart", "n1");
+    assertRestartFails("start the cluster with `quorate up`", "restart");
+  }
+
+  private void assertRestartFails(String message, String... args) {
+    var ran = run(args);
+    assertEquals(ExitCode.FAILED, ran.code(), ran::toString);
+    assertTrue(ran.err().contains(message), ran::toString);
+  }
+
+  @Test
   void killSendsSigkill() throws Exception {
     assertEquals(ExitCode.OK, run("kill", "n1").code());
     assertEquals(128 + 9, process.waitFor());

@@ -3,11 +3,13 @@ package io.quorate.harness.drill;
 import io.quorate.client.Admin;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.NodeStatus;
+import io.quorate.client.OkToStopResult;
 import io.quorate.client.QuorateException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** Checks whether a cluster is healthy enough to tolerate the loss of a voter. */
 final class ClusterHealth {
@@ -73,31 +75,52 @@ final class ClusterHealth {
   }
 
   /**
-   * Returns the reason why stopping the node now would make the cluster unavailable, or empty if it
-   * can be stopped safely.
-   */
-  private Optional<String> unsafeReason(String node) {
-    try {
-      var advice = admin.okToStop(node);
-      return advice.ok() ? Optional.empty() : Optional.of(advice.reason());
-    } catch (QuorateException e) {
-      return Optional.of(String.valueOf(e.getMessage()));
-    }
-  }
-
-  /**
    * Waits until the cluster reports that the node can be stopped safely. Waiting is necessary
    * because the cluster may take a moment to notice that another node has restarted. Returns empty
    * on success. If the timeout expires, returns the reason why stopping the node is unsafe.
    */
   Optional<String> awaitSafe(String node, Duration timeout) throws InterruptedException {
+    return poll(
+        timeout,
+        () -> Optional.of(admin.okToStop(node)).filter(it -> !it.ok()).map(OkToStopResult::reason));
+  }
+
+  /**
+   * Waits until a member is running and has applied the entries that are committed now. Returns
+   * empty on success, and otherwise the member's state when the timeout expired.
+   */
+  Optional<String> awaitCaughtUp(String name, Duration timeout) throws InterruptedException {
+    var index = admin.withTimeout(timeout).status().commitIndex();
+    return poll(
+        timeout,
+        () ->
+            admin.status().nodes().stream()
+                .filter(node -> node.name().equals(name))
+                .filter(
+                    node ->
+                        node.state() != NodeStatus.State.RUNNING
+                            || node.raft().appliedIndex() < index)
+                .findFirst()
+                .map(
+                    node ->
+                        "it is %s, and has applied %d of %d entries"
+                            .formatted(node.state(), node.raft().appliedIndex(), index)));
+  }
+
+  /** Repeats a check until it finds no problem or the timeout expires, and returns its result. */
+  private static Optional<String> poll(Duration timeout, Supplier<Optional<String>> check)
+      throws InterruptedException {
     var deadline = System.nanoTime() + timeout.toNanos();
-    var unsafeReason = unsafeReason(node);
-    while (unsafeReason.isPresent() && System.nanoTime() < deadline) {
+    while (true) {
+      Optional<String> problem;
+      try {
+        problem = check.get();
+      } catch (QuorateException e) {
+        problem = Optional.of(String.valueOf(e.getMessage()));
+      }
+      if (problem.isEmpty() || System.nanoTime() >= deadline) return problem;
       Thread.sleep(POLL_INTERVAL_MS);
-      unsafeReason = unsafeReason(node);
     }
-    return unsafeReason;
   }
 
   /**

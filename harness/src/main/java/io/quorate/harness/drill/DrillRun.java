@@ -244,7 +244,7 @@ public final class DrillRun {
     cleanup.runAll().forEach(config.progress());
   }
 
-  private static void removeHook(Thread hook) {
+  static void removeHook(Thread hook) {
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException e) {

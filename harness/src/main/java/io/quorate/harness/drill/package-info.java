@@ -12,6 +12,9 @@
  * rather than from counters, so they can be reproduced. Election timings come from the cluster's
  * own records.
  *
+ * <p>{@link io.quorate.harness.drill.RollingRestart} implements {@code quorate restart} with the
+ * same safety checks, but without a workload.
+ *
  * <p>The threads involved are the caller's, the workload's and the JVM shutdown hook. {@link
  * io.quorate.harness.drill.CleanupStack} ensures that fault injection and cleanup never run
  * concurrently.

@@ -101,7 +101,8 @@ public interface Fault {
    * Stops a node gracefully with SIGTERM, as for an upgrade. Reverting the fault restarts the node.
    */
   record GracefulStop(String node, LocalCluster cluster) implements Fault {
-    private static final Duration GRACE = Duration.ofSeconds(30);
+    /** How long the node may take to shut down before it is killed. */
+    public static final Duration GRACE = Duration.ofSeconds(30);
 
     @Override
     public void inject() throws IOException, InterruptedException {

@@ -4,6 +4,7 @@ import io.quorate.harness.HarnessException;
 import io.quorate.harness.text.DurationFormat;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SSLException;
 
@@ -23,20 +24,27 @@ final class ClusterReadinessWaiter {
   }
 
   /**
-   * Waits until all nodes are ready, and then returns empty. If a node's process exits in the
+   * Waits until the given nodes are ready, and then returns empty. If a node's process exits in the
    * meantime, returns a failure that identifies the node.
    */
-  Optional<NodeStartFailure> await() throws InterruptedException {
+  Optional<NodeStartFailure> await(List<LocalNode> nodes) throws InterruptedException {
     var deadline = System.nanoTime() + timeout.toNanos();
-    for (var node : cluster.file().allNodes()) {
+    for (var node : nodes) {
       while (!isReady(node)) {
-        var dead = cluster.stoppedNodes().stream().findFirst();
-        if (dead.isPresent()) return dead.map(NodeStartFailure::new);
+        var dead = firstExited(nodes);
+        if (dead.isPresent()) return dead;
         if (System.nanoTime() >= deadline) throw timeoutFailure();
         Thread.sleep(POLL_INTERVAL_MS);
       }
     }
-    return cluster.stoppedNodes().stream().findFirst().map(NodeStartFailure::new);
+    return firstExited(nodes);
+  }
+
+  private Optional<NodeStartFailure> firstExited(List<LocalNode> nodes) {
+    return cluster.stoppedNodes().stream()
+        .filter(nodes::contains)
+        .findFirst()
+        .map(NodeStartFailure::new);
   }
 
   private boolean isReady(LocalNode node) {

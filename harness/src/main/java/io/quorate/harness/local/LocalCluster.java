@@ -185,7 +185,7 @@ public final class LocalCluster {
       start(started);
     }
     try {
-      var dead = new ClusterReadinessWaiter(this, timeout).await();
+      var dead = new ClusterReadinessWaiter(this, timeout).await(file.allNodes());
       if (dead.isPresent()) {
         stop(started, GRACE);
         throw dead.get().failure(file.settings());
@@ -302,19 +302,27 @@ public final class LocalCluster {
     try (var _ = ClusterLock.acquire(directory())) {
       if (!reload()) throw notFound(directory());
       var node = node(name);
-      var running = NodeProcess.find(node);
-      if (running.isPresent()) {
-        if (running.get().isPaused()) {
-          throw HarnessException.failed(
-              "%s is paused; use `%s resume %s` to resume it"
-                  .formatted(name, CliCommandName.NAME, name));
-        }
-        return false;
-      }
+      requireNotPaused(node);
+      if (NodeProcess.find(node).isPresent()) return false;
       requireFreePorts(node);
       start(List.of(node));
       return true;
     }
+  }
+
+  /** Fails if the node's process is paused. */
+  public void requireNotPaused(LocalNode node) {
+    if (NodeProcess.find(node).filter(NodeProcess::isPaused).isPresent()) {
+      throw HarnessException.failed(
+          "%1$s is paused; use `%2$s resume %1$s` to resume it"
+              .formatted(node.name(), CliCommandName.NAME));
+    }
+  }
+
+  /** Waits until the cluster accepts writes through a member, or until a mirror serves reads. */
+  public void awaitReady(String name, Duration timeout) throws InterruptedException {
+    var dead = new ClusterReadinessWaiter(this, timeout).await(List.of(node(name)));
+    if (dead.isPresent()) throw dead.get().failure(file.settings());
   }
 
   /**

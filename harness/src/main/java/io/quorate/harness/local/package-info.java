@@ -1,6 +1,6 @@
 /**
  * Manages a local cluster of background processes for the {@code up}, {@code down}, {@code kill},
- * {@code pause}, {@code resume} and {@code start} commands.
+ * {@code pause}, {@code resume}, {@code start} and {@code restart} commands.
  *
  * <p>All state is kept in one directory: {@code cluster.json}, which holds the topology and PIDs in
  * a stable format, and a subdirectory per node with its configuration, data and log. There is no
