@@ -159,9 +159,10 @@ step "an upgrade grows the cluster to five nodes"
 helm upgrade quorate "$chart" --reuse-values --set replicas=5,allowBootstrap=false >/dev/null
 start_pod 3 && start_pod 4
 for n in 4 3; do await probe $n readinessProbe; done
-for n in 2 1 0; do
-  stop_pod $n && start_pod $n
-  await probe $n readinessProbe
+order=$(restart_order | grep -o '[012]$')
+for n in $order; do
+  stop_pod "$n" && start_pod "$n"
+  await probe "$n" readinessProbe
 done
 await quorate status --check
 await prints '2 more voters may fail' quorate status

@@ -96,13 +96,14 @@ dpkg-deb -Znone --build newer newer.deb
   done
 ) &
 writer=$!
-for n in 1 2 3; do
+order=$(restart_order)
+for n in ${order//n/}; do
   await quorate node ok-to-stop "n$n"
-  before=$(property $n MainPID)
+  before=$(property "$n" MainPID)
   cp -l newer.deb "h$n/srv/newer.deb"
-  on $n dpkg --install /srv/newer.deb
+  on "$n" dpkg --install /srv/newer.deb
   await quorate health --endpoints "10.0.0.$n:7400"
-  [ "$(property $n MainPID)" != "$before" ]
+  [ "$(property "$n" MainPID)" != "$before" ]
   cmp "h$n/etc/quorate/node.yaml" "$project/deploy/three-nodes/n$n.yaml"
 done
 touch stop-writing && wait $writer
