@@ -186,6 +186,7 @@ def restore():
 
 
 def leadership_and_membership():
+    call("isolateLeader", body={"duration_ms": 1000}, refused="REFUSED")  # There is a primary.
     call("setReplicationMode", body={"mode": "semi-sync"})
     await_healthy()
     assert call("promoteReplica", body={"node": "n2"}).done

@@ -201,6 +201,7 @@ final class AccessCases {
     admin(SnapshotsGrpc.getOpenMethod(), "group_id: '$GROUP' reader_id: 'test'", OK);
     admin(SnapshotsGrpc.getReadMethod(), "snapshot_id: '$SNAPSHOT' file: 'CURRENT'", OK);
     admin(SnapshotsGrpc.getCloseMethod(), "snapshot_id: '$SNAPSHOT'", OK);
+    admin(ClusterGrpc.getIsolateLeaderMethod(), "duration_ms: 0", REJECTED);
     admin(ClusterGrpc.getStepDownMethod(), "", OK);
   }
 
@@ -334,6 +335,7 @@ final class AccessCases {
             "GET /v1/nodes/_local/rollbacks/none",
             "GET /v1/nodes/n1/rollbacks/none",
             "PUT /v1/nodes/_local/replication-settings {'role':'none'}",
+            "POST /v1/cluster/isolate-leader {'duration_ms':0}",
             "POST /v1/mirrors/_local/promote {'dry_run':true}",
             "PATCH /v1/auth {'enabled':false}",
             "DELETE /v1/auth/users/none",

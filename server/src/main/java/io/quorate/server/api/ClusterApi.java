@@ -4,6 +4,8 @@ import io.quorate.proto.v1.AddNodeRequest;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ElectionList;
 import io.quorate.proto.v1.ElectionsRequest;
+import io.quorate.proto.v1.IsolateLeaderReply;
+import io.quorate.proto.v1.IsolateLeaderRequest;
 import io.quorate.proto.v1.LeaderChange;
 import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
@@ -33,6 +35,9 @@ public interface ClusterApi {
       TransferRequest request, RequestContext context);
 
   CompletableFuture<LeaderChange> stepDown(StepDownRequest request, RequestContext context);
+
+  CompletableFuture<IsolateLeaderReply> isolateLeader(
+      IsolateLeaderRequest request, RequestContext context);
 
   CompletableFuture<ElectionList> elections(ElectionsRequest request, RequestContext context);
 

@@ -91,6 +91,7 @@ record AuthorizationInterceptor(
                   AuthGrpc.getChangePolicyMethod(),
                   ClusterGrpc.getTransferLeadershipMethod(),
                   ClusterGrpc.getStepDownMethod(),
+                  ClusterGrpc.getIsolateLeaderMethod(),
                   ClusterGrpc.getAddNodeMethod(),
                   ClusterGrpc.getRemoveNodeMethod(),
                   ClusterGrpc.getPromoteNodeMethod(),

@@ -6,6 +6,8 @@ import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ElectionList;
 import io.quorate.proto.v1.ElectionsRequest;
+import io.quorate.proto.v1.IsolateLeaderReply;
+import io.quorate.proto.v1.IsolateLeaderRequest;
 import io.quorate.proto.v1.LeaderChange;
 import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
@@ -84,6 +86,14 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     RequestContext context =
         requestContext(request.getTimeoutMs(), request.getForwarded(), request.getRequestedBy());
     replies.send(reply, () -> clusterApi.get().stepDown(request, context));
+  }
+
+  @Override
+  public void isolateLeader(
+      IsolateLeaderRequest request, StreamObserver<IsolateLeaderReply> reply) {
+    RequestContext context =
+        requestContext(request.getTimeoutMs(), request.getForwarded(), request.getRequestedBy());
+    replies.send(reply, () -> clusterApi.get().isolateLeader(request, context));
   }
 
   @Override

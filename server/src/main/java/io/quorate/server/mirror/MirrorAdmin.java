@@ -7,6 +7,8 @@ import io.quorate.proto.v1.ChangePolicyReply;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ElectionList;
 import io.quorate.proto.v1.ElectionsRequest;
+import io.quorate.proto.v1.IsolateLeaderReply;
+import io.quorate.proto.v1.IsolateLeaderRequest;
 import io.quorate.proto.v1.LeaderChange;
 import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
@@ -150,6 +152,12 @@ final class MirrorAdmin implements ClusterApi, AuthApi, NodeHandlers {
   @Override
   public CompletableFuture<LeaderChange> transferLeadership(
       TransferRequest request, RequestContext context) {
+    throw refusal();
+  }
+
+  @Override
+  public CompletableFuture<IsolateLeaderReply> isolateLeader(
+      IsolateLeaderRequest request, RequestContext context) {
     throw refusal();
   }
 

@@ -9,6 +9,8 @@ import io.quorate.proto.v1.ChangePolicyReply;
 import io.quorate.proto.v1.ChangePolicyRequest;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterGrpc.ClusterFutureStub;
+import io.quorate.proto.v1.IsolateLeaderReply;
+import io.quorate.proto.v1.IsolateLeaderRequest;
 import io.quorate.proto.v1.LeaderChange;
 import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
@@ -61,6 +63,13 @@ public final class GrpcPeerAdminClient implements PeerAdminClient {
       String address, StepDownRequest request, Deadline deadline) {
     StepDownRequest sent = request.toBuilder().setTimeoutMs(remainingMillis(deadline)).build();
     return call(address, deadline, stub -> stub.stepDown(sent));
+  }
+
+  @Override
+  public CompletableFuture<IsolateLeaderReply> isolateLeader(
+      String address, IsolateLeaderRequest request, Deadline deadline) {
+    IsolateLeaderRequest sent = request.toBuilder().setTimeoutMs(remainingMillis(deadline)).build();
+    return call(address, deadline, stub -> stub.isolateLeader(sent));
   }
 
   @Override

@@ -1,6 +1,8 @@
 package io.quorate.server.peer;
 
 import io.quorate.proto.v1.AddNodeRequest;
+import io.quorate.proto.v1.IsolateLeaderReply;
+import io.quorate.proto.v1.IsolateLeaderRequest;
 import io.quorate.proto.v1.LeaderChange;
 import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
@@ -24,6 +26,9 @@ public interface PeerAdminClient {
 
   CompletableFuture<LeaderChange> stepDown(
       String address, StepDownRequest request, Deadline deadline);
+
+  CompletableFuture<IsolateLeaderReply> isolateLeader(
+      String address, IsolateLeaderRequest request, Deadline deadline);
 
   CompletableFuture<MembershipReply> addNode(
       String address, AddNodeRequest request, Deadline deadline);

@@ -28,7 +28,7 @@ import org.slf4j.Logger;
 /**
  * Maintains this node's connections to the other members, at the addresses in the current
  * membership. Connections are opened eagerly, replaced when a peer's address changes, and closed
- * when the peer leaves the group. Thread-safe.
+ * when the peer leaves the group or this node is isolated. Thread-safe.
  */
 public final class PeerConnectionManager
     implements PeerTransport, PeerConnectionListener, AutoCloseable {
@@ -116,11 +116,16 @@ public final class PeerConnectionManager
     PeerConnection connection = connectionTo(peer);
     if (connection == null) {
       return CompletableFuture.failedFuture(
-          PeerConnectionException.broken(
-              false,
-              closed ? "the peer connections are closed" : "no address is known for node " + peer));
+          PeerConnectionException.broken(false, noConnectionReason(peer)));
     }
     return connection.request(request, sendBy, deadline);
+  }
+
+  private String noConnectionReason(String peer) {
+    if (consensus.isIsolated()) {
+      return "this node is isolated from its peers";
+    }
+    return closed ? "the peer connections are closed" : "no address is known for node " + peer;
   }
 
   @Override
@@ -133,7 +138,7 @@ public final class PeerConnectionManager
 
   private @Nullable PeerConnection connectionTo(String peer) {
     Optional<String> address = address(peer);
-    if (closed || address.isEmpty()) {
+    if (closed || address.isEmpty() || consensus.isIsolated()) {
       return null;
     }
     PeerConnection connection = connections.get(peer);
@@ -195,7 +200,8 @@ public final class PeerConnectionManager
     }
     connections.forEach(
         (peer, connection) -> {
-          if (address(peer).isEmpty() && connections.remove(peer, connection)) {
+          if ((address(peer).isEmpty() || consensus.isIsolated())
+              && connections.remove(peer, connection)) {
             var _ = connection.close();
           }
         });

@@ -133,13 +133,20 @@ public final class PeerRequestDispatcher implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
+    terminateStreams("the peer's replication group is shutting down");
+  }
+
+  /**
+   * Makes the peers reconnect. An isolated node keeps their streams open but drops all frames, and
+   * a peer would otherwise keep waiting for the responses.
+   */
+  public void onIsolationEnded() {
+    terminateStreams("the peer was isolated");
+  }
+
+  private void terminateStreams(String reason) {
     streams.forEach(
-        stream ->
-            stream.terminate(
-                Status.UNAVAILABLE
-                    .withDescription("the peer's replication group is shutting down")
-                    .asException()));
-    streams.clear();
+        stream -> stream.terminate(Status.UNAVAILABLE.withDescription(reason).asException()));
   }
 
   private final class ServedStream implements StreamObserver<PeerFrame> {
@@ -158,7 +165,7 @@ public final class PeerRequestDispatcher implements AutoCloseable {
 
     @Override
     public void onNext(PeerFrame frame) {
-      if (terminated) {
+      if (terminated || consensus.isIsolated()) {
         return;
       }
       if (frame.hasHello()) {
@@ -250,7 +257,7 @@ public final class PeerRequestDispatcher implements AutoCloseable {
     private void reply(PeerFrame.Builder frame) {
       PeerFrame built = frames.stamp(frame);
       synchronized (replies) {
-        if (!terminated) {
+        if (!terminated && !consensus.isIsolated()) {
           replies.onNext(built);
         }
       }

@@ -65,6 +65,11 @@ public interface Consensus {
     return Optional.empty();
   }
 
+  /** Returns whether an operator has told this node to ignore its peers at the moment. */
+  default boolean isIsolated() {
+    return false;
+  }
+
   Membership membership();
 
   /**

@@ -1,5 +1,6 @@
 package io.quorate.server.raft;
 
+import io.quorate.server.api.Deadline;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Optional;
@@ -53,6 +54,17 @@ public interface Replicator extends Consensus {
    * {@code TIMEOUT} if the target does not become the leader in time.
    */
   CompletableFuture<Void> transferLeadership(String target, Duration timeout);
+
+  /** Makes this node {@linkplain #isIsolated ignore its peers} until the deadline. */
+  void isolateUntil(Deadline end);
+
+  /**
+   * Stops acknowledging entries before they commit, until {@link #resumeTentativeAcks}. Returns a
+   * log index that no entry acknowledged in that way exceeds.
+   */
+  long suspendTentativeAcks();
+
+  void resumeTentativeAcks();
 
   /**
    * Returns whether the peer has responded to an append recently. Meaningful only on the leader.

@@ -30,7 +30,7 @@ final class LeaderReadiness {
   private final EpochFencingInterceptor epochGate;
   private final HighWatermarkGate watermarkGate;
   private final ElectionMonitor elections;
-  private final DiskFence fence;
+  private final RaftFence fence;
   private final ReplicationTracker tracker;
   private final RaftSettings settings;
   private final boolean keepsData;
@@ -51,7 +51,7 @@ final class LeaderReadiness {
       EpochFencingInterceptor epochGate,
       HighWatermarkGate watermarkGate,
       ElectionMonitor elections,
-      DiskFence fence,
+      RaftFence fence,
       ReplicationTracker tracker,
       RaftSettings settings,
       boolean keepsData) {

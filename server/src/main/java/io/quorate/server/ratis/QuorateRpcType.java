@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Ratis' gRPC transport with custom log appenders. The appenders report each follower's progress to
  * the {@link ReplicationTracker}, send heartbeats at the configured interval, and send nothing
- * while the {@link DiskFence} is raised. Ratis instantiates this class by name, so the {@link
+ * while the {@link RaftFence} is raised. Ratis instantiates this class by name, so the {@link
  * RaftServerHost} is passed in the {@link Parameters}.
  */
 public final class QuorateRpcType implements RpcType {
@@ -106,7 +106,7 @@ public final class QuorateRpcType implements RpcType {
   static final class Appender extends GrpcLogAppender {
     private final FollowerProgressInterceptor progress;
     private final long intervalMs;
-    private final DiskFence fence;
+    private final RaftFence fence;
     private final LongUnaryOperator highWatermark;
     private final CommitNotificationTimer commitNotifier = new CommitNotificationTimer();
     private final AppendWindow window;
@@ -137,7 +137,7 @@ public final class QuorateRpcType implements RpcType {
         FollowerProgressInterceptor state,
         FollowerInfo follower,
         long intervalMs,
-        DiskFence fence,
+        RaftFence fence,
         LongUnaryOperator highWatermark) {
       super(division, state, follower);
       this.progress = state;

@@ -23,12 +23,14 @@ final class RaftEntrySubmitter {
   private final HighWatermark highWatermark;
   private final PendingEntries pending;
   private final EpochFencingInterceptor epochGate;
-  private final DiskFence fence;
+  private final RaftFence fence;
   private final ElectionMonitor elections;
   private final Supplier<String> leaderAddress;
 
   /** The position of the last entry that was acknowledged before it was committed. */
   private volatile TermIndex lastTentative = TermIndex.NONE;
+
+  private volatile boolean tentativeAcksAllowed = true;
 
   RaftEntrySubmitter(
       LocalRaftMember division,
@@ -36,7 +38,7 @@ final class RaftEntrySubmitter {
       HighWatermark highWatermark,
       PendingEntries pending,
       EpochFencingInterceptor epochGate,
-      DiskFence fence,
+      RaftFence fence,
       ElectionMonitor elections,
       Supplier<String> leaderAddress) {
     this.division = division;
@@ -68,7 +70,7 @@ final class RaftEntrySubmitter {
     CompletableFuture<CommittedEntry> result = pending.add();
     RaftServer.Division current = division.current();
     if (current == null
-        || fence.isRaised()
+        || fence.reason().isPresent()
         || !epochGate.tryAppend(() -> append(current, entry, result, onDisk))) {
       // This node's state changed after the leadership check above. That change fails all pending
       // entries, but may have happened just before this entry was registered, so fail this entry
@@ -95,6 +97,7 @@ final class RaftEntrySubmitter {
     Runnable written =
         () -> {
           if (!result.isDone()
+              && tentativeAcksAllowed
               && current.getRaftLog().getFlushIndex() >= position.index()
               && current.getInfo().getCurrentTerm() == position.term()
               && !epochGate.blocksLocalAppends()
@@ -105,6 +108,10 @@ final class RaftEntrySubmitter {
           }
         };
     FollowerLog.of(() -> current).afterQueuedWrites(written);
+  }
+
+  void allowTentativeAcks(boolean allowed) {
+    tentativeAcksAllowed = allowed;
   }
 
   long acknowledgedIndex() {

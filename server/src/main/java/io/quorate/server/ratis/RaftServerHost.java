@@ -85,7 +85,7 @@ public final class RaftServerHost implements AutoCloseable {
       StateMachineHost host,
       ReplicationTracker tracker,
       Function<String, Optional<String>> memberName,
-      DiskFence fence,
+      RaftFence fence,
       BooleanSupplier canAppendInline,
       List<ServerInterceptor> interceptors) {}
 
@@ -275,10 +275,11 @@ public final class RaftServerHost implements AutoCloseable {
             task -> NodeThreads.platform().name("quorate-close-group").start(task));
   }
 
-  /** Returns the interceptors of a group, or empty if the group is not open on this node. */
+  /** Returns the interceptors of a group, or empty if it is not open or is isolated. */
   private Optional<List<ServerInterceptor>> interceptors(ByteString group) {
     RaftGroupId id = RaftGroupId.valueOf(group);
     return Optional.ofNullable(open.contains(id) ? groups.get(id) : null)
+        .filter(hosted -> !hosted.fence().isIsolated())
         .map(HostedGroup::interceptors);
   }
 

@@ -74,7 +74,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   private final DamagedLogVoteGuard voteGuard;
   private final FollowerAppendMonitor appendMonitor = new FollowerAppendMonitor(System::nanoTime);
   private final MemberFullSync fullSync;
-  private final DiskFence fence = new DiskFence();
+  private final RaftFence fence = new RaftFence();
   private final PendingEntries pending;
   private final RaftEventExecutor events = new RaftEventExecutor();
   private final RaftSettings settings;
@@ -204,6 +204,7 @@ public final class RatisGroup implements Replicator, AutoCloseable {
             elections,
             epochs,
             voteGuard,
+            fence,
             appendMonitor,
             fullSync,
             selfCheck,
@@ -530,6 +531,28 @@ public final class RatisGroup implements Replicator, AutoCloseable {
   @Override
   public CompletableFuture<Void> transferLeadership(String target, Duration timeout) {
     return admin.transferLeadership(target, timeout);
+  }
+
+  @Override
+  public void isolateUntil(Deadline end) {
+    fence.isolateUntil(end);
+  }
+
+  @Override
+  public boolean isIsolated() {
+    return fence.isIsolated();
+  }
+
+  @Override
+  public long suspendTentativeAcks() {
+    submitter.allowTentativeAcks(false);
+    // An acknowledgment may be in progress, so the index of the last completed one is too low.
+    return division.lastIndex();
+  }
+
+  @Override
+  public void resumeTentativeAcks() {
+    submitter.allowTentativeAcks(true);
   }
 
   @Override

@@ -42,6 +42,7 @@ record StateMachineCallbacks(
     ElectionMonitor elections,
     EpochTransition epochs,
     DamagedLogVoteGuard voteGuard,
+    RaftFence fence,
     FollowerAppendMonitor appendMonitor,
     MemberFullSync fullSync,
     RaftSelfCheck selfCheck,
@@ -67,6 +68,7 @@ record StateMachineCallbacks(
     var last = started.getRaftLog().getLastEntryTermIndex();
     long lastTerm = last == null ? local.state().applied().term() : last.getTerm();
     return voteGuard.damage().isEmpty()
+        && !fence.isIsolated()
         && selfCheck.run(started)
         && division.origin().mayCampaign(division.self(), lastTerm, voters(started));
   }

@@ -73,7 +73,7 @@ public final class WarmupMember implements Consensus {
               host,
               new ReplicationTracker(Runnable::run),
               _ -> Optional.empty(),
-              new DiskFence(),
+              new RaftFence(),
               () -> false,
               List.of(appends)));
       LocalRaftMember.join(

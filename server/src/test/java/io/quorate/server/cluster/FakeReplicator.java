@@ -2,6 +2,7 @@ package io.quorate.server.cluster;
 
 import io.quorate.command.Entry;
 import io.quorate.command.ReplicaSet;
+import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.raft.CommitPolicy;
@@ -68,6 +69,9 @@ public final class FakeReplicator implements Replicator {
   public volatile long commitIndex = 100;
   public volatile Duration minElectionTimeout = Duration.ofMillis(500);
   public volatile long configurationIndex = 50;
+  public volatile boolean tentativeAcks = true;
+  private volatile Deadline isolatedUntil = Deadline.after(Duration.ZERO);
+
   private final String self;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
@@ -277,6 +281,27 @@ public final class FakeReplicator implements Replicator {
       follow(failedTransfer.winner(), leadership.term() + 1);
     }
     return CompletableFuture.failedFuture(failedTransfer.failure());
+  }
+
+  @Override
+  public void isolateUntil(Deadline end) {
+    isolatedUntil = end;
+  }
+
+  @Override
+  public boolean isIsolated() {
+    return !isolatedUntil.isPast();
+  }
+
+  @Override
+  public long suspendTentativeAcks() {
+    tentativeAcks = false;
+    return commitIndex;
+  }
+
+  @Override
+  public void resumeTentativeAcks() {
+    tentativeAcks = true;
   }
 
   @Override

@@ -22,6 +22,8 @@ import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ElectionList;
 import io.quorate.proto.v1.ElectionsRequest;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.IsolateLeaderReply;
+import io.quorate.proto.v1.IsolateLeaderRequest;
 import io.quorate.proto.v1.LeaderChange;
 import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
@@ -294,6 +296,12 @@ class GrpcServerTest {
     @Override
     public CompletableFuture<LeaderChange> transferLeadership(
         TransferRequest request, RequestContext context) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<IsolateLeaderReply> isolateLeader(
+        IsolateLeaderRequest request, RequestContext context) {
       throw new UnsupportedOperationException();
     }
 

@@ -182,7 +182,8 @@ class RaftTlsTest {
 
   /** Returns whether a request passes authentication, and fails only for lack of a group. */
   private static boolean isAccepted(ManagedChannel channel, String requestor) {
-    return "the group is not open on this peer".equals(vote(channel, requestor).getDescription());
+    return "the group is not open on this peer, or is isolated"
+        .equals(vote(channel, requestor).getDescription());
   }
 
   private static Status vote(ManagedChannel channel, String requestor) {

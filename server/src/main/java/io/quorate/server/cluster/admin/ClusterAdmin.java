@@ -4,6 +4,8 @@ import io.quorate.proto.v1.AddNodeRequest;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ElectionList;
 import io.quorate.proto.v1.ElectionsRequest;
+import io.quorate.proto.v1.IsolateLeaderReply;
+import io.quorate.proto.v1.IsolateLeaderRequest;
 import io.quorate.proto.v1.LeaderChange;
 import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
@@ -23,6 +25,7 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.election.DrainState;
 import io.quorate.server.cluster.election.ElectionRecorder;
+import io.quorate.server.cluster.election.LeaderIsolation;
 import io.quorate.server.cluster.election.LeadershipTransfer;
 import io.quorate.server.cluster.membership.MembershipAdmin;
 import io.quorate.server.cluster.status.StatusService;
@@ -55,6 +58,7 @@ public final class ClusterAdmin implements ClusterApi {
   private final ActivityService activity;
   private final ElectionRecorder elections;
   private final LeadershipTransfer leadershipTransfer;
+  private final LeaderIsolation isolation;
   private final DrainState drain;
   private final MembershipAdmin members;
   private final PeerAdminClient remote;
@@ -68,6 +72,7 @@ public final class ClusterAdmin implements ClusterApi {
       ActivityService activity,
       ElectionRecorder elections,
       LeadershipTransfer leadershipTransfer,
+      LeaderIsolation isolation,
       DrainState drain,
       MembershipAdmin members,
       PeerAdminClient remote,
@@ -78,6 +83,7 @@ public final class ClusterAdmin implements ClusterApi {
     this.activity = activity;
     this.elections = elections;
     this.leadershipTransfer = leadershipTransfer;
+    this.isolation = isolation;
     this.drain = drain;
     this.members = members;
     this.remote = remote;
@@ -166,12 +172,31 @@ public final class ClusterAdmin implements ClusterApi {
   }
 
   @Override
+  public CompletableFuture<IsolateLeaderReply> isolateLeader(
+      IsolateLeaderRequest request, RequestContext call) {
+    isolation.validate(request);
+    Deadline deadline = call.deadline();
+    String requestedBy = call.caller().name();
+    IsolateLeaderRequest forwarded =
+        request.toBuilder().setForwarded(true).setRequestedBy(requestedBy).build();
+    return completed(
+        forwarder.onLeader(
+            call,
+            "leader isolate",
+            () ->
+                isolation.isolate(
+                    request, requestedBy, () -> status.cluster(deadline).join(), deadline),
+            address -> remote.isolateLeader(address, forwarded, deadline)));
+  }
+
+  @Override
   public CompletableFuture<MembershipReply> addNode(AddNodeRequest request, RequestContext call) {
     String role = orElse(request.getRole(), "voter");
     if (!Set.of("voter", "learner", "standby", "witness").contains(role)) {
       throw RequestException.invalid(
           "a node can be added as voter, learner, standby or witness; found " + role);
     }
+    isolation.requireNone();
     String requestedBy = call.caller().name();
     AddNodeRequest forwarded =
         request.toBuilder().setForwarded(true).setRequestedBy(requestedBy).build();
@@ -232,6 +257,7 @@ public final class ClusterAdmin implements ClusterApi {
       String action,
       Function<Deadline, MembershipReply> localCall,
       RemoteCall remoteCall) {
+    isolation.requireNone();
     Deadline deadline = call.deadline();
     String requestedBy = call.caller().name();
     NodeRequest forwarded =

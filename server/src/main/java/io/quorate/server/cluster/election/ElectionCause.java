@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param trigger the event that started the election: bootstrap, timeout, process_exit, transfer,
  *     step_down, drain, stop, data_mismatch, remove, demote, witness, disk_full, disk_stalled,
- *     restart, lost_quorum, promotion or unknown
+ *     isolate, restart, lost_quorum, promotion or unknown
  * @param kind the category of the root cause: process_exit, connection_lost, pause, gc, disk_stall,
  *     requested, bootstrap, restarted or unknown
  * @param cause a one-sentence explanation for operators
@@ -159,6 +159,9 @@ record ElectionCause(String trigger, String kind, String cause) {
                   + membership.nameOf(intent.getTarget())
                   + requestedBy;
           case "step_down" -> formerName + " stepped down" + requestedBy;
+          case "isolate" ->
+              "%s was isolated from its peers for %d ms%s"
+                  .formatted(formerName, intent.getIsolationMs(), requestedBy);
           case "drain" -> formerName + " is being drained" + requestedBy;
           case "stop" -> formerName + " was stopped";
           case "remove" -> formerName + " is being removed" + requestedBy;

@@ -2,6 +2,8 @@ package io.quorate.server.cluster.election;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.proto.internal.v1.LeadershipIntent;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.raft.Membership;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -32,6 +34,21 @@ public final class StepDownAnnouncements {
     byTerm.put(intent.getTerm(), new Received(intent, System.nanoTime()));
     if (byTerm.size() > MAX_RETAINED) {
       byTerm.pollFirstEntry();
+    }
+  }
+
+  /** Throws {@code REFUSED} if a member has announced an isolation that has not ended yet. */
+  public synchronized void requireNoIsolation(Membership membership) {
+    for (Received received : byTerm.values()) {
+      long elapsedMs = (System.nanoTime() - received.nanos()) / 1_000_000;
+      long remainingMs = received.intent().getIsolationMs() - elapsedMs;
+      if (remainingMs > 0) {
+        throw RequestException.refused(
+            "%s is isolated by `quorate leader isolate` for another %d s; retry afterward"
+                .formatted(
+                    membership.nameOf(received.intent().getNodeId()),
+                    Math.ceilDiv(remainingMs, 1000)));
+      }
     }
   }
 

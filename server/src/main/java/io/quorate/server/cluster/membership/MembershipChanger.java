@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -29,10 +30,21 @@ public final class MembershipChanger {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipChanger.class);
 
   private final Replicator replicator;
+  private final Runnable precondition;
   private final ReentrantLock lock = new ReentrantLock();
 
   public MembershipChanger(Replicator replicator) {
+    this(replicator, () -> {});
+  }
+
+  /**
+   * Creates a changer whose changes can be blocked.
+   *
+   * @param precondition throws a {@link RequestException} while no change may start
+   */
+  public MembershipChanger(Replicator replicator, Runnable precondition) {
     this.replicator = replicator;
+    this.precondition = precondition;
   }
 
   /** The desired voters and learners after a configuration change. */
@@ -104,6 +116,7 @@ public final class MembershipChanger {
     }
     try {
       requireLeader(replicator);
+      precondition.run();
       Membership membership = replicator.membership();
       if (!membership.previousVoters().isEmpty()) {
         throw RequestException.unavailable(
@@ -125,6 +138,27 @@ public final class MembershipChanger {
     } finally {
       lock.unlock();
     }
+  }
+
+  /**
+   * Runs an action during which no change starts.
+   *
+   * @throws RequestException {@code REFUSED} if a change is in progress
+   */
+  public <T> T withoutChanges(Supplier<T> action) {
+    if (lock.tryLock()) {
+      try {
+        // A change can outlast the call that requested it.
+        if (replicator.membership().previousVoters().isEmpty()
+            && replicator.configurationIndex() <= replicator.commitIndex()) {
+          return action.get();
+        }
+      } finally {
+        lock.unlock();
+      }
+    }
+    throw RequestException.refused(
+        "a membership change is in progress; retry when it has finished");
   }
 
   private boolean acquire(Deadline deadline) {

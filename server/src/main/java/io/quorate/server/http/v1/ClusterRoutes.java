@@ -12,6 +12,8 @@ import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ElectionList;
 import io.quorate.proto.v1.ElectionsRequest;
+import io.quorate.proto.v1.IsolateLeaderReply;
+import io.quorate.proto.v1.IsolateLeaderRequest;
 import io.quorate.proto.v1.LeaderChange;
 import io.quorate.proto.v1.LeaderSelection;
 import io.quorate.proto.v1.NodeStatus;
@@ -52,6 +54,15 @@ public record ClusterRoutes(AdminCalls admin) {
           @Nullable Long windowMs) {}
 
   record Transfer(@JsonPropertyDescription("the name or ID of the next leader") String node) {}
+
+  record Isolate(
+      @JsonPropertyDescription(
+              "the length of the isolation, up to 60,000; default: five times"
+                  + " raft.election_timeout_limit, and at least 5,000")
+          @Nullable Long durationMs,
+      @JsonPropertyDescription(
+              "the term that must be current, so that a retry cannot isolate the next leader")
+          @Nullable Long term) {}
 
   record Recover(
       @JsonPropertyDescription(ACCEPT_LOSS) @Nullable Boolean acceptLoss,
@@ -140,6 +151,12 @@ public record ClusterRoutes(AdminCalls admin) {
             .other(UNCONFIRMED_ADMIN, Transfer.class, LeaderChange.class, this::transfer),
         Route.v1("POST", "/v1/cluster/step-down", "stepDown", "makes the leader step down")
             .other(UNCONFIRMED_ADMIN, NoParameters.class, LeaderChange.class, this::stepDown),
+        Route.v1(
+                "POST",
+                "/v1/cluster/isolate-leader",
+                "isolateLeader",
+                "makes the leader ignore its peers, to test an election")
+            .other(UNCONFIRMED_ADMIN, Isolate.class, IsolateLeaderReply.class, this::isolate),
         Route.v1("POST", "/v1/cluster/recover", "recoverCluster", "recovers from a lost quorum")
             .other(UNCONFIRMED_ADMIN, Recover.class, PromotionReply.class, this::recover),
         Route.v1("POST", "/v1/cluster/restore", "restoreCluster", "switches to a staged backup")
@@ -206,6 +223,17 @@ public record ClusterRoutes(AdminCalls admin) {
   private CompletableFuture<LeaderChange> stepDown(NoParameters request, ApiCall call) {
     var stepDown = StepDownRequest.newBuilder().setTimeoutMs(AdminCalls.changeTimeoutMs(call));
     return admin.change(ClusterApi::stepDown, stepDown.build(), call);
+  }
+
+  private CompletableFuture<IsolateLeaderReply> isolate(Isolate request, ApiCall call) {
+    var isolate = IsolateLeaderRequest.newBuilder().setTimeoutMs(AdminCalls.changeTimeoutMs(call));
+    if (request.durationMs != null) {
+      isolate.setDurationMs(request.durationMs);
+    }
+    if (request.term != null) {
+      isolate.setTerm(inRange("term", request.term, 1, Long.MAX_VALUE));
+    }
+    return admin.change(ClusterApi::isolateLeader, isolate.build(), call);
   }
 
   private CompletableFuture<ScrubReport> scrub(boolean start, String node, ApiCall call) {

@@ -16,6 +16,7 @@ import io.quorate.server.cluster.admin.ActivityService;
 import io.quorate.server.cluster.admin.ClusterAdmin;
 import io.quorate.server.cluster.election.DrainState;
 import io.quorate.server.cluster.election.ElectionRecorder;
+import io.quorate.server.cluster.election.LeaderIsolation;
 import io.quorate.server.cluster.election.LeadershipLossReporter;
 import io.quorate.server.cluster.election.LocalElectionObservations;
 import io.quorate.server.cluster.election.RemoteLeaderFailureInvestigator;
@@ -96,7 +97,9 @@ final class ClusterManager implements AutoCloseable {
     PeerHealth health = leadership.health;
     ClusterRegistry registry = new StateMachineClusterRegistry(core.state::view);
     CommandProposer proposals = newProposals(core, requests);
-    MembershipChanger reconfiguration = new MembershipChanger(replicator);
+    MembershipChanger reconfiguration =
+        new MembershipChanger(
+            replicator, () -> leadership.intents.requireNoIsolation(replicator.membership()));
     this.registration =
         new MemberRegistrar(replicator, registry, proposals, health, leadership.self);
     this.reconciler =
@@ -141,6 +144,15 @@ final class ClusterManager implements AutoCloseable {
             new ActivityService(replicator, core.peerConnections, activity::recent),
             elections,
             leadership.transfer,
+            new LeaderIsolation(
+                replicator,
+                reconfiguration,
+                leadership.intents,
+                leadership,
+                new GrpcPeerStatusClient(core.peerConnections),
+                core.dispatcher::onIsolationEnded,
+                core.config.electionTimeoutLimit(),
+                threads),
             drain,
             new MembershipAdmin(
                 replicator, reconfiguration, registration, reconciler, health, proposals),

@@ -73,6 +73,10 @@ record NodeStatusPopulator(GroupCoreComponents core, ConsistencyChecker checker)
       status
           .setState(NodeState.DISK_STALLED.label())
           .setReason(replicator.fenceReason().orElse(""));
+    } else if (replicator.isIsolated()) {
+      status
+          .setState(NodeState.ISOLATED.label())
+          .setReason("requested with `quorate leader isolate`");
     } else if (!open && NodeRole.of(status) == NodeRole.NONE) {
       status.setState(NodeState.STARTING.label());
     } else if (core.fetcher.isFetching()) {

@@ -43,7 +43,7 @@ public final class RaftRecipientInterceptor implements ServerInterceptor {
    * Creates the interceptor.
    *
    * @param groups a function that returns the interceptors for a group ID, or empty if the group is
-   *     not open; the last interceptor in the list sees a call first
+   *     not open or is isolated; the last interceptor in the list sees a call first
    */
   public RaftRecipientInterceptor(
       String self, Function<ByteString, Optional<List<ServerInterceptor>>> groups) {
@@ -103,7 +103,9 @@ public final class RaftRecipientInterceptor implements ServerInterceptor {
       Optional<List<ServerInterceptor>> interceptors =
           groups.apply(header.getRaftGroupId().getId());
       if (interceptors.isEmpty()) {
-        reject(Status.UNAVAILABLE.withDescription("the group is not open on this peer"));
+        reject(
+            Status.UNAVAILABLE.withDescription(
+                "the group is not open on this peer, or is isolated"));
         return;
       }
       if (delegate == null) {

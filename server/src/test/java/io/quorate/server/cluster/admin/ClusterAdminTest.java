@@ -10,6 +10,8 @@ import io.quorate.proto.internal.v1.LeadershipIntent;
 import io.quorate.proto.internal.v1.NodeActivity;
 import io.quorate.proto.v1.AddNodeRequest;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.IsolateLeaderReply;
+import io.quorate.proto.v1.IsolateLeaderRequest;
 import io.quorate.proto.v1.LeaderChange;
 import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
@@ -32,6 +34,7 @@ import io.quorate.server.cluster.election.DrainState;
 import io.quorate.server.cluster.election.ElectionRecorder;
 import io.quorate.server.cluster.election.FakeElectionSignals;
 import io.quorate.server.cluster.election.LeaderFailureReport;
+import io.quorate.server.cluster.election.LeaderIsolation;
 import io.quorate.server.cluster.election.LeadershipTransfer;
 import io.quorate.server.cluster.election.LeadershipTransferTargets;
 import io.quorate.server.cluster.election.StepDownAnnouncements;
@@ -101,6 +104,15 @@ class ClusterAdminTest {
             InstantSource.system(),
             Runnable::run),
         leadershipTransfer,
+        new LeaderIsolation(
+            raft,
+            reconfiguration,
+            new StepDownAnnouncements(),
+            intents::add,
+            probe,
+            () -> {},
+            Duration.ZERO,
+            Runnable::run),
         new DrainState(raft, leadershipTransfer),
         new MembershipAdmin(raft, reconfiguration, registration, reconciler, health, registry),
         new Remote(),
@@ -138,6 +150,13 @@ class ClusterAdminTest {
     public CompletableFuture<LeaderChange> stepDown(
         String address, StepDownRequest request, Deadline deadline) {
       return sent("stepDown", address, request.getForwarded(), LeaderChange.getDefaultInstance());
+    }
+
+    @Override
+    public CompletableFuture<IsolateLeaderReply> isolateLeader(
+        String address, IsolateLeaderRequest request, Deadline deadline) {
+      return sent(
+          "isolate", address, request.getForwarded(), IsolateLeaderReply.getDefaultInstance());
     }
 
     @Override
@@ -212,6 +231,7 @@ class ClusterAdminTest {
     raft.follow("b", 5);
     admin.transferLeadership(TransferRequest.newBuilder().setTarget("c").build(), CALL).join();
     admin.stepDown(StepDownRequest.getDefaultInstance(), CALL).join();
+    admin.isolateLeader(IsolateLeaderRequest.getDefaultInstance(), CALL).join();
     admin.addNode(AddNodeRequest.newBuilder().setAddress("d:0").build(), CALL).join();
     admin.removeNode(node("c"), CALL).join();
     admin.promoteNode(node("c"), CALL).join();
@@ -220,6 +240,7 @@ class ClusterAdminTest {
         List.of(
             "transfer c to b:0",
             "stepDown to b:0",
+            "isolate to b:0",
             "add d:0 to b:0",
             "remove c to b:0",
             "promote c to b:0",
