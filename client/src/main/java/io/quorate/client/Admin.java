@@ -99,6 +99,31 @@ public interface Admin {
   LeaderChange stepDown();
 
   /**
+   * Isolates the leader for long enough to cause an election: five times {@code
+   * raft.election_timeout_limit}, but at least 5 seconds and at most a minute.
+   *
+   * @return the isolated leader and the duration
+   * @see #isolateLeader(Duration)
+   */
+  LeaderIsolation isolateLeader();
+
+  /**
+   * Makes the leader ignore its peers, so that they detect a failure and hold an election.
+   *
+   * <p>Returns when the isolation has begun. Writes are unavailable until the election, but no
+   * acknowledged write is lost. The node resumes automatically.
+   *
+   * @param duration from 1 millisecond to 1 minute
+   * @return the isolated leader and the duration
+   * @throws UnsafeOperationException if the cluster has an appointed primary, the other members
+   *     could not elect a leader, a membership change or another isolation is in progress, the
+   *     leader changes during the call, or tentative puts cannot be committed; nothing has changed
+   * @throws QuorateException if the call fails or times out; {@link QuorateException#outcome()}
+   *     says whether the isolation may have begun
+   */
+  LeaderIsolation isolateLeader(Duration duration);
+
+  /**
    * Lists recent leader changes.
    *
    * @param limit the maximum number of changes; 0 means all that the server retains

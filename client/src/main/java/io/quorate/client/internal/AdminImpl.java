@@ -7,6 +7,7 @@ import io.quorate.client.ClusterStatus;
 import io.quorate.client.DataLoss;
 import io.quorate.client.Election;
 import io.quorate.client.LeaderChange;
+import io.quorate.client.LeaderIsolation;
 import io.quorate.client.MemberRole;
 import io.quorate.client.MembershipChange;
 import io.quorate.client.MirrorPromotion;
@@ -19,6 +20,7 @@ import io.quorate.client.ScrubReport;
 import io.quorate.proto.v1.AddNodeRequest;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ElectionsRequest;
+import io.quorate.proto.v1.IsolateLeaderRequest;
 import io.quorate.proto.v1.LeaderSelection;
 import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
@@ -104,6 +106,30 @@ record AdminImpl(UnaryRpcClient unary, Duration timeout, String clientName) impl
             .setTrigger("step_down")
             .build();
     return toLeaderChange(unary.send(ClusterGrpc.getStepDownMethod(), request, timeout));
+  }
+
+  @Override
+  public LeaderIsolation isolateLeader() {
+    return isolate(IsolateLeaderRequest.newBuilder());
+  }
+
+  @Override
+  public LeaderIsolation isolateLeader(Duration duration) {
+    return isolate(IsolateLeaderRequest.newBuilder().setDurationMs(duration.toMillis()));
+  }
+
+  private LeaderIsolation isolate(IsolateLeaderRequest.Builder request) {
+    // With the term, a request that is delayed or repeated cannot isolate the next leader.
+    request
+        .setTerm(unary.status(timeout).getTerm())
+        .setTimeoutMs(UnaryRpcClient.serverTimeoutMs(timeout))
+        .setRequestedBy(clientName);
+    var reply = unary.send(ClusterGrpc.getIsolateLeaderMethod(), request.build(), timeout);
+    return new LeaderIsolation(
+        reply.getNode(),
+        reply.getTerm(),
+        Duration.ofMillis(reply.getDurationMs()),
+        Duration.ofMillis(reply.getMaxDetectionMs()));
   }
 
   private static LeaderChange toLeaderChange(io.quorate.proto.v1.LeaderChange reply) {
