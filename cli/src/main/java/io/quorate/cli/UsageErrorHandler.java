@@ -4,6 +4,7 @@ import io.quorate.text.SpellingSuggestions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import picocli.CommandLine;
 import picocli.CommandLine.IParameterExceptionHandler;
 import picocli.CommandLine.Model.CommandSpec;
@@ -12,6 +13,12 @@ import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Reports a usage error on stderr, with a spelling suggestion and the command's synopsis. */
 record UsageErrorHandler(Terminal terminal) implements IParameterExceptionHandler {
+  /** The commands that users try when they want to cause an election. */
+  private static final Pattern ELECTION_GUESS =
+      Pattern.compile(
+          "quorate (election|leader)"
+              + " (trigger|start|force|run|call|fail|kill|partition|elect|isolate)");
+
   @Override
   public int handleParseException(ParameterException e, String[] args) {
     var command = e.getCommandLine();
@@ -63,11 +70,13 @@ record UsageErrorHandler(Terminal terminal) implements IParameterExceptionHandle
       return "unknown option " + word + SpellingSuggestions.hint(word, names);
     }
     if (spec.subcommands().isEmpty()) return "unexpected argument '" + word + "'";
-    return "'"
-        + spec.qualifiedName()
-        + "' has no subcommand '"
-        + word
-        + "'"
+    var message = "'" + spec.qualifiedName() + "' has no subcommand '" + word + "'";
+    if (ELECTION_GUESS.matcher(spec.qualifiedName() + " " + word).matches()) {
+      return message
+          + "; use 'quorate leader elect' to transfer leadership, or 'quorate leader isolate' to"
+          + " cause an unplanned election";
+    }
+    return message
         + suggestNested(spec, word)
             .orElseGet(() -> SpellingSuggestions.hint(word, spec.subcommands().keySet()));
   }

@@ -141,6 +141,7 @@ class MainTest {
   @Test
   void suggestsTheClosestNameForATypo() {
     assertTrue(CliResult.of("statis").err().contains("did you mean 'status'?"));
+    assertTrue(CliResult.of("election", "trigger").err().contains("'quorate leader isolate'"));
     assertTrue(CliResult.of("put", "k", "v").err().contains("did you mean 'quorate kv put'?"));
     var far =
         // "most" is not close to any write concern, so the error must not suggest "local".
@@ -189,6 +190,7 @@ class MainTest {
             "status",
             "leader show",
             "leader step-down",
+            "leader isolate",
             "leader transfer n2",
             "election list",
             "failover",

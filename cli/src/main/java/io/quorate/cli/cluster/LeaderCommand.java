@@ -15,7 +15,8 @@ import picocli.CommandLine.Parameters;
       LeaderShowCommand.class,
       LeaderCommand.LeaderTransferCommand.class,
       LeaderCommand.LeaderStepDownCommand.class,
-      LeaderCommand.LeaderElectCommand.class
+      LeaderCommand.LeaderElectCommand.class,
+      LeaderIsolateCommand.class
     })
 public final class LeaderCommand extends CommandGroup {
 
@@ -50,6 +51,8 @@ public final class LeaderCommand extends CommandGroup {
       description = {
         "Starts an election in favor of NODE, or of the best candidate if NODE is omitted.",
         "Does nothing if NODE is already the leader. --timeout defaults to 10s.",
+        "This is a planned leadership transfer. To make the voters detect a failure, use `quorate"
+            + " leader isolate`.",
         "To list past leader changes, use `quorate election list`. To elect a leader among your own"
             + " processes, use `quorate elect`."
       },
