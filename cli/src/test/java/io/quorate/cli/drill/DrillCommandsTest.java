@@ -160,7 +160,10 @@ class DrillCommandsTest {
       var ran = drill(drill.toString());
       assertEquals(ExitCode.REFUSED, ran.code(), ran::toString);
       assertTrue(
-          ran.err().contains("any cluster: step-down, noisy-neighbor, transfer, promote, drain"),
+          ran.err()
+              .contains(
+                  "any cluster: step-down, leader-isolate, noisy-neighbor, transfer, promote,"
+                      + " drain"),
           ran::toString);
     }
   }

@@ -27,6 +27,10 @@ public enum Drill {
       false,
       "Makes the leader step down in favor of the best candidate.",
       context -> List.of(Fault.LeaderTransfer.toBestCandidate(context.leader(), context.admin()))),
+  LEADER_ISOLATE(
+      false,
+      "Makes the leader ignore its peers, which must detect the failure and elect another.",
+      context -> List.of(context.leaderIsolation())),
   FOLLOWER_KILL(
       true,
       "Kills a follower (SIGKILL), then restarts it.",

@@ -6,6 +6,7 @@ import io.quorate.client.NodeStatus;
 import io.quorate.client.QuorateClientBuilder;
 import io.quorate.client.Replication;
 import io.quorate.harness.fault.Fault;
+import io.quorate.harness.fault.IsolationFault;
 import io.quorate.harness.fault.PrimaryKillFault;
 import io.quorate.harness.local.LocalCluster;
 import java.nio.file.Path;
@@ -61,6 +62,10 @@ public record DrillContext(
     return hasPrimary(status)
         ? Optional.empty()
         : Optional.of("this cluster elects its leader; use `leader-kill` or `step-down` instead");
+  }
+
+  Fault leaderIsolation() {
+    return new IsolationFault(leader(), hasPrimary(status), admin);
   }
 
   Fault primaryKill(int times) {
