@@ -176,7 +176,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
     if (failed) {
       return;
     }
-    long startNanos = submission == null ? 0 : System.nanoTime();
+    long startNanos = System.nanoTime();
     try {
       engine()
           .apply(
@@ -193,7 +193,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
       return;
     }
     updateLastAppliedTermIndex(position.term(), position.index());
-    host.applied(position);
+    host.applied(position, System.nanoTime() - startNanos);
   }
 
   private void fail(TermIndex position, Throwable cause) {
@@ -231,7 +231,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
       return;
     }
     super.notifyTermIndexUpdated(position.term(), position.index());
-    host.applied(position);
+    host.applied(position, 0);
   }
 
   // ---- Snapshots ----

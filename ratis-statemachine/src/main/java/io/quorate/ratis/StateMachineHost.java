@@ -63,8 +63,12 @@ public interface StateMachineHost {
     return commitIndex;
   }
 
-  /** Called after all entries up to the given position have been applied. */
-  void applied(TermIndex position);
+  /**
+   * Called after all entries up to the given position have been applied.
+   *
+   * @param nanos how long the engine took for the last entry
+   */
+  void applied(TermIndex position, long nanos);
 
   /**
    * Called when a log entry fails to apply. No later entry is applied until the engine is reopened.

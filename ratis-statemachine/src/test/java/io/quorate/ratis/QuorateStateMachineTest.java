@@ -106,7 +106,7 @@ class QuorateStateMachineTest {
     }
 
     @Override
-    public void applied(TermIndex position) {}
+    public void applied(TermIndex position, long nanos) {}
 
     @Override
     public void applyFailed(TermIndex position, Throwable cause) {

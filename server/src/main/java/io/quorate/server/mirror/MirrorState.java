@@ -244,7 +244,9 @@ final class MirrorState implements AutoCloseable {
   /** Applies the entries of a batch that are new; see {@link LogReplayer#apply}. */
   void apply(LogBatch batch) throws ShippingException {
     long epoch = TermHistory.epochOf(applied().term());
+    long startNanos = System.nanoTime();
     LogReplayer.apply(Objects.requireNonNull(engine), batch, Long.MAX_VALUE, local::applied);
+    local.addApplyTime(System.nanoTime() - startNanos);
     for (ShippedEntry entry : batch.getEntriesList().reversed()) {
       if (!entry.getData().isEmpty()) {
         lastEntryMs = EntryCodec.wallMs(entry.getData());

@@ -150,7 +150,8 @@ record StateMachineCallbacks(
   }
 
   @Override
-  public void applied(TermIndex position) {
+  public void applied(TermIndex position, long nanos) {
+    local.state().addApplyTime(nanos);
     local.state().applied(position);
   }
 

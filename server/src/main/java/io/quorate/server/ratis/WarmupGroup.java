@@ -136,7 +136,7 @@ public final class WarmupGroup implements AutoCloseable {
     }
 
     @Override
-    public void applied(TermIndex position) {}
+    public void applied(TermIndex position, long nanos) {}
 
     @Override
     public void applyFailed(TermIndex position, Throwable cause) {}

@@ -1,5 +1,6 @@
 package io.quorate.server.storage.state;
 
+import java.util.concurrent.atomic.LongAdder;
 import io.quorate.command.TermIndex;
 import io.quorate.document.SearchIndex;
 import io.quorate.engine.Engine;
@@ -35,6 +36,7 @@ public final class LocalState implements StateAccess {
   private static final long NO_PAUSE_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final Executor executor;
+  private final LongAdder applyNanos = new LongAdder();
   private final Object lock = new Object();
 
   // The following fields are written under the lock and may be read by any thread.
@@ -253,6 +255,16 @@ public final class LocalState implements StateAccess {
       executor.execute(() -> ready.forEach(future -> future.complete(null)));
     }
     listeners.forEach(Runnable::run);
+  }
+
+  /** Records time that was spent on applying entries, which a replay would have to spend again. */
+  public void addApplyTime(long nanos) {
+    applyNanos.add(nanos);
+  }
+
+  /** Returns the sum of the times passed to {@link #addApplyTime}. */
+  long applyNanos() {
+    return applyNanos.sum();
   }
 
   private void releaseWaitersBeforeTerm(long term) {

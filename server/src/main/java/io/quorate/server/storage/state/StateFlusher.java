@@ -9,7 +9,7 @@ import java.util.function.LongSupplier;
 
 /**
  * Flushes RocksDB's memtables on a background thread once the unflushed data exceeds a size or age
- * limit. RocksDB runs without a WAL, so after a crash the Raft log is replayed from the last
+ * limit, or would take too long to replay. RocksDB runs without a WAL, so after a crash the Raft log is replayed from the last
  * flushed entry.
  *
  * <p>A second thread compacts the key ranges in which tombstones slow down scans.
@@ -17,6 +17,15 @@ import java.util.function.LongSupplier;
 public final class StateFlusher implements AutoCloseable {
   /** How soon after a write the size of the unflushed data is checked. */
   private static final Duration CHECK_DELAY = Duration.ofMillis(500);
+
+  /**
+   * The time spent on applying entries after which they are flushed. A new JVM needs several times
+   * as long to replay them.
+   */
+  private static final Duration MAX_APPLY_TIME = Duration.ofMillis(250);
+
+  /** Keeps a busy node from writing many small files for the sake of {@link #MAX_APPLY_TIME}. */
+  private static final Duration MIN_INTERVAL = Duration.ofSeconds(3);
 
   /** How many times as long as a compaction took the next one waits. */
   private static final int COMPACTION_PAUSE_FACTOR = 9;
@@ -29,6 +38,7 @@ public final class StateFlusher implements AutoCloseable {
   private final BackgroundTask compactor;
   private volatile Deadline nextCompaction = Deadline.after(Duration.ZERO);
   private long lastFlushNanos = System.nanoTime();
+  private long flushedApplyNanos;
 
   /**
    * Starts the flusher thread.
@@ -54,15 +64,21 @@ public final class StateFlusher implements AutoCloseable {
     if (state.query(Engine::hasDeletedRanges).orElse(false)) {
       compactor.wakeBy(nextCompaction);
     }
-    if (state.query(this::flushIfDue).orElse(false)) {
+    long applyNanos = state.applyNanos();
+    long maxAgeNanos =
+        applyNanos - flushedApplyNanos < MAX_APPLY_TIME.toNanos()
+            ? intervalNanos
+            : Math.min(intervalNanos, MIN_INTERVAL.toNanos());
+    if (state.query(engine -> flushIfDue(engine, maxAgeNanos)).orElse(false)) {
       lastFlushNanos = System.nanoTime();
+      flushedApplyNanos = applyNanos;
     } else if (state.query(engine -> !engine.durable().equals(engine.applied())).orElse(false)) {
       task.wakeBy(
-          new Deadline(lastFlushNanos + intervalNanos).orLater(Deadline.after(CHECK_DELAY)));
+          new Deadline(lastFlushNanos + maxAgeNanos).orLater(Deadline.after(CHECK_DELAY)));
     }
   }
 
-  private boolean flushIfDue(Engine engine) {
+  private boolean flushIfDue(Engine engine, long maxAgeNanos) {
     boolean flushed = engine.durable().equals(engine.applied());
     long spare = spareBytes.getAsLong();
     if (flushed && spare < 0) {
@@ -70,7 +86,7 @@ public final class StateFlusher implements AutoCloseable {
     }
     boolean due =
         engine.unflushedBytes() >= flushBytes
-            || System.nanoTime() - lastFlushNanos >= intervalNanos;
+            || System.nanoTime() - lastFlushNanos >= maxAgeNanos;
     if (due) {
       try {
         if (!flushed) {
