@@ -39,6 +39,9 @@ final class FollowerAppendMonitor implements ServerInterceptor {
   @GuardedBy("this")
   private boolean everMatched;
 
+  /** Whether this node's log has reached the leader's commit index since the node started. */
+  private volatile boolean caughtUp;
+
   @GuardedBy("this")
   private @Nullable Long mismatchSinceNanos;
 
@@ -68,10 +71,15 @@ final class FollowerAppendMonitor implements ServerInterceptor {
   synchronized void reset(boolean leader) {
     if (leader) {
       syncs.onLeadership();
+      caughtUp = true;
     }
     everMatched = leader;
     mismatchSinceNanos = null;
     failure = null;
+  }
+
+  boolean hasCaughtUp() {
+    return caughtUp;
   }
 
   /** Returns why this node cannot append the leader's entries, or empty if it can. */
@@ -118,6 +126,9 @@ final class FollowerAppendMonitor implements ServerInterceptor {
   private synchronized void onReply(Request request, AppendResult result) {
     if (result == AppendResult.SUCCESS) {
       everMatched = true;
+      if (request.index() >= request.commitIndex()) {
+        caughtUp = true;
+      }
       mismatchSinceNanos = null;
       if (request.hasEntries() || request.index() >= failedIndex) {
         failure = null;

@@ -446,6 +446,11 @@ public final class RatisGroup implements Replicator, AutoCloseable {
     return selfCheck.failure().or(this::appendBlockedReason);
   }
 
+  /** Returns whether this node has stored the entries that were committed while it was down. */
+  public boolean hasCaughtUp() {
+    return appendMonitor.hasCaughtUp();
+  }
+
   @Override
   public String self() {
     return division.self();

@@ -59,7 +59,15 @@ final class MemberHealth {
             .map(reason -> "disk_stalled: " + reason)
             .or(() -> incompleteReason().map(fetcher::withLastError))
             .or(replicator::unconfirmedReason)
-            .or(this::noContactReason);
+            .or(this::noContactReason)
+            .or(this::catchUpReason);
+  }
+
+  /** A rolling restart stops the next node once this one is ready, so it must be able to commit. */
+  private Optional<String> catchUpReason() {
+    return replicator.hasCaughtUp()
+        ? Optional.empty()
+        : Optional.of("this node is receiving the entries that it missed while it was down");
   }
 
   private Optional<String> incompleteReason() {
