@@ -1,5 +1,6 @@
 package io.quorate.cli;
 
+import io.quorate.server.ServerArguments;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.client.QuorateException;
@@ -34,6 +35,16 @@ public final class Main {
    * Runs one command line on the standard streams of this process and returns its {@link ExitCode}.
    */
   public static int runProcess(String... line) {
+    if (line.length > 0 && line[0].equals("server")) {
+      try {
+        var arguments = ServerArguments.parse(List.of(line).subList(1, line.length));
+        if (arguments.invalid() == null) {
+          return io.quorate.server.Main.run(arguments.file(), arguments.overrides());
+        }
+      } catch (RuntimeException e) {
+        return reportFailure(e, Terminal.ofProcess(), false, line);
+      }
+    }
     // Search the arguments for "server" first, so that other commands skip the slow initialization
     // of the subcommand registry.
     var server =

@@ -27,29 +27,15 @@ public final class LauncherOptions {
    * Returns no options if the configuration is invalid, because the server reports the problems.
    */
   static List<String> of(List<String> arguments, Map<String, String> environment) {
-    Path file = null;
-    Map<String, String> overrides = new HashMap<>();
-    var remaining = new ArrayDeque<>(arguments);
-    while (!remaining.isEmpty()) {
-      String[] option = remaining.remove().split("=", 2);
-      if (option[0].equals("--config") || option[0].equals("--set")) {
-        String value =
-            option.length == 2 ? option[1] : remaining.isEmpty() ? "" : remaining.remove();
-        String[] setting = value.split("=", 2);
-        if (option[0].equals("--config")) {
-          file = Path.of(value);
-        } else if (setting.length == 2) {
-          overrides.put(setting[0], setting[1]);
-        }
-      }
-    }
+    var parsed = ServerArguments.parse(arguments);
+    Path file = parsed.file();
     // Reading a pipe here would leave nothing for the server to read.
     if (file != null && !Files.isRegularFile(file)) {
       return List.of();
     }
     var process = ProcessMemory.ofLauncher(environment);
     try {
-      return NodeConfig.load(file, environment, overrides, process)
+      return NodeConfig.load(file, environment, parsed.overrides(), process)
           .memory()
           .map(budget -> budget.jvmOptions(!process.hasFixedHeap()))
           .orElse(List.of());

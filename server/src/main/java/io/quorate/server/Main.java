@@ -58,22 +58,13 @@ public final class Main {
    * @param interceptors see {@link NodeConfig#withInterceptors}
    */
   public static int run(String[] arguments, List<?> interceptors) {
-    Path file = null;
-    Map<String, String> overrides = new HashMap<>();
-    for (int i = 0; i < arguments.length; i += 2) {
-      String value = i + 1 < arguments.length ? arguments[i + 1] : "";
-      int equals = value.indexOf('=');
-      if (arguments[i].equals("--config") && !value.isEmpty()) {
-        file = Path.of(value);
-      } else if (arguments[i].equals("--set") && equals > 0) {
-        overrides.put(value.substring(0, equals), value.substring(equals + 1));
-      } else {
-        System.err.println(
-            "invalid argument: " + arguments[i] + "; usage: [--config FILE] [--set key=value]...");
-        return 2;
-      }
+    var parsed = ServerArguments.parse(List.of(arguments));
+    if (parsed.invalid() != null) {
+      System.err.println(
+          "invalid argument: " + parsed.invalid() + "; usage: [--config FILE] [--set key=value]...");
+      return 2;
     }
-    return run(file, overrides, interceptors);
+    return run(parsed.file(), parsed.overrides(), interceptors);
   }
 
   /**
