@@ -1,5 +1,12 @@
 package io.quorate.server.node;
 
+import io.quorate.server.ratis.RaftSettings;
+import io.quorate.server.concurrent.NodeThreads;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.Executors;
+import java.lang.management.ManagementFactory;
+import com.google.common.base.Throwables;
 import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.server.api.AuthApi;
 import io.quorate.server.api.ClusterApi;
@@ -168,27 +175,32 @@ public final class Node extends AbstractNode {
 
   private void joinAndServe() throws IOException, InterruptedException {
     bootstrap.onListening(config.get(NodeSettings.BOOTSTRAP_DELAY));
-    servers.startHttp();
-    admin.hooks.start(ticker);
-    String halted = serving.retiredReason().orElse(null);
-    if (halted != null) {
-      LOG.error("this node is halted: {}", halted);
-      throw StartupException.retired(halted);
+    CloseableStack ratisResources = resources.add(new CloseableStack());
+    RaftServerHost ratis;
+    GroupSpec group;
+    // These steps use different libraries, and spend most of their time loading them.
+    try (var threads = Executors.newThreadPerTaskExecutor(NodeThreads.platform().name("quorate-startup").factory())) {
+      RaftSettings settings = RaftSettingsFactory.config(config, directory.groups());
+      Future<RaftServerHost> host =
+          threads.submit(() -> ratisResources.add(new RaftServerHost(directory.nodeId(), settings, peers, config)));
+      Future<?> libraries =
+          threads.submit(
+              () -> {
+                StateMachineRecovery.loadLibrary(directory);
+                // Ratis registers each group there.
+                return ManagementFactory.getPlatformMBeanServer();
+              });
+      group = findGroup();
+      libraries.get();
+      ratis = host.get();
+    } catch (ExecutionException e) {
+      Throwables.throwIfInstanceOf(e.getCause(), IOException.class);
+      Throwables.throwIfUnchecked(e.getCause());
+      throw new IOException(e);
     }
-    new DuplicateIdentityCheck(profile, directory, helloClient).run();
-    directory.updateOwnAddress(profile.address(directory.nodeId()));
-    // Create the Ratis (Raft) server now, so that its setup overlaps with the time that the peers
-    // need to discover this node.
-    RaftServerHost ratis =
-        resources.add(
-            new RaftServerHost(
-                directory.nodeId(),
-                RaftSettingsFactory.config(config, directory.groups()),
-                peers,
-                config));
     // Delete the temporary files that remain if the process was killed during a JIT warm-up.
     DurableFiles.deleteTree(directory.warmUpDirectory());
-    StateMachineRecovery.recoverLog(directory, bootstrap.run());
+    StateMachineRecovery.recoverLog(directory, group);
     openGroup(ratis);
     LOG.info("{} is up: gRPC {}, HTTP {}", profile.name(), profile.grpc(), profile.http());
     resources.add(ticker.newTask(servers::refreshHealth).every(READINESS_INTERVAL));
@@ -212,6 +224,20 @@ public final class Node extends AbstractNode {
           resources.add(
               FailoverJitWarmup.start(directory.warmUpDirectory(), security, this::canWarmUp));
     }
+  }
+
+  /** Opens the HTTP port, and blocks until this node's group is known. */
+  private GroupSpec findGroup() throws IOException, InterruptedException {
+    servers.startHttp();
+    admin.hooks.start(ticker);
+    String halted = serving.retiredReason().orElse(null);
+    if (halted != null) {
+      LOG.error("this node is halted: {}", halted);
+      throw StartupException.retired(halted);
+    }
+    new DuplicateIdentityCheck(profile, directory, helloClient).run();
+    directory.updateOwnAddress(profile.address(directory.nodeId()));
+    return bootstrap.run();
   }
 
   /**
