@@ -49,7 +49,7 @@ run() {
 # comparison starts faster because of how it was built.
 build_tree() { # TREE MODULE
   if [ -x "$1/deploy/build/quick" ]; then run "$1/deploy/build/quick" "$2" >&2; else run env -u SKIP_QUORATE_BUILD "$1/quorate" version >/dev/null; fi &&
-    rm -f "$1"/cli/target/*.aot
+    rm -f "$1"/cli/target/*.{aot,jsa}
 }
 build_head() {
   build_tree "$root" bench || die "failed to build this tree; see the output above"

@@ -36,9 +36,8 @@ fails grep -E 'UnsatisfiedLinkError|NoClassDefFoundError|native library' root/ho
 step "no native library was extracted"
 prints '^$' find root/home root/tmp -name '*.so'
 
-step "the JVM accepts both AOT caches at their new location"
+step "the JVM accepts both class caches at their new location"
 home="/opt/any directory/lib/quorate"
-for pair in commands.options:commands.aot server.options:server.aot; do
-  prints '^.*quorate [0-9]' inside "$home/runtime/bin/java" "@$home/${pair%:*}" -XX:AOTMode=on "-XX:AOTCache=$home/${pair#*:}" \
-    -jar "$home/quorate.jar" version
-done
+java=(inside "$home/runtime/bin/java")
+prints '^.*quorate [0-9]' "${java[@]}" "@$home/commands.options" -XX:AOTMode=on "-XX:AOTCache=$home/commands.aot" -jar "$home/quorate.jar" version
+prints '^.*quorate [0-9]' "${java[@]}" "@$home/server.options" -Xshare:on "-XX:SharedArchiveFile=$home/server.jsa" -jar "$home/quorate.jar" version

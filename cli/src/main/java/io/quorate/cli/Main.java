@@ -1,10 +1,10 @@
 package io.quorate.cli;
 
-import io.quorate.server.ServerArguments;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.client.QuorateException;
 import io.quorate.harness.HarnessException;
+import io.quorate.server.ServerArguments;
 import io.quorate.server.api.ExceptionMessages;
 import java.io.IOException;
 import java.io.PrintWriter;

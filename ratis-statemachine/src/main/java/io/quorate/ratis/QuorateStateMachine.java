@@ -77,7 +77,7 @@ public final class QuorateStateMachine extends BaseStateMachine {
       setLastAppliedTermIndex(
           org.apache.ratis.server.protocol.TermIndex.valueOf(applied.term(), applied.index()));
     }
-    host.applied(applied);
+    host.applied(applied, 0);
   }
 
   private Engine engine() {

@@ -5,8 +5,6 @@ import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.ProcessMemory;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 

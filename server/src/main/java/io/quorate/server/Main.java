@@ -16,7 +16,6 @@ import io.quorate.server.node.SystemPropertyDefaults;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -61,7 +60,9 @@ public final class Main {
     var parsed = ServerArguments.parse(List.of(arguments));
     if (parsed.invalid() != null) {
       System.err.println(
-          "invalid argument: " + parsed.invalid() + "; usage: [--config FILE] [--set key=value]...");
+          "invalid argument: "
+              + parsed.invalid()
+              + "; usage: [--config FILE] [--set key=value]...");
       return 2;
     }
     return run(parsed.file(), parsed.overrides(), interceptors);

@@ -224,25 +224,18 @@ public final class ReleaseBuilder {
 
   /**
    * Records the caches with the bundled runtime, which is the only one that accepts them. The
-   * options are those in {@code cli/pom.xml}. The cache for {@code quorate up} is omitted to save
-   * space.
+   * options for commands are those in {@code cli/pom.xml}. The cache for {@code quorate up} is
+   * omitted to save space.
    */
   private void recordAotCaches() throws IOException, InterruptedException {
     var jar = home.resolve("quorate.jar").toString();
     run(
-        java(
-                "@server.options",
-                "-Xmx512m",
-                "-XX:TieredStopAtLevel=1",
-                "-XX:-AOTRecordTraining",
-                "-XX:-AOTClassLinking",
-                "-XX:-AOTAdapterCaching",
-                "-Xlog:aot=error",
-                "-XX:AOTCacheOutput=server.aot",
-                "-cp",
+        new ProcessBuilder(
+                project.resolve("deploy/build/record-classes").toString(),
+                runtime.resolve("bin/java").toString(),
                 jar,
-                "io.quorate.harness.local.AotTrainingRun",
-                "server.aot")
+                "server.options")
+            .directory(home.toFile())
             .redirectErrorStream(true)
             .redirectOutput(target.resolve("server-aot.log").toFile()));
     run(

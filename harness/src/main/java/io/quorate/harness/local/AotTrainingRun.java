@@ -2,10 +2,18 @@ package io.quorate.harness.local;
 
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.os.PortAllocator;
+import io.quorate.server.LauncherOptions;
+import io.quorate.server.config.LogFormat;
+import io.quorate.server.logging.ServerLogging;
 import io.quorate.server.node.Node;
 import io.quorate.store.DurableFiles;
 import io.quorate.store.RocksLibrary;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,9 +25,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The training workload that the build runs to record the AOT cache (JEP 483 and 515). It starts
- * three nodes in one process and issues common requests. Code that it does not exercise still
- * works, but starts as slowly as without a cache.
+ * The training workload that the build runs to record an AOT cache (JEP 483) or a CDS archive. It
+ * starts three nodes in one process, issues common requests, and causes a failover. Code that it
+ * does not exercise still works, but starts as slowly as without a cache.
  *
  * <p>The workload must not use the command-line parser. The cache does not support the parser's
  * class file version.
@@ -61,7 +69,9 @@ public final class AotTrainingRun {
   private static void run(Path directory) throws Exception {
     var settings = Map.of("preset", "ci", "disk.ballast_bytes", "1MiB");
     var cluster = ClusterFile.of(directory, NODES, 0, PortAllocator.blocks(NODES), settings);
+    ServerLogging.install(LogFormat.TEXT, null);
     run(cluster, OPERATIONS, true);
+    LauncherOptions.main(new String[] {"--config", cluster.nodes().getFirst().config().toString()});
     // Run again on the existing data, so that the AOT cache also covers a restart, which is more
     // common than a first startup.
     run(cluster, 1, false);
@@ -80,7 +90,45 @@ public final class AotTrainingRun {
       awaitWritable(new NodeHttpClient(cluster), local);
     }
     runWorkload(cluster.endpoints(), operations, promotes);
+    for (var local : cluster.nodes()) {
+      sendHttpRequests(local);
+    }
+    if (!promotes) failOver(cluster, nodes);
     nodes.forEach(Node::close);
+  }
+
+  private static void sendHttpRequests(LocalNode node) throws IOException, InterruptedException {
+    try (var http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+      var base = URI.create("http://" + node.http());
+      http.send(
+          HttpRequest.newBuilder(base.resolve("/v1/keys/key"))
+              .header("Content-Type", "application/json")
+              .PUT(BodyPublishers.ofString("{\"value\": \"value\"}"))
+              .build(),
+          BodyHandlers.discarding());
+      for (var path :
+          List.of("/v1/keys/key", "/readyz", "/livez", "/metrics", "/replication/status")) {
+        http.send(HttpRequest.newBuilder(base.resolve(path)).build(), BodyHandlers.discarding());
+      }
+    }
+  }
+
+  /** Stops the leader while no node accepts a transfer, so that the others hold an election. */
+  private static void failOver(ClusterFile cluster, List<Node> nodes) {
+    try (var client =
+        QuorateClient.builder().endpoints(cluster.endpoints()).timeout(TIMEOUT).build()) {
+      var leader = nodes.stream().filter(node -> node.status().getLeaderReady()).findAny();
+      if (leader.isEmpty()) return;
+      var followers =
+          nodes.stream()
+              .filter(node -> node != leader.get())
+              .map(node -> node.status().getId())
+              .toList();
+      followers.forEach(client.admin()::drainNode);
+      leader.get().close();
+      client.kv().put("key", "value");
+      followers.forEach(client.admin()::undrainNode);
+    }
   }
 
   private static CompletableFuture<Void> start(Node node) {

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  */
 public enum NodeJvmOptions {
   /** The options of {@code quorate server} and {@code deploy/}, which the benchmarks also use. */
-  PRODUCTION("server.aot"),
+  PRODUCTION("server.jsa"),
 
   /**
    * The production options, adjusted for short-lived nodes that share a machine: those of {@code
@@ -72,7 +72,7 @@ public enum NodeJvmOptions {
           "-XX:-AOTReplayTraining",
           "-XX:Tier3LoadFeedback=1");
 
-  /** The file name of the AOT cache that the build records for these options. */
+  /** The file name of the AOT cache or CDS archive that the build records for these options. */
   private final String cacheName;
 
   NodeJvmOptions(String cacheName) {
@@ -113,9 +113,9 @@ public enum NodeJvmOptions {
       // Request huge pages in large increments, because page faults slow down startup.
       environment.put("MALLOC_TOP_PAD_", Integer.toString(32 << 20));
       environment.put("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1");
-      // This saves RocksDB from spawning three processes to detect the C library.
-      if (!hasMusl()) environment.put("ROCKSDB_MUSL_LIBC", "false");
     }
+    // This saves RocksDB from spawning three processes to detect the C library.
+    if (!hasMusl()) environment.put("ROCKSDB_MUSL_LIBC", "false");
     return Map.copyOf(environment);
   }
 
@@ -194,7 +194,7 @@ public enum NodeJvmOptions {
     if (!AotCache.isUsable(cache)) return List.of();
     // With the Vector API, the JVM logs a harmless error about the cache's module graph.
     return this == PRODUCTION
-        ? List.of("-XX:AOTCache=" + cache, "-Xlog:aot*=off", "-Xlog:cds*=off")
+        ? List.of("-XX:SharedArchiveFile=" + cache, "-Xlog:aot*=off", "-Xlog:cds*=off")
         : List.of("-XX:AOTCache=" + cache, "-Xlog:disable", "-Xlog:all=error:stderr");
   }
 }

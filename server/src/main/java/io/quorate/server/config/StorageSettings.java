@@ -112,7 +112,8 @@ public final class StorageSettings {
           duration(ofMillis(100), ofHours(24)),
           ofSeconds(30),
           "The time after which applied writes are flushed to disk, even if state.flush_bytes has"
-              + " not been reached. Writes that would take long to replay after a crash are flushed sooner.");
+              + " not been reached. Writes that would take long to replay after a crash are flushed"
+              + " sooner.");
 
   public static final Setting<Long> BALLAST_BYTES =
       GROUP.constant(

@@ -1,11 +1,5 @@
 package io.quorate.server.node;
 
-import io.quorate.server.ratis.RaftSettings;
-import io.quorate.server.concurrent.NodeThreads;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
-import java.util.concurrent.Executors;
-import java.lang.management.ManagementFactory;
 import com.google.common.base.Throwables;
 import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.server.api.AuthApi;
@@ -23,6 +17,7 @@ import io.quorate.server.cluster.bootstrap.DiscoveryService;
 import io.quorate.server.cluster.bootstrap.DuplicateIdentityCheck;
 import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.CloseableStack;
+import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.ElectionSettings;
 import io.quorate.server.config.IntendedRole;
 import io.quorate.server.config.NodeConfig;
@@ -38,6 +33,7 @@ import io.quorate.server.peer.GrpcHelloClient;
 import io.quorate.server.peer.PromotionClient;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.ratis.RaftServerHost;
+import io.quorate.server.ratis.RaftSettings;
 import io.quorate.server.replication.promotion.EpochWatcher;
 import io.quorate.server.replication.promotion.PromotionAcceptor;
 import io.quorate.server.replication.snapshot.SnapshotServer;
@@ -56,10 +52,14 @@ import io.quorate.server.storage.state.AuthPolicyStore;
 import io.quorate.server.warmup.FailoverJitWarmup;
 import io.quorate.store.DurableFiles;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
@@ -179,10 +179,15 @@ public final class Node extends AbstractNode {
     RaftServerHost ratis;
     GroupSpec group;
     // These steps use different libraries, and spend most of their time loading them.
-    try (var threads = Executors.newThreadPerTaskExecutor(NodeThreads.platform().name("quorate-startup").factory())) {
+    try (var threads =
+        Executors.newThreadPerTaskExecutor(
+            NodeThreads.platform().name("quorate-startup").factory())) {
       RaftSettings settings = RaftSettingsFactory.config(config, directory.groups());
       Future<RaftServerHost> host =
-          threads.submit(() -> ratisResources.add(new RaftServerHost(directory.nodeId(), settings, peers, config)));
+          threads.submit(
+              () ->
+                  ratisResources.add(
+                      new RaftServerHost(directory.nodeId(), settings, peers, config)));
       Future<?> libraries =
           threads.submit(
               () -> {

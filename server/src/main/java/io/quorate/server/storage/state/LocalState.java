@@ -1,6 +1,5 @@
 package io.quorate.server.storage.state;
 
-import java.util.concurrent.atomic.LongAdder;
 import io.quorate.command.TermIndex;
 import io.quorate.document.SearchIndex;
 import io.quorate.engine.Engine;
@@ -17,6 +16,7 @@ import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;

@@ -9,8 +9,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Flushes RocksDB's memtables on a background thread once the unflushed data exceeds a size or age
- * limit, or would take too long to replay. RocksDB runs without a WAL, so after a crash the Raft log is replayed from the last
- * flushed entry.
+ * limit, or would take too long to replay. RocksDB runs without a WAL, so after a crash the Raft
+ * log is replayed from the last flushed entry.
  *
  * <p>A second thread compacts the key ranges in which tombstones slow down scans.
  */
@@ -73,8 +73,7 @@ public final class StateFlusher implements AutoCloseable {
       lastFlushNanos = System.nanoTime();
       flushedApplyNanos = applyNanos;
     } else if (state.query(engine -> !engine.durable().equals(engine.applied())).orElse(false)) {
-      task.wakeBy(
-          new Deadline(lastFlushNanos + maxAgeNanos).orLater(Deadline.after(CHECK_DELAY)));
+      task.wakeBy(new Deadline(lastFlushNanos + maxAgeNanos).orLater(Deadline.after(CHECK_DELAY)));
     }
   }
 
@@ -85,8 +84,7 @@ public final class StateFlusher implements AutoCloseable {
       return false;
     }
     boolean due =
-        engine.unflushedBytes() >= flushBytes
-            || System.nanoTime() - lastFlushNanos >= maxAgeNanos;
+        engine.unflushedBytes() >= flushBytes || System.nanoTime() - lastFlushNanos >= maxAgeNanos;
     if (due) {
       try {
         if (!flushed) {
