@@ -1,5 +1,6 @@
 package io.quorate.server.ratis;
 
+import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.Map;
@@ -105,6 +106,16 @@ final class FollowerAppendMonitor implements ServerInterceptor {
     }
   }
 
+  /** Returns the leader's commit index. Ratis caps {@code leaderCommit} at the request's last entry. */
+  private static long commitIndex(AppendEntriesRequestProto append) {
+    for (CommitInfoProto info : append.getCommitInfosList()) {
+      if (info.getServer().getId().equals(append.getServerRequest().getRequestorId())) {
+        return info.getCommitIndex();
+      }
+    }
+    return append.getLeaderCommit();
+  }
+
   private void logPartialSync(Request request, AppendEntriesReplyProto reply) {
     boolean matched = reply.getResult() == AppendResult.SUCCESS;
     long needed = matched ? request.index() + 1 - request.entries() : reply.getNextIndex();
@@ -188,7 +199,7 @@ final class FollowerAppendMonitor implements ServerInterceptor {
                   : append.getPreviousLog().getIndex();
           pending.put(
               append.getServerRequest().getCallId(),
-              new Request(index, count, append.getLeaderCommit()));
+              new Request(index, count, commitIndex(append)));
         } else if (message instanceof AppendEntriesRequestProto) {
           syncs.onContact();
         }
