@@ -167,9 +167,9 @@ public final class RaftServerHost implements AutoCloseable {
     return connections.bytesSent();
   }
 
-  /** Returns whether the connections for sending entries and heartbeats to the peer are open. */
-  public boolean isConnected(String peer) {
-    return connections.isConnected(peer);
+  /** Starts to open the Raft connections to the peer, and returns whether they are already open. */
+  public boolean connect(String peer) {
+    return connections.connect(peer);
   }
 
   /** Opens the Raft port, unless it is already open. */

@@ -25,13 +25,13 @@ import java.util.function.Predicate;
  * leader still accepts writes. The target catches up in rounds until one is short, like a new
  * member in section 4.2.1 of the Raft dissertation. Thread-safe.
  *
- * @param isConnected tests whether this node's Raft connections to a peer are open
+ * @param connect starts to open this node's Raft connections to a peer, and tests whether they are open
  */
 public record TransferPreparation(
     Replicator replicator,
     StateAccess state,
     PeerTransport transport,
-    Predicate<String> isConnected) {
+    Predicate<String> connect) {
   private static final Duration MAX_TIME = Duration.ofSeconds(5);
   private static final Duration SHORT_ROUND = Duration.ofMillis(50);
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(1);
@@ -95,6 +95,6 @@ public record TransferPreparation(
   }
 
   private boolean isConnectedToAll() {
-    return replicator.otherMemberIds().stream().filter(transport::isUp).allMatch(isConnected);
+    return replicator.otherMemberIds().stream().filter(transport::isUp).allMatch(connect);
   }
 }

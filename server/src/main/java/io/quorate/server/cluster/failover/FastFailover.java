@@ -38,7 +38,7 @@ import org.slf4j.Logger;
  */
 public final class FastFailover implements PeerConnectionListener, AutoCloseable {
   /**
-   * The delay between the election attempts of successive voters, in order of rank, after the
+   * The minimum delay between the election attempts of successive voters, in order of rank, after the
    * leader has failed. It avoids split votes by giving the best candidate's vote request time to
    * arrive, even on a busy machine.
    */
@@ -292,10 +292,12 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
     if (rank.getAsInt() == 0) {
       start(leader, term, count, true);
     } else {
+      // The election timeout grows when this node is slow, and then the others probably are too.
+      long staggerMs = Math.max(STAGGER.toMillis(), replicator.electionTimeout().min().toMillis() / 2);
       var _ =
           events.schedule(
               () -> start(leader, term, count, false),
-              rank.getAsInt() * STAGGER.toMillis(),
+              rank.getAsInt() * staggerMs,
               TimeUnit.MILLISECONDS);
     }
   }

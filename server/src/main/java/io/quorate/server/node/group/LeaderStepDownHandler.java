@@ -49,7 +49,7 @@ final class LeaderStepDownHandler implements StepDownAnnouncer {
             core.config.get(NodeSettings.REPLACE_AFTER));
     var preparation =
         new TransferPreparation(
-            core.replicator, core.state, core.peerConnections, node.ratis()::isConnected);
+            core.replicator, core.state, core.peerConnections, node.ratis()::connect);
     this.transfer =
         new LeadershipTransfer(
             core.replicator,

@@ -45,12 +45,17 @@ public final class PeerChannels {
    * periodically, always from the same thread.
    */
   public void poll(Replicator replicator, long nowNanos) {
+    boolean leaderless = isLeaderless(replicator);
     if (nowNanos - lastResetNanos
-        >= (isLeaderless(replicator) ? LEADERLESS_INTERVAL : NORMAL_INTERVAL).toNanos()) {
+        >= (leaderless ? LEADERLESS_INTERVAL : NORMAL_INTERVAL).toNanos()) {
       lastResetNanos = nowNanos;
       for (PeerAddress peer : replicator.membership().peers()) {
         if (!peer.id().equals(replicator.self())) {
           poll(peer);
+          // Keep handshakes out of elections, as well as attempts to reach the failed leader.
+          if (!leaderless) {
+            var _ = connections.connect(peer.id());
+          }
         }
       }
     }

@@ -1,5 +1,6 @@
 package io.quorate.server.request.write;
 
+import com.google.common.collect.Comparators;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.quorate.proto.WritePriority;
 import io.quorate.proto.internal.v1.DelegatedCaller;
@@ -56,7 +57,10 @@ public final class WriteForwarder implements WriteApi {
   static final int MAX_WRITES = 20_000;
   static final long MAX_BYTES = 64L << 20;
   static final Duration RETRY_TIMEOUT = Duration.ofSeconds(2);
-  private static final Duration RETRY_DELAY = Duration.ofMillis(20);
+  private static final Duration MIN_RETRY_DELAY = Duration.ofMillis(20);
+
+  /** A leader change ends the delay. More frequent retries would only slow down the election. */
+  private static final Duration MAX_RETRY_DELAY = Duration.ofMillis(200);
 
   /**
    * How long to wait beyond a forwarded write's deadline before reporting a timeout. The delay lets
@@ -144,7 +148,7 @@ public final class WriteForwarder implements WriteApi {
       return Collections.nCopies(requests.size(), CompletableFuture.failedFuture(rejection));
     }
     List<ForwardedWrite> batch = new ArrayList<>(requests.size());
-    var origin = new Origin(call.caller().delegate(), replyExecutor);
+    var origin = new Origin(call.caller(), replyExecutor);
     for (WriteRequest request : requests) {
       Deadline deadline = call.deadline().atMost(Deadline.requestTimeout(request.getTimeoutMs()));
       batch.add(new ForwardedWrite(request, call, origin, deadline));
@@ -321,7 +325,7 @@ public final class WriteForwarder implements WriteApi {
   private void sendFrame(String leader, List<ForwardedWrite> frame) {
     var forward =
         ForwardRequest.newBuilder()
-            .setCaller(frame.getFirst().origin.caller)
+            .setCaller(frame.getFirst().origin.caller.delegate())
             .setUrgent(frame.getFirst().priority != WritePriority.NORMAL);
     List<ForwardedWrite> sent = new ArrayList<>(frame.size());
     Deadline last = frame.getFirst().deadline;
@@ -423,20 +427,22 @@ public final class WriteForwarder implements WriteApi {
     List<ForwardedWrite> waiting = new ArrayList<>(batch.size());
     boolean last =
         batch.stream()
-            .anyMatch(write -> write.retryDeadline.remaining().compareTo(RETRY_DELAY) <= 0);
+            .anyMatch(write -> write.retryDeadline.remaining().compareTo(MIN_RETRY_DELAY) <= 0);
     String unreachable = last ? unreachableMembersHint() : "";
+    Duration delay = triedLeader.isEmpty() || transport.isBroken(triedLeader) ? MAX_RETRY_DELAY : MIN_RETRY_DELAY;
     for (ForwardedWrite write : batch) {
       write.sent = false;
       queue.leaveWindow(write, false);
-      if (write.retryDeadline.remaining().compareTo(RETRY_DELAY) <= 0) {
+      if (write.retryDeadline.remaining().compareTo(MIN_RETRY_DELAY) <= 0) {
         write.reply.completeExceptionally(
             write.notForwarded(consensus.leaderAddress(), unreachable));
       } else if (!write.reply.isDone()) {
         waiting.add(write);
+        delay = Comparators.min(delay, write.retryDeadline.remaining().dividedBy(2));
       }
     }
     if (!waiting.isEmpty()) {
-      CompletableFuture<Void> change = leaderChanges.next(RETRY_DELAY);
+      CompletableFuture<Void> change = leaderChanges.next(delay);
       if (!consensus.leadership().leader().equals(triedLeader)) {
         change.complete(null);
       }
@@ -454,7 +460,7 @@ public final class WriteForwarder implements WriteApi {
   }
 
   /** The caller and the executor, which all writes of a frame share. */
-  private record Origin(DelegatedCaller caller, Executor replyExecutor) {}
+  private record Origin(Caller caller, Executor replyExecutor) {}
 
   /** A write that is being forwarded to the leader. */
   private static final class ForwardedWrite extends WriteQueue.Write {

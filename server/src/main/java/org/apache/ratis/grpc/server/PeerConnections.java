@@ -190,19 +190,19 @@ public final class PeerConnections {
     }
   }
 
-  /** Resets the reconnect backoff, and starts to connect to the peer if necessary. */
+  /** Resets the reconnect backoff, so that the next call to the peer connects immediately. */
   public void resetBackoff(String peer) throws IOException {
-    GrpcServerProtocolClient client = connections.getProxy(RaftPeerId.valueOf(peer));
-    client.resetConnectBackoff();
-    channels(client).forEach(channel -> channel.getState(/* requestConnection= */ true));
+    connections.getProxy(RaftPeerId.valueOf(peer)).resetConnectBackoff();
   }
 
-  /** Returns whether all channels to the peer are connected, and starts to connect the others. */
-  public boolean isConnected(String peer) {
+  /** Starts to connect all channels to the peer, and returns whether they are already connected. */
+  public boolean connect(String peer) {
     try {
-      resetBackoff(peer);
-      return channels(connections.getProxy(RaftPeerId.valueOf(peer)))
-          .allMatch(channel -> channel.getState(false) == ConnectivityState.READY);
+      var connected = true;
+      for (var channel : channels(connections.getProxy(RaftPeerId.valueOf(peer))).toList()) {
+        connected &= channel.getState(/* requestConnection= */ true) == ConnectivityState.READY;
+      }
+      return connected;
     } catch (IOException e) {
       return false;
     }
