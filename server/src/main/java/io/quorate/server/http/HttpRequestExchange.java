@@ -39,6 +39,7 @@ import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.ssl.SslConnection;
+import org.eclipse.jetty.server.LocalConnector;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
@@ -182,6 +183,9 @@ final class HttpRequestExchange {
   }
 
   private void admitConnection(Caller caller) {
+    if (request.getConnectionMetaData().getConnector() instanceof LocalConnector) {
+      return; // HttpWarmup uses no socket.
+    }
     try {
       HttpConnectionLimit.of(request).admit(request, caller);
     } catch (LimitExceededException e) {

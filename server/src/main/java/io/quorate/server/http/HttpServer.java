@@ -41,6 +41,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +56,7 @@ public final class HttpServer implements AutoCloseable {
   private final KvAndClusterApiHolder group;
   private final List<Route<?, ?>> routes = new ArrayList<>();
   private final WatchRoutes watches = new WatchRoutes();
+  private final BiFunction<HttpConfig, KvRequestExecutor, ExchangeHandler> newHandler;
   private final ExchangeHandler exchanges;
   private @Nullable JettyListener listener;
   private volatile @Nullable Supplier<CompletableFuture<ReloadResult>> reloader;
@@ -140,13 +143,24 @@ public final class HttpServer implements AutoCloseable {
             "returns the OpenAPI description of all endpoints",
             ObjectNode.class,
             () -> OpenApi.of(routes, status.get().getVersion())));
-    this.exchanges =
-        new ExchangeHandler(
-            Router.withIndex(routes),
-            config,
-            new HttpErrors(errors),
-            requests,
-            new LeaderRedirects(group::cluster, status));
+    Router router = Router.withIndex(routes);
+    var redirects = new LeaderRedirects(group::cluster, status);
+    this.newHandler =
+        (own, executor) ->
+            new ExchangeHandler(router, own, new HttpErrors(errors), executor, redirects);
+    this.exchanges = newHandler.apply(config, requests);
+  }
+
+  /**
+   * Loads and compiles the code of a put, without effect on the node. Blocks until done or
+   * canceled.
+   */
+  public void warmUp(BooleanSupplier canceled) {
+    try {
+      HttpWarmup.run(config, newHandler::apply, canceled);
+    } catch (Exception e) {
+      throw new IllegalStateException(e);
+    }
   }
 
   /**

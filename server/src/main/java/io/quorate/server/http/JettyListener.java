@@ -100,7 +100,7 @@ final class JettyListener implements AutoCloseable {
    * to wait for carrier threads that are blocked inside RocksDB. It uses the JDK's blocking queue,
    * because Jetty's own queue makes startup a third slower.
    */
-  private static QueuedThreadPool createThreadPool() {
+  static QueuedThreadPool createThreadPool() {
     QueuedThreadPool threads =
         new QueuedThreadPool(
             MAX_THREADS + ACCEPTORS + SELECTORS,

@@ -227,7 +227,8 @@ public final class Node extends AbstractNode {
     if (config.get(ElectionSettings.WARM_UP)) {
       warmUp =
           resources.add(
-              FailoverJitWarmup.start(directory.warmUpDirectory(), security, this::canWarmUp));
+              FailoverJitWarmup.start(
+                  directory.warmUpDirectory(), security, servers.http::warmUp, this::canWarmUp));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.quorate.server.warmup;
 
+import com.google.common.collect.Comparators;
 import com.sun.management.OperatingSystemMXBean;
 import io.grpc.stub.StreamObserver;
 import io.quorate.proto.v1.ClientFrame;
@@ -24,6 +25,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,29 +67,45 @@ public final class FailoverJitWarmup implements AutoCloseable {
    * Starts the warm-up on a new thread.
    *
    * @param directory the directory for the temporary Raft group, which is deleted afterward
+   * @param http warms up the HTTP server, until the given condition asks it to stop
    * @param useful whether the node would benefit from a warm-up and has the capacity for one;
    *     checked before each election, which is postponed while this is false
    */
   public static FailoverJitWarmup start(
-      Path directory, TransportSecurity security, BooleanSupplier useful) {
+      Path directory,
+      TransportSecurity security,
+      Consumer<BooleanSupplier> http,
+      BooleanSupplier useful) {
     long jitter = ThreadLocalRandom.current().nextLong(MAX_JITTER.toMillis());
-    return new FailoverJitWarmup(directory, security, MIN_DELAY.plusMillis(jitter), useful);
+    return new FailoverJitWarmup(directory, security, http, MIN_DELAY.plusMillis(jitter), useful);
   }
 
   FailoverJitWarmup(
-      Path directory, TransportSecurity security, Duration delay, BooleanSupplier useful) {
+      Path directory,
+      TransportSecurity security,
+      Consumer<BooleanSupplier> http,
+      Duration delay,
+      BooleanSupplier useful) {
     this.directory = directory;
     this.security = security;
-    this.thread = NodeThreads.platform().name("quorate-warmup").start(() -> run(delay, useful));
+    this.thread =
+        NodeThreads.platform().name("quorate-warmup").start(() -> run(http, delay, useful));
   }
 
   boolean isCompleted() {
     return completed;
   }
 
-  private void run(Duration delay, BooleanSupplier useful) {
+  private void run(Consumer<BooleanSupplier> http, Duration delay, BooleanSupplier useful) {
     try {
       Deadline deadline = Deadline.after(MAX_POSTPONEMENT);
+      sleep(Comparators.min(delay, MIN_DELAY));
+      // This part is cheap, so even a busy node does it.
+      try {
+        http.accept(() -> stopping.getCount() == 0);
+      } catch (IllegalStateException e) {
+        logFailure(e);
+      }
       Duration interval = delay;
       int elections = 0;
       while (elections < ELECTIONS) {
@@ -107,9 +125,13 @@ public final class FailoverJitWarmup implements AutoCloseable {
       }
       completed = true;
     } catch (IOException | InterruptedException | TimeoutException | RuntimeException e) {
-      if (stopping.getCount() > 0) {
-        LOG.info("failover warm-up failed; the first failover will be slower: {}", e.toString());
-      }
+      logFailure(e);
+    }
+  }
+
+  private void logFailure(Exception e) {
+    if (stopping.getCount() > 0) {
+      LOG.info("failover warm-up failed; the first failover will be slower: {}", e.toString());
     }
   }
 

@@ -59,6 +59,11 @@ class HttpServerTest {
   }
 
   @Test
+  void warmsUpWithoutARunningGroup() {
+    server.warmUp(() -> false);
+  }
+
+  @Test
   void livenessDependsOnTheProcessOnly() throws Exception {
     health.notReady = Optional.of("no leader is known");
     assertResponse("/livez", 200, "{\"live\":true}");

@@ -28,7 +28,8 @@ class FailoverJitWarmupTest {
     var checks = new AtomicInteger();
     BooleanSupplier useful = () -> !Files.exists(warmupDirectory) || checks.incrementAndGet() != 2;
     try (var warmup =
-        new FailoverJitWarmup(warmupDirectory, TransportSecurity.DISABLED, Duration.ZERO, useful)) {
+        new FailoverJitWarmup(
+            warmupDirectory, TransportSecurity.DISABLED, _ -> {}, Duration.ZERO, useful)) {
       Awaitility.await().atMost(Duration.ofMinutes(3)).until(warmup::isCompleted);
       assertEquals(FailoverJitWarmup.ELECTIONS + 1, checks.get());
       assertFalse(Files.exists(warmupDirectory));
@@ -55,7 +56,7 @@ class FailoverJitWarmupTest {
     var warmupDirectory = directory.resolve("warm-up");
     var warmup =
         new FailoverJitWarmup(
-            warmupDirectory, TransportSecurity.DISABLED, Duration.ZERO, () -> true);
+            warmupDirectory, TransportSecurity.DISABLED, _ -> {}, Duration.ZERO, () -> true);
     Awaitility.await().until(() -> Files.exists(warmupDirectory));
     warmup.close();
     Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> !Files.exists(warmupDirectory));
@@ -67,7 +68,7 @@ class FailoverJitWarmupTest {
     var warmupDirectory = directory.resolve("warm-up");
     var warmup =
         new FailoverJitWarmup(
-            warmupDirectory, TransportSecurity.DISABLED, Duration.ZERO, () -> false);
+            warmupDirectory, TransportSecurity.DISABLED, _ -> {}, Duration.ZERO, () -> false);
     warmup.close();
     assertFalse(Files.exists(warmupDirectory));
     assertFalse(warmup.isCompleted());

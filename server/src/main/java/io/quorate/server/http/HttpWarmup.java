@@ -1,0 +1,87 @@
+package io.quorate.server.http;
+
+import com.google.protobuf.ByteString;
+import io.quorate.proto.v1.WriteReply;
+import io.quorate.server.api.KvApi;
+import io.quorate.server.api.WriteApi;
+import io.quorate.server.http.route.KvRequestExecutor;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.TransportSecurity;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.LocalConnector;
+import org.eclipse.jetty.server.Server;
+
+/**
+ * Runs the code of an HTTP put, which a follower may first need during a failover. The requests use
+ * no port, and their writes are discarded.
+ */
+final class HttpWarmup {
+  /** More calls than the JVM needs to compile a method with C1. */
+  private static final int PUTS = 400;
+
+  private static final String BODY = "{\"value\": \"" + "v".repeat(256) + "\"}";
+  private static final String PUT =
+      "PUT /v1/keys/key HTTP/1.1\r\n"
+          + "Host: localhost\r\n"
+          + "Content-Type: application/json\r\n"
+          + "Content-Length: "
+          + BODY.length()
+          + "\r\n\r\n"
+          + BODY;
+
+  private HttpWarmup() {}
+
+  /** Blocks until all puts have been sent, or {@code canceled} returns true. */
+  static void run(
+      HttpConfig real,
+      BiFunction<HttpConfig, KvRequestExecutor, Handler> newHandler,
+      BooleanSupplier canceled)
+      throws Exception {
+    var config =
+        new HttpConfig(
+            real.host(),
+            0,
+            TransportSecurity.DISABLED,
+            new AccessControl(Authorizer.DISABLED, true, false, List.of()),
+            real.clientTimeout(),
+            PUT.length(),
+            real.connections(),
+            "",
+            0,
+            false,
+            List.of());
+    KvApi api =
+        new KvApi(
+            discardingWrites(),
+            (_, _) -> new CompletableFuture<>(),
+            (_, _) -> new CompletableFuture<>());
+    var server = new Server(JettyListener.createThreadPool());
+    var connector = new LocalConnector(server);
+    server.addConnector(connector);
+    server.setHandler(newHandler.apply(config, new KvRequestExecutor(() -> api, () -> true)));
+    try {
+      server.start();
+      for (int i = 0; i < PUTS && !canceled.getAsBoolean(); i++) {
+        var client = connector.executeRequest(PUT);
+        String response = client.getResponse();
+        client.close();
+        if (response == null || !response.startsWith("HTTP/1.1 200")) {
+          throw new IllegalStateException("an HTTP put failed: " + response);
+        }
+      }
+    } finally {
+      server.stop();
+    }
+  }
+
+  private static WriteApi discardingWrites() {
+    var reply = WriteReply.newBuilder();
+    reply.getResultBuilder().getPutBuilder().setVersion(1);
+    reply.getTokenBuilder().setGroup(ByteString.copyFrom(new byte[16])).setIndex(1);
+    return (_, _, _) -> List.of(CompletableFuture.completedFuture(reply.build()));
+  }
+}
