@@ -1,6 +1,5 @@
 package io.quorate.server.ratis;
 
-import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.Map;
@@ -10,6 +9,7 @@ import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
@@ -40,8 +40,12 @@ final class FollowerAppendMonitor implements ServerInterceptor {
   @GuardedBy("this")
   private boolean everMatched;
 
-  /** Whether this node's log has reached the leader's commit index since the node started. */
+  /** Whether this node's log has reached {@link #firstCommitIndex}. */
   private volatile boolean caughtUp;
+
+  /** The lowest commit index that a leader has reported since this node started. */
+  @GuardedBy("this")
+  private long firstCommitIndex = Long.MAX_VALUE;
 
   @GuardedBy("this")
   private @Nullable Long mismatchSinceNanos;
@@ -106,7 +110,9 @@ final class FollowerAppendMonitor implements ServerInterceptor {
     }
   }
 
-  /** Returns the leader's commit index. Ratis caps {@code leaderCommit} at the request's last entry. */
+  /**
+   * Returns the leader's commit index. Ratis caps {@code leaderCommit} at the request's last entry.
+   */
   private static long commitIndex(AppendEntriesRequestProto append) {
     for (CommitInfoProto info : append.getCommitInfosList()) {
       if (info.getServer().getId().equals(append.getServerRequest().getRequestorId())) {
@@ -137,7 +143,8 @@ final class FollowerAppendMonitor implements ServerInterceptor {
   private synchronized void onReply(Request request, AppendResult result) {
     if (result == AppendResult.SUCCESS) {
       everMatched = true;
-      if (request.index() >= request.commitIndex()) {
+      firstCommitIndex = Math.min(firstCommitIndex, request.commitIndex());
+      if (request.index() >= firstCommitIndex) {
         caughtUp = true;
       }
       mismatchSinceNanos = null;
