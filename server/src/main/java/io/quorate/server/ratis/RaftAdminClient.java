@@ -1,6 +1,8 @@
 package io.quorate.server.ratis;
 
+import com.google.common.collect.Comparators;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
@@ -42,9 +44,12 @@ final class RaftAdminClient {
   }
 
   CompletableFuture<Void> transferLeadership(String target, Duration timeout) {
+    Deadline deadline = Deadline.after(timeout);
     beginTransfer();
+    // Ratis would replace a timeout of zero with its default.
+    Duration remaining = Comparators.max(Duration.ofMillis(1), deadline.remaining());
     return result(
-            () -> server.transferLeadershipAsync(requests.transferLeadership(target, timeout)))
+            () -> server.transferLeadershipAsync(requests.transferLeadership(target, remaining)))
         .whenComplete((done, failure) -> endTransfer());
   }
 

@@ -25,13 +25,11 @@ import java.util.function.Predicate;
  * leader still accepts writes. The target catches up in rounds until one is short, like a new
  * member in section 4.2.1 of the Raft dissertation. Thread-safe.
  *
- * @param connect starts to open this node's Raft connections to a peer, and tests whether they are open
+ * @param connect starts to open this node's Raft connections to a peer, and tests whether they are
+ *     open
  */
 public record TransferPreparation(
-    Replicator replicator,
-    StateAccess state,
-    PeerTransport transport,
-    Predicate<String> connect) {
+    Replicator replicator, StateAccess state, PeerTransport transport, Predicate<String> connect) {
   private static final Duration MAX_TIME = Duration.ofSeconds(5);
   private static final Duration SHORT_ROUND = Duration.ofMillis(50);
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(1);

@@ -38,9 +38,9 @@ import org.slf4j.Logger;
  */
 public final class FastFailover implements PeerConnectionListener, AutoCloseable {
   /**
-   * The minimum delay between the election attempts of successive voters, in order of rank, after the
-   * leader has failed. It avoids split votes by giving the best candidate's vote request time to
-   * arrive, even on a busy machine.
+   * The minimum delay between the election attempts of successive voters, in order of rank, after
+   * the leader has failed. It avoids split votes by giving the best candidate's vote request time
+   * to arrive, even on a busy machine.
    */
   static final Duration STAGGER = Duration.ofMillis(250);
 
@@ -293,7 +293,8 @@ public final class FastFailover implements PeerConnectionListener, AutoCloseable
       start(leader, term, count, true);
     } else {
       // The election timeout grows when this node is slow, and then the others probably are too.
-      long staggerMs = Math.max(STAGGER.toMillis(), replicator.electionTimeout().min().toMillis() / 2);
+      long staggerMs =
+          Math.max(STAGGER.toMillis(), replicator.electionTimeout().min().toMillis() / 2);
       var _ =
           events.schedule(
               () -> start(leader, term, count, false),

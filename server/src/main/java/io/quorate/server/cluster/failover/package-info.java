@@ -13,8 +13,8 @@
  * ({@link io.quorate.server.cluster.failover.LeaderSuspicionTracker}), the voter with the longest
  * log, or with the best {@link io.quorate.server.raft.SuccessorRank} among several, starts an
  * election ({@link io.quorate.server.cluster.failover.FastFailover}). The next voter starts one
- * only if nothing has happened at least 250 ms later, because a split vote costs more time than the election
- * timeout would.
+ * only if nothing has happened at least 250 ms later, because a split vote costs more time than the
+ * election timeout would.
  *
  * <p>A leader whose disk has stalled announces its resignation over the same connections, and the
  * followers then proceed as if its process had exited.

@@ -3,7 +3,6 @@ package io.quorate.server.request.write;
 import com.google.common.collect.Comparators;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.quorate.proto.WritePriority;
-import io.quorate.proto.internal.v1.DelegatedCaller;
 import io.quorate.proto.internal.v1.ForwardRequest;
 import io.quorate.proto.internal.v1.ForwardResult;
 import io.quorate.proto.internal.v1.PeerFrame;
@@ -221,7 +220,7 @@ public final class WriteForwarder implements WriteApi {
     batch.forEach(write -> write.retryDeadline = write.retryDeadline.atMost(RETRY_TIMEOUT));
     String leader = consensus.leadership().leader();
     if (leader.equals(consensus.self())) {
-      batch.forEach(this::proposeLocally);
+      proposeLocally(batch);
     } else if (leader.isEmpty()) {
       RequestException rejection = RequestException.unavailable("no leader is known");
       batch.forEach(write -> write.rejection = rejection);
@@ -246,22 +245,44 @@ public final class WriteForwarder implements WriteApi {
     }
   }
 
-  private void proposeLocally(ForwardedWrite write) {
-    write.sent = true;
-    if (!write.reply.isDone()) {
-      RequestContext call = write.call.withDeadline(write.deadline);
+  private void proposeLocally(List<ForwardedWrite> batch) {
+    batch.forEach(write -> write.sent = true);
+    // Writes that arrived together stay together, so that they can share a log entry.
+    List<ForwardedWrite> run = new ArrayList<>();
+    for (ForwardedWrite write : batch) {
+      if (!run.isEmpty() && !write.call.equals(run.getFirst().call)) {
+        proposeRun(run);
+        run = new ArrayList<>();
+      }
+      if (!write.reply.isDone()) {
+        run.add(write);
+      }
+    }
+    if (!run.isEmpty()) {
+      proposeRun(run);
+    }
+    // The proposer's queue keeps the order from here on.
+    queue.finish(batch, false);
+  }
+
+  private void proposeRun(List<ForwardedWrite> run) {
+    List<CompletableFuture<WriteReply>> replies =
+        proposer.writeAll(
+            run.stream().map(ForwardedWrite::withRemainingTimeout).toList(),
+            run.getFirst().call,
+            run.getFirst().origin.replyExecutor);
+    for (int i = 0; i < run.size(); i++) {
+      CompletableFuture<WriteReply> result = run.get(i).reply;
       NodeThreads.whenDone(
-          proposer.writeAll(List.of(write.request), call, write.origin.replyExecutor).getFirst(),
+          replies.get(i),
           (reply, failure) -> {
             if (failure == null) {
-              write.reply.complete(reply);
+              result.complete(reply);
             } else {
-              write.reply.completeExceptionally(failure);
+              result.completeExceptionally(failure);
             }
           });
     }
-    // The proposer's queue keeps the order from here on.
-    queue.finish(List.of(write), false);
   }
 
   /**
@@ -338,9 +359,7 @@ public final class WriteForwarder implements WriteApi {
       } else {
         sent.add(write);
         last = last.orLater(write.deadline);
-        long remainingMs = Math.max(1, write.deadline.remaining().toMillis());
-        forward.addWrites(
-            write.request.toBuilder().setTimeoutMs((int) Math.min(remainingMs, Integer.MAX_VALUE)));
+        forward.addWrites(write.withRemainingTimeout());
       }
     }
     if (!sent.isEmpty()) {
@@ -429,7 +448,10 @@ public final class WriteForwarder implements WriteApi {
         batch.stream()
             .anyMatch(write -> write.retryDeadline.remaining().compareTo(MIN_RETRY_DELAY) <= 0);
     String unreachable = last ? unreachableMembersHint() : "";
-    Duration delay = triedLeader.isEmpty() || transport.isBroken(triedLeader) ? MAX_RETRY_DELAY : MIN_RETRY_DELAY;
+    Duration delay =
+        triedLeader.isEmpty() || transport.isBroken(triedLeader)
+            ? MAX_RETRY_DELAY
+            : MIN_RETRY_DELAY;
     for (ForwardedWrite write : batch) {
       write.sent = false;
       queue.leaveWindow(write, false);
@@ -485,6 +507,11 @@ public final class WriteForwarder implements WriteApi {
       this.origin = origin;
       this.deadline = deadline;
       this.retryDeadline = deadline;
+    }
+
+    WriteRequest withRemainingTimeout() {
+      int remainingMs = Math.clamp(deadline.remaining().toMillis(), 1, Integer.MAX_VALUE);
+      return request.toBuilder().setTimeoutMs(remainingMs).build();
     }
 
     /** Returns whether the write concern may need more members than the commit does. */
