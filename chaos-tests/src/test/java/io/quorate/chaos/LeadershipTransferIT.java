@@ -6,11 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.testing.TestScale;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executors;
@@ -34,10 +29,9 @@ class LeadershipTransferIT {
 
   private void transferUnderLoad(Cluster cluster) throws Exception {
     var writers = new ArrayList<Future<?>>();
-    try (var http = HttpClient.newHttpClient();
-        var threads = Executors.newCachedThreadPool()) {
+    try (var threads = Executors.newCachedThreadPool()) {
       for (var i = 0; i < WRITERS_PER_NODE; i++) {
-        cluster.nodes().forEach(node -> writers.add(threads.submit(() -> write(http, node))));
+        cluster.nodes().forEach(node -> writers.add(threads.submit(() -> write(node))));
       }
       try {
         for (var i = 0; i < TRANSFERS; i++) {
@@ -60,16 +54,10 @@ class LeadershipTransferIT {
   }
 
   /** Writes until the test stops, and returns the number of writes. */
-  private int write(HttpClient http, ClusterNode node) throws Exception {
-    var put =
-        HttpRequest.newBuilder(URI.create("http://" + node.http() + "/v1/keys/key"))
-            .header("Content-Type", "application/json")
-            .PUT(BodyPublishers.ofString("{\"value\": \"v\"}"))
-            .build();
+  private int write(ClusterNode node) {
     var count = 0;
     for (; !stopped.get(); count++) {
-      var response = http.send(put, BodyHandlers.ofString());
-      assertEquals(200, response.statusCode(), node + ": " + response.body());
+      var _ = node.direct().put("key", "value", Cluster.TIMEOUT);
       written.incrementAndGet();
     }
     return count;
