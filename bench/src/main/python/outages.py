@@ -1,0 +1,329 @@
+"""Measures kills and a rolling restart under a steady load. Started by bench/outages.
+
+The client is the same for every store, and is not a JVM, so it needs no warm-up of its own.
+"""
+
+import argparse
+import asyncio
+import base64
+import json
+import shutil
+import signal
+import statistics
+import subprocess
+import sys
+import traceback
+from itertools import count, pairwise
+from pathlib import Path
+from time import monotonic
+
+NODES = range(3)
+LATE_S = 0.1
+CALL_TIMEOUT_S = 1
+RETRY_DELAY_S = 0.02
+START_TIMEOUT_S = 120
+CONNECTIONS = 128
+VALUE = "v" * 256
+
+
+class Cluster:
+    """Three processes on the loopback interface, with pooled HTTP connections to each."""
+
+    def __init__(self, name, options):
+        self.name = name
+        self.options = options
+        self.directory = options.directory / "cluster"
+        self.processes = {}
+        self.idle = [[] for _ in NODES]
+
+    def port(self, node, offset):
+        return self.options.port + 10 * node + offset
+
+    def log(self, node):
+        return self.directory / f"n{node}.log"
+
+    def start(self, node):
+        self.directory.mkdir(exist_ok=True)
+        with self.log(node).open("a") as log:
+            # Linux divides the CPU time between sessions, as it would between services.
+            self.processes[node] = subprocess.Popen(
+                self.command(node), stdout=log, stderr=log, start_new_session=True
+            )
+
+    async def stop(self, node, send_signal):
+        send_signal(self.processes[node])
+        await asyncio.to_thread(self.processes[node].wait)
+
+    async def call(self, node, method, path, body=None):
+        """Returns the response's body, or None unless the status is 200."""
+        writer = None
+        text = "" if body is None else json.dumps(body)
+        try:
+            async with asyncio.timeout(CALL_TIMEOUT_S):
+                if self.idle[node]:
+                    reader, writer = self.idle[node].pop()
+                else:
+                    reader, writer = await asyncio.open_connection("127.0.0.1", self.port(node, 2))
+                writer.write(
+                    f"{method} {path} HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\n"
+                    f"Content-Length: {len(text)}\r\n\r\n{text}".encode()
+                )
+                head = (await reader.readuntil(b"\r\n\r\n")).lower()
+                _, has_length, rest = head.partition(b"content-length:")
+                content = await reader.readexactly(int(rest.split()[0]) if has_length else 0)
+        except (OSError, EOFError):
+            for _, other in [(None, writer), *self.idle[node]]:
+                if other:
+                    other.close()
+            self.idle[node].clear()
+            return None
+        if has_length:
+            self.idle[node].append((reader, writer))
+        else:
+            writer.close()
+        return content if head[9:12] == b"200" else None
+
+    async def poll(self, what, attempt, interval):
+        deadline = monotonic() + START_TIMEOUT_S
+        while (result := await attempt()) is None:
+            if monotonic() > deadline:
+                raise RuntimeError(f"{self.name}: no {what} within {START_TIMEOUT_S} s")
+            await asyncio.sleep(interval)
+        return result
+
+    async def leader(self):
+        async def attempt():
+            for node in NODES:
+                if await self.is_leader(node):
+                    return node
+            return None
+
+        return await self.poll("leader", attempt, RETRY_DELAY_S)
+
+    async def restart(self, node):
+        """Starts a stopped node, and returns the seconds until it is ready."""
+        began = monotonic()
+        self.start(node)
+        await self.poll(f"ready n{node}", lambda: self.call(node, "GET", self.READY), 0.1)
+        return monotonic() - began
+
+
+class Quorate(Cluster):
+    READY = "/readyz"
+
+    def __init__(self, name, launcher, options):
+        super().__init__(name, options)
+        self.launcher = launcher
+
+    def command(self, node):
+        settings = [
+            f"node.name=n{node}",
+            f"node.data_dir={self.directory}/n{node}",
+            "listen.host=127.0.0.1",
+            f"listen.base_port={self.port(node, 0)}",
+            "members=" + ",".join(f"n{n}=127.0.0.1:{self.port(n, 0)}" for n in NODES),
+            "memory.budget=2GiB",
+            *self.options.set,
+        ]
+        return [self.launcher, "server", *(f"--set={setting}" for setting in settings)]
+
+    async def put(self, node, key):
+        return await self.call(node, "PUT", f"/v1/keys/{key}", {"value": VALUE})
+
+    async def is_leader(self, node):
+        status = await self.call(node, "GET", "/replication/status")
+        return status and json.loads(status)["role"] in ("master", "leader")
+
+    def had_longest_log(self, node):
+        elections = [line for line in self.log(node).read_text().splitlines() if "an election" in line]
+        return bool(elections) and "has the longest log" in elections[-1]
+
+
+class Etcd(Cluster):
+    READY = "/health"
+
+    def __init__(self, name, flags, options):
+        super().__init__(name, options)
+        self.flags = flags
+
+    def command(self, node):
+        def url(n, offset):
+            return f"http://127.0.0.1:{self.port(n, offset)}"
+
+        return [
+            "etcd",
+            f"--name=n{node}",
+            f"--data-dir={self.directory}/n{node}",
+            "--initial-cluster=" + ",".join(f"n{n}={url(n, 1)}" for n in NODES),
+            f"--listen-peer-urls={url(node, 1)}",
+            f"--initial-advertise-peer-urls={url(node, 1)}",
+            f"--listen-client-urls={url(node, 2)}",
+            f"--advertise-client-urls={url(node, 2)}",
+            *self.flags,
+        ]
+
+    async def put(self, node, key):
+        fields = {"key": key, "value": VALUE}
+        body = {name: base64.b64encode(text.encode()).decode() for name, text in fields.items()}
+        return await self.call(node, "POST", "/v3/kv/put", body)
+
+    async def is_leader(self, node):
+        body = await self.call(node, "POST", "/v3/maintenance/status", {})
+        return body and (status := json.loads(body)).get("leader") == status["header"]["member_id"]
+
+    def had_longest_log(self, node):
+        return False
+
+
+class Load:
+    """Sends puts on schedule, and retries each on the next node until it succeeds."""
+
+    def __init__(self, cluster):
+        self.cluster = cluster
+        self.node = 0
+        self.connections = asyncio.Semaphore(CONNECTIONS)
+        self.completed = []
+
+    async def run(self):
+        began = monotonic()
+        async with asyncio.TaskGroup() as puts:
+            for number in count():
+                due = began + number / self.cluster.options.rate
+                await asyncio.sleep(due - monotonic())
+                puts.create_task(self.put(f"k{number % 10_000}", due))
+
+    async def put(self, key, due):
+        async with self.connections:
+            while await self.cluster.put(node := self.node, key) is None:
+                if self.node == node:
+                    self.node = (node + 1) % len(NODES)
+                await asyncio.sleep(RETRY_DELAY_S)
+        self.completed.append((due, monotonic()))
+
+    def pause_ms(self, since):
+        """Returns the longest time without a completed put."""
+        ends = [since, *(end for _, end in self.completed if end >= since), monotonic()]
+        return round(1000 * max(later - earlier for earlier, later in pairwise(ends)))
+
+    def late(self, since):
+        return sum(end >= since and end - due > LATE_S for due, end in self.completed)
+
+
+async def kill_leaders(cluster, load):
+    """Kills the leader repeatedly. Each kill comes 3 s after the previous victim is ready."""
+    kills = []
+    restarted = None
+    for _ in range(cluster.options.kills):
+        victim = await cluster.leader()
+        began = monotonic()
+        await cluster.stop(victim, subprocess.Popen.kill)
+        await asyncio.sleep(6)
+        pause_ms = load.pause_ms(began)
+        winner = await cluster.leader()
+        avoidable = winner == restarted and not cluster.had_longest_log(winner)
+        ready_s = await cluster.restart(victim)
+        await asyncio.sleep(3)
+        kills.append((pause_ms, ready_s, winner == restarted, avoidable))
+        print(
+            f"  n{victim} killed, n{winner} elected{' (just restarted)' * (winner == restarted)}:"
+            f" pause {pause_ms} ms, ready after {ready_s:.1f} s, {load.late(began)} late puts",
+            file=sys.stderr,
+        )
+        restarted = victim
+    pauses, ready, wins, avoidable = zip(*kills, strict=True)
+    return {
+        "first_kill_pause_ms": pauses[0],
+        "kill_pause_ms": statistics.median(pauses),
+        "ready_after_kill_s": round(statistics.median(ready), 1),
+        "restarted_node_wins": sum(wins),
+        "wins_without_longest_log": sum(avoidable),
+    }
+
+
+async def restart_all(cluster, load):
+    """Restarts the followers and then the leader, each after the previous one is ready."""
+    began = monotonic()
+    leader = await cluster.leader()
+    for node in sorted(NODES, key=lambda node: node == leader):
+        await cluster.stop(node, subprocess.Popen.terminate)
+        await cluster.restart(node)
+    seconds = monotonic() - began
+    await asyncio.sleep(10)
+    return {
+        "rolling_restart_s": round(seconds, 1),
+        "rolling_restart_pause_ms": load.pause_ms(began),
+        "rolling_restart_late_puts": load.late(began),
+    }
+
+
+async def measure(cluster):
+    asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, asyncio.current_task().cancel)
+    load = Load(cluster)
+    try:
+        began = monotonic()
+        for node in NODES:
+            cluster.start(node)
+        await cluster.poll("write", lambda: cluster.put(0, "k0"), 0.1)
+        result = {"first_write_s": round(monotonic() - began, 1)}
+        async with asyncio.TaskGroup() as tasks:
+            running = tasks.create_task(load.run())
+            await asyncio.sleep(cluster.options.warm_up)
+            result["warm_up_late_puts"] = load.late(began)
+            result |= await kill_leaders(cluster, load)
+            result |= await restart_all(cluster, load)
+            running.cancel()
+    finally:
+        for node in cluster.processes:
+            await cluster.stop(node, subprocess.Popen.kill)
+        for connections in cluster.idle:
+            while connections:
+                connections.pop()[1].close()
+    shutil.rmtree(cluster.directory)
+    return result
+
+
+def positive(text):
+    if int(text) < 1:
+        raise argparse.ArgumentTypeError(f"must be at least 1, but is {text}")
+    return int(text)
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="bench/outages", usage="see bench/outages --help")
+    parser.add_argument("--directory", type=Path, required=True)
+    parser.add_argument("--port", type=positive, required=True)
+    parser.add_argument("--quorate", nargs=2, action="append", default=[])
+    parser.add_argument("--etcd", action="store_true")
+    for name, default in {"runs": 3, "kills": 5, "rate": 300, "warm-up": 60}.items():
+        parser.add_argument(f"--{name}", type=positive, default=default)
+    parser.add_argument("--set", action="append", default=[])
+    parser.add_argument("--json", type=argparse.FileType("w"))
+    options = parser.parse_args()
+    clusters = [Quorate(name, launcher, options) for name, launcher in options.quorate]
+    if options.etcd:
+        tuned = ["--election-timeout=150", "--heartbeat-interval=30"]
+        clusters += [Etcd("etcd", [], options), Etcd("etcd, tuned", tuned, options)]
+    runs = [[] for _ in clusters]
+    try:
+        for run in range(options.runs):
+            for cluster, results in zip(clusters, runs, strict=True):
+                print(f"{cluster.name}, run {run + 1} of {options.runs}", file=sys.stderr)
+                results.append(asyncio.run(measure(cluster)))
+                print(f"  {json.dumps(results[-1])}", file=sys.stderr)
+    except asyncio.CancelledError:
+        sys.exit(143)
+    except Exception:
+        traceback.print_exc()
+        print(f"bench/outages: the measurement failed; see {options.directory}", file=sys.stderr)
+        sys.exit(3)
+    print(f"{f'median of {options.runs}':28}" + "".join(f"{c.name:>24}" for c in clusters))
+    for figure in runs[0][0]:
+        medians = (statistics.median(result[figure] for result in results) for results in runs)
+        print(f"{figure:28}" + "".join(f"{median:24g}" for median in medians))
+    if options.json:
+        stores = [{"store": c.name, "runs": r} for c, r in zip(clusters, runs, strict=True)]
+        json.dump(stores, options.json)
+
+
+if __name__ == "__main__":
+    main()
