@@ -5,6 +5,7 @@ import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PrepareTransferReply;
 import io.quorate.proto.internal.v1.PrepareTransferRequest;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.ExceptionMessages;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.BlockingWaits;
@@ -63,7 +64,7 @@ public record TransferPreparation(
         throw RequestException.refused(
             target.name()
                 + " did not prepare to become the leader: "
-                + ExceptionMessages.of(e.getCause()));
+                + ExceptionMessages.of(ExceptionCauses.of(e)));
       }
       if (!shortRound.isPast() || deadline.isPast()) {
         return;
