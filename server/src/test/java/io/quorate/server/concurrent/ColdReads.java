@@ -9,9 +9,11 @@ import java.util.concurrent.CountDownLatch;
 
 /**
  * Simulates slow RocksDB reads from a cold disk by blocking virtual threads in native code. Each
- * thread pins its carrier thread, so no other virtual thread can run for five seconds.
+ * thread pins its carrier thread, so no other virtual thread can run until this object is closed,
+ * or for 30 seconds.
  */
-public final class ColdReads {
+public final class ColdReads implements AutoCloseable {
+  private volatile boolean closed;
   private final List<Thread> threads = new ArrayList<>();
 
   /**
@@ -23,7 +25,7 @@ public final class ColdReads {
     var linker = Linker.nativeLinker();
     var sleep =
         linker.downcallHandle(
-            linker.defaultLookup().find("sleep").orElseThrow(),
+            linker.defaultLookup().find("usleep").orElseThrow(),
             FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
     int processors = Runtime.getRuntime().availableProcessors();
     var asleep = new CountDownLatch(processors);
@@ -33,7 +35,9 @@ public final class ColdReads {
               () -> {
                 asleep.countDown();
                 try {
-                  int _ = (int) sleep.invokeExact(5);
+                  for (int step = 0; step < 3000 && !closed; step++) {
+                    int _ = (int) sleep.invokeExact(10_000);
+                  }
                 } catch (Throwable e) {
                   throw new AssertionError(e);
                 }
@@ -44,5 +48,11 @@ public final class ColdReads {
 
   public boolean areStillBlocking() {
     return threads.stream().allMatch(Thread::isAlive);
+  }
+
+  /** Frees the carrier threads for the tests that follow. */
+  @Override
+  public void close() {
+    closed = true;
   }
 }

@@ -167,14 +167,16 @@ class GrpcServerTest {
     try (TestGrpcServer server = new TestGrpcServer()) {
       server.grpcServer.add(cluster(server));
       server.grpcServer.setServing(true);
-      var reads = new ColdReads();
-      var status =
-          ClusterGrpc.newBlockingStub(server.channel)
-              .localStatus(StatusRequest.getDefaultInstance());
-      assertTrue(status.getReason().startsWith("quorate-call-"), "ran on " + status.getReason());
-      assertTrue(status.getLeader().startsWith("127.0.0.1:"), "called from " + status.getLeader());
-      assertEquals(ServingStatus.SERVING, health(server, ""));
-      assertTrue(reads.areStillBlocking());
+      try (var reads = new ColdReads()) {
+        var status =
+            ClusterGrpc.newBlockingStub(server.channel)
+                .localStatus(StatusRequest.getDefaultInstance());
+        assertTrue(status.getReason().startsWith("quorate-call-"), "ran on " + status.getReason());
+        assertTrue(
+            status.getLeader().startsWith("127.0.0.1:"), "called from " + status.getLeader());
+        assertEquals(ServingStatus.SERVING, health(server, ""));
+        assertTrue(reads.areStillBlocking());
+      }
     }
   }
 

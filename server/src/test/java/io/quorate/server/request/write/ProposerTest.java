@@ -246,12 +246,13 @@ class ProposerTest {
   @Test
   void completesForwardedAndLocalWritesWhileReadsWaitForTheDisk() throws InterruptedException {
     group.becomeLeader(2);
-    var reads = new ColdReads();
-    Proposer.Item forwarded = put(AsyncCalls.eventLoop());
-    proposer.propose(List.of(forwarded));
-    forwarded.future.join();
-    proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30))).join();
-    assertTrue(reads.areStillBlocking());
+    try (var reads = new ColdReads()) {
+      Proposer.Item forwarded = put(AsyncCalls.eventLoop());
+      proposer.propose(List.of(forwarded));
+      forwarded.future.join();
+      proposer.propose(PUT, Deadline.after(Duration.ofSeconds(30))).join();
+      assertTrue(reads.areStillBlocking());
+    }
   }
 
   @Test

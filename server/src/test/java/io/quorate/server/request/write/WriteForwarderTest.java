@@ -118,10 +118,11 @@ class WriteForwarderTest {
 
   @Test
   void forwardsWritesWhileReadsWaitForTheDisk() throws InterruptedException {
-    var reads = new ColdReads();
-    var _ = forward(7);
-    transport.await(0);
-    assertTrue(reads.areStillBlocking());
+    try (var reads = new ColdReads()) {
+      var _ = forward(7);
+      transport.await(0);
+      assertTrue(reads.areStillBlocking());
+    }
   }
 
   @Test
