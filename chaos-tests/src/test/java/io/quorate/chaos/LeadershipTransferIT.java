@@ -50,7 +50,7 @@ class LeadershipTransferIT {
     }
     var total = 0;
     for (var writer : writers) total += (Integer) writer.get();
-    assertEquals(total, cluster.client().kv().get("key").orElseThrow().version());
+    assertEquals(total, cluster.client().kv().get("key").kv().orElseThrow().version());
   }
 
   /** Writes until the test stops, and returns the number of writes. */
