@@ -2,7 +2,9 @@ package io.quorate.server.ratis;
 
 import com.google.common.collect.Comparators;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
@@ -15,6 +17,8 @@ import org.apache.ratis.server.RaftServer;
 
 /** Submits membership changes and leadership transfers to the local {@code RaftServer}. */
 final class RaftAdminClient {
+  private static final int TRANSFER_ATTEMPTS = 3;
+
   private final RaftServer server;
   private final RaftAdminRequestFactory requests;
   private final RaftExceptionTranslator failures;
@@ -46,11 +50,30 @@ final class RaftAdminClient {
   CompletableFuture<Void> transferLeadership(String target, Duration timeout) {
     Deadline deadline = Deadline.after(timeout);
     beginTransfer();
-    // Ratis would replace a timeout of zero with its default.
-    Duration remaining = Comparators.max(Duration.ofMillis(1), deadline.remaining());
-    return result(
-            () -> server.transferLeadershipAsync(requests.transferLeadership(target, remaining)))
+    return transfer(target, deadline, TRANSFER_ATTEMPTS)
         .whenComplete((done, failure) -> endTransfer());
+  }
+
+  /**
+   * Repeats a transfer that times out early. Ratis 3.3.0 does not cancel the timer of a completed
+   * transfer, which then aborts this node's next one.
+   */
+  private CompletableFuture<Void> transfer(String target, Deadline deadline, int attempts) {
+    // Ratis would replace a timeout of zero with its default.
+    Duration timeout = Comparators.max(Duration.ofMillis(1), deadline.remaining());
+    return result(
+            () -> server.transferLeadershipAsync(requests.transferLeadership(target, timeout)))
+        .exceptionallyCompose(
+            failure -> {
+              CompletableFuture<Void> failed = CompletableFuture.failedFuture(failure);
+              boolean timedOut =
+                  ExceptionCauses.of(failure) instanceof RequestException e
+                      && e.error().getCode() == ErrorCode.TIMEOUT;
+              // The first attempt may have taken effect, so a rejection must not replace its error.
+              return timedOut && attempts > 1 && !deadline.isPast()
+                  ? transfer(target, deadline, attempts - 1).exceptionallyCompose(_ -> failed)
+                  : failed;
+            });
   }
 
   private synchronized void beginTransfer() {
