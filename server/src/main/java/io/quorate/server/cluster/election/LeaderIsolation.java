@@ -141,7 +141,7 @@ public final class LeaderIsolation {
     requireLeaderOf(term);
     Duration detection = detectionTime(status.get());
     commitTentativeWrites(deadline);
-    // The commit index proves nothing about this node's entries if it has lost leadership.
+    // If this node has lost leadership, the commit index may refer to another leader's entries.
     requireLeaderOf(term);
 
     long durationMs = durationMs(request);
