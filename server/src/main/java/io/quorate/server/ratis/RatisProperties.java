@@ -148,8 +148,9 @@ final class RatisProperties {
     RaftServerConfigKeys.Log.Appender.setWaitTimeMin(properties, TimeDuration.ZERO);
     // By default, the leader waits 5 s before it retries a failed append. That delays a follower
     // that has just restarted, and if another node stops in the meantime, the cluster may have no
-    // majority until the follower catches up.
-    RaftServerConfigKeys.Log.Appender.setRetryPolicy(properties, "1ms,10,100ms,1000000");
+    // majority until the follower catches up. Few retries are immediate, because a new leader's
+    // attempts to reach its failed predecessor compete with its first writes.
+    RaftServerConfigKeys.Log.Appender.setRetryPolicy(properties, "1ms,2,50ms,8,100ms,1000000");
     RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
     RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
     RaftServerConfigKeys.Log.setPurgePreservationLogNum(properties, 0);

@@ -34,6 +34,8 @@ public final class PeerChannels {
   private final Duration leaderOverdueAfter;
 
   private long lastResetNanos;
+  private long lastFullResetNanos;
+  private String lastLeader = "";
 
   public PeerChannels(PeerConnections connections, Duration minElectionTimeout) {
     this.connections = connections;
@@ -46,16 +48,22 @@ public final class PeerChannels {
    */
   public void poll(Replicator replicator, long nowNanos) {
     boolean leaderless = isLeaderless(replicator);
-    if (nowNanos - lastResetNanos
-        >= (leaderless ? LEADERLESS_INTERVAL : NORMAL_INTERVAL).toNanos()) {
-      lastResetNanos = nowNanos;
-      for (PeerAddress peer : replicator.membership().peers()) {
-        if (!peer.id().equals(replicator.self())) {
-          poll(peer);
-          // Keep handshakes out of elections, as well as attempts to reach the failed leader.
-          if (!leaderless) {
-            var _ = connections.connect(peer.id());
-          }
+    if (!leaderless) {
+      lastLeader = replicator.leadership().leader();
+    }
+    boolean full = nowNanos - lastFullResetNanos >= NORMAL_INTERVAL.toNanos();
+    if (full) {
+      lastFullResetNanos = nowNanos;
+    } else if (!leaderless || nowNanos - lastResetNanos < LEADERLESS_INTERVAL.toNanos()) {
+      return;
+    }
+    lastResetNanos = nowNanos;
+    for (PeerAddress peer : replicator.membership().peers()) {
+      // Keep attempts to reach the failed leader out of the election, as well as handshakes.
+      if (!peer.id().equals(replicator.self()) && (full || !peer.id().equals(lastLeader))) {
+        poll(peer);
+        if (!leaderless) {
+          var _ = connections.connect(peer.id());
         }
       }
     }
