@@ -34,11 +34,8 @@ import org.jspecify.annotations.Nullable;
  * becomes the leader, so that each of those kills causes a failover.
  */
 public final class SoakRun {
-  /**
-   * The time limit of each call, which must cover the restart of the mirror. On two cores, a
-   * restart can take more than 90 s while all nodes are still compiling.
-   */
-  static final Duration CALL_TIMEOUT = Duration.ofMinutes(4);
+  /** The time limit of each call, which must cover a failover and the restart of the mirror. */
+  static final Duration CALL_TIMEOUT = Duration.ofSeconds(90);
 
   /** The limits, which are low enough to be reached during the warm-up. */
   private static final Map<String, String> SETTINGS =
@@ -217,9 +214,11 @@ public final class SoakRun {
     victim.kill();
     if (cluster.nodes().contains(victim)) cluster.awaitOtherLeader(victim);
     lead(measured);
+    var began = System.nanoTime();
     victim.start();
     cluster.awaitAllServing(CALL_TIMEOUT);
     cluster.awaitMirrorsServing();
+    ProgressLog.line("%s serves again after %.0f s", victim, (System.nanoTime() - began) / 1e9);
   }
 
   private void lead(ClusterNode node) {
