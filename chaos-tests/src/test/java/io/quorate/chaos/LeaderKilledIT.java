@@ -26,7 +26,7 @@ class LeaderKilledIT {
 
   @Test
   void losesNoAcknowledgedWriteAndTheClientKeepsWorking() throws Exception {
-    // Only the full run lasts long enough for the JIT warm-up, which is postponed under load.
+    // Only the full run lasts long enough for the JIT warm-up.
     if (TestScale.isFull()) {
       Cluster.named("leader-killed")
           .preset("lan")

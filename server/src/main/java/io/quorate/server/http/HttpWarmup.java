@@ -21,7 +21,10 @@ import org.eclipse.jetty.server.Server;
  */
 final class HttpWarmup {
   /** More calls than the JVM needs to compile a method with C1. */
-  private static final int PUTS = 400;
+  private static final int PUTS = 270;
+
+  /** Pipelining saves a handover between threads for each put. */
+  private static final int PUTS_PER_CONNECTION = 15;
 
   private static final String BODY = "{\"value\": \"" + "v".repeat(256) + "\"}";
   private static final String PUT =
@@ -32,6 +35,7 @@ final class HttpWarmup {
           + BODY.length()
           + "\r\n\r\n"
           + BODY;
+  private static final String LAST_PUT = PUT.replace("Host:", "Connection: close\r\nHost:");
 
   private HttpWarmup() {}
 
@@ -65,12 +69,12 @@ final class HttpWarmup {
     server.setHandler(newHandler.apply(config, new KvRequestExecutor(() -> api, () -> true)));
     try {
       server.start();
-      for (int i = 0; i < PUTS && !canceled.getAsBoolean(); i++) {
-        var client = connector.executeRequest(PUT);
-        String response = client.getResponse();
-        client.close();
-        if (response == null || !response.startsWith("HTTP/1.1 200")) {
-          throw new IllegalStateException("an HTTP put failed: " + response);
+      for (int sent = 0; sent < PUTS && !canceled.getAsBoolean(); sent += PUTS_PER_CONNECTION) {
+        var client = connector.executeRequest(PUT.repeat(PUTS_PER_CONNECTION - 1) + LAST_PUT);
+        client.waitUntilClosed();
+        String responses = client.takeOutputString();
+        if (!responses.startsWith("HTTP/1.1 200")) {
+          throw new IllegalStateException("an HTTP put failed: " + responses);
         }
       }
     } finally {

@@ -175,6 +175,7 @@ public final class Node extends AbstractNode {
   }
 
   private void joinAndServe() throws IOException, InterruptedException {
+    boolean restarted = directory.enteredGroup().isPresent();
     bootstrap.onListening(config.get(NodeSettings.BOOTSTRAP_DELAY));
     CloseableStack ratisResources = resources.add(new CloseableStack());
     RaftServerHost ratis;
@@ -197,6 +198,7 @@ public final class Node extends AbstractNode {
                 return ManagementFactory.getPlatformMBeanServer();
               });
       group = findGroup();
+      startWarmUp(restarted);
       libraries.get();
       ratis = host.get();
     } catch (ExecutionException e) {
@@ -205,8 +207,6 @@ public final class Node extends AbstractNode {
       Throwables.throwIfUnchecked(cause);
       throw new IOException(e);
     }
-    // Delete the temporary files that remain if the process was killed during a JIT warm-up.
-    DurableFiles.deleteTree(directory.warmUpDirectory());
     StateMachineRecovery.recoverLog(directory, group);
     openGroup(ratis);
     LOG.info("{} is up: gRPC {}, HTTP {}", profile.name(), profile.grpc(), profile.http());
@@ -226,11 +226,20 @@ public final class Node extends AbstractNode {
                         .ifPresent(this::haltPersistently))));
     resources.add(backups).start();
     resources.add(archiver).start();
+  }
+
+  private void startWarmUp(boolean restarted) throws IOException {
+    // Delete the temporary files that remain if the process was killed during a warm-up.
+    DurableFiles.deleteTree(directory.warmUpDirectory());
     if (config.get(ElectionSettings.WARM_UP)) {
       warmUp =
           resources.add(
               FailoverJitWarmup.start(
-                  directory.warmUpDirectory(), security, servers.http::warmUp, this::canWarmUp));
+                  directory.warmUpDirectory(),
+                  security,
+                  restarted,
+                  servers.http::warmUp,
+                  this::canWarmUp));
     }
   }
 
@@ -367,7 +376,7 @@ public final class Node extends AbstractNode {
   private boolean canWarmUp() {
     return disk.space() == DiskSpace.OK
         && notReadyReason().isEmpty()
-        && serving.member().filter(group -> group.isLeader() || group.isOverloaded()).isEmpty();
+        && serving.member().filter(Group::isLeader).isEmpty();
   }
 
   private GroupIdentity identity(GroupSpec group) {

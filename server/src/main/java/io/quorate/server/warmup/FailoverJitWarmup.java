@@ -1,7 +1,5 @@
 package io.quorate.server.warmup;
 
-import com.google.common.collect.Comparators;
-import com.sun.management.OperatingSystemMXBean;
 import io.grpc.stub.StreamObserver;
 import io.quorate.proto.v1.ClientFrame;
 import io.quorate.server.api.Deadline;
@@ -12,7 +10,6 @@ import io.quorate.server.ratis.WarmupMember;
 import io.quorate.server.security.PeerVerifier;
 import io.quorate.server.security.TransportSecurity;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -30,31 +27,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Loads and JIT-compiles the failover code a few seconds after startup, so that the first real
- * failover is fast. On its own thread, it repeatedly writes to the leader of a temporary in-process
- * Raft group, closes that leader's peer connections, and waits for another member to be elected.
+ * Loads and JIT-compiles the failover code after startup, so that the first real failover is fast.
+ * On its own thread, it warms up the HTTP server. It then repeatedly writes to the leader of a
+ * temporary in-process Raft group, closes that leader's peer connections, and waits for another
+ * member to be elected.
  */
 public final class FailoverJitWarmup implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FailoverJitWarmup.class);
 
-  /** Keeps the warm-up from competing with startup, and lets short-lived nodes skip it. */
-  private static final Duration MIN_DELAY = Duration.ofSeconds(6);
+  /** Keeps the elections from competing with startup, and lets short-lived nodes skip them. */
+  private static final Duration DELAY = Duration.ofSeconds(5);
 
-  /** Spreads out the warm-ups of nodes on one machine, which often start at the same time. */
-  private static final Duration MAX_JITTER = Duration.ofSeconds(10);
+  /** Spreads out the warm-ups of a new cluster's nodes, which start at the same time. */
+  private static final Duration MAX_JITTER = Duration.ofSeconds(5);
 
-  /** How long a node that is the leader, overloaded or catching up keeps trying. */
+  /** How long a node that is the leader or is catching up keeps trying. */
   private static final Duration MAX_POSTPONEMENT = Duration.ofMinutes(10);
 
-  /** The utilization of all CPUs, from 0 to 1, at which the warm-up is postponed. */
-  private static final double BUSY_LOAD = 0.8;
-
-  private static final Duration LOAD_INTERVAL = Duration.ofMillis(200);
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
   private static final Duration STEP_TIMEOUT = Duration.ofSeconds(20);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
-  static final int ELECTIONS = 6;
-  private static final int PUTS_PER_LEADER = 120;
+  static final int ELECTIONS = 2;
+  private static final int PUTS_PER_LEADER = 140;
   private static final int PUTS_PER_BURST = 10;
 
   private final Path directory;
@@ -67,60 +62,64 @@ public final class FailoverJitWarmup implements AutoCloseable {
    * Starts the warm-up on a new thread.
    *
    * @param directory the directory for the temporary Raft group, which is deleted afterward
+   * @param restarted whether the node returns to an existing cluster, whose clients may move to it
+   *     at any moment
    * @param http warms up the HTTP server, until the given condition asks it to stop
-   * @param useful whether the node would benefit from a warm-up and has the capacity for one;
-   *     checked before each election, which is postponed while this is false
+   * @param useful whether the node is ready and would benefit from a warm-up; checked before each
+   *     election, which is postponed while this is false
    */
   public static FailoverJitWarmup start(
       Path directory,
       TransportSecurity security,
+      boolean restarted,
       Consumer<BooleanSupplier> http,
       BooleanSupplier useful) {
     long jitter = ThreadLocalRandom.current().nextLong(MAX_JITTER.toMillis());
-    return new FailoverJitWarmup(directory, security, http, MIN_DELAY.plusMillis(jitter), useful);
+    Duration httpDelay = restarted ? Duration.ZERO : DELAY.plusMillis(jitter);
+    return new FailoverJitWarmup(directory, security, http, httpDelay, DELAY, useful);
   }
 
   FailoverJitWarmup(
       Path directory,
       TransportSecurity security,
       Consumer<BooleanSupplier> http,
+      Duration httpDelay,
       Duration delay,
       BooleanSupplier useful) {
     this.directory = directory;
     this.security = security;
     this.thread =
-        NodeThreads.platform().name("quorate-warmup").start(() -> run(http, delay, useful));
+        NodeThreads.platform()
+            .name("quorate-warmup")
+            .start(() -> run(http, httpDelay, delay, useful));
   }
 
   boolean isCompleted() {
     return completed;
   }
 
-  private void run(Consumer<BooleanSupplier> http, Duration delay, BooleanSupplier useful) {
+  private void run(
+      Consumer<BooleanSupplier> http, Duration httpDelay, Duration delay, BooleanSupplier useful) {
     try {
       Deadline deadline = Deadline.after(MAX_POSTPONEMENT);
-      sleep(Comparators.min(delay, MIN_DELAY));
-      // This part is cheap, so even a busy node does it.
+      sleep(httpDelay);
       try {
         http.accept(() -> stopping.getCount() == 0);
       } catch (IllegalStateException e) {
         logFailure(e);
       }
-      Duration interval = delay;
       int elections = 0;
       while (elections < ELECTIONS) {
-        sleep(interval);
-        if (deadline.isPast()) {
-          return;
+        while (!useful.getAsBoolean()) {
+          if (deadline.isPast()) {
+            return;
+          }
+          sleep(CHECK_INTERVAL);
         }
-        if (useful.getAsBoolean()) {
-          awaitIdleCpus(Deadline.after(delay));
-        }
+        sleep(delay);
         if (useful.getAsBoolean()) {
           elections += runFailovers(ELECTIONS - elections, useful);
           LOG.info("failover warm-up has held {} of {} elections", elections, ELECTIONS);
-          // The warm-up itself may be what overloads the node.
-          interval = interval.plus(delay);
         }
       }
       completed = true;
@@ -133,19 +132,6 @@ public final class FailoverJitWarmup implements AutoCloseable {
     if (stopping.getCount() > 0) {
       LOG.info("failover warm-up failed; the first failover will be slower: {}", e.toString());
     }
-  }
-
-  /**
-   * Gives real work priority. The wait is bounded, because a cluster that is always busy also needs
-   * its first failover to be fast.
-   */
-  private void awaitIdleCpus(Deadline deadline) throws InterruptedException {
-    var system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
-    // Each reading covers the time since the previous one.
-    var _ = system.getCpuLoad();
-    do {
-      sleep(LOAD_INTERVAL);
-    } while (system.getCpuLoad() >= BUSY_LOAD && !deadline.isPast());
   }
 
   /** Holds up to {@code count} elections, and returns how many were held. */

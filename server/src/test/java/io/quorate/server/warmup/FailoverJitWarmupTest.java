@@ -21,15 +21,20 @@ class FailoverJitWarmupTest {
   @TempDir Path directory;
 
   @Test
-  void resumesAfterAnOverloadAndLeavesNoFilesOrThreads() {
+  void resumesAfterAnInterruptionAndLeavesNoFilesOrThreads() {
     var before = threads();
     var warmupDirectory = directory.resolve("warm-up");
-    // The second check while the group exists reports an overload.
+    // The second check while the group exists postpones the warm-up.
     var checks = new AtomicInteger();
     BooleanSupplier useful = () -> !Files.exists(warmupDirectory) || checks.incrementAndGet() != 2;
     try (var warmup =
         new FailoverJitWarmup(
-            warmupDirectory, TransportSecurity.DISABLED, _ -> {}, Duration.ZERO, useful)) {
+            warmupDirectory,
+            TransportSecurity.DISABLED,
+            _ -> {},
+            Duration.ZERO,
+            Duration.ZERO,
+            useful)) {
       Awaitility.await().atMost(Duration.ofMinutes(3)).until(warmup::isCompleted);
       assertEquals(FailoverJitWarmup.ELECTIONS + 1, checks.get());
       assertFalse(Files.exists(warmupDirectory));
@@ -56,7 +61,12 @@ class FailoverJitWarmupTest {
     var warmupDirectory = directory.resolve("warm-up");
     var warmup =
         new FailoverJitWarmup(
-            warmupDirectory, TransportSecurity.DISABLED, _ -> {}, Duration.ZERO, () -> true);
+            warmupDirectory,
+            TransportSecurity.DISABLED,
+            _ -> {},
+            Duration.ZERO,
+            Duration.ZERO,
+            () -> true);
     Awaitility.await().until(() -> Files.exists(warmupDirectory));
     warmup.close();
     Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> !Files.exists(warmupDirectory));
@@ -68,7 +78,12 @@ class FailoverJitWarmupTest {
     var warmupDirectory = directory.resolve("warm-up");
     var warmup =
         new FailoverJitWarmup(
-            warmupDirectory, TransportSecurity.DISABLED, _ -> {}, Duration.ZERO, () -> false);
+            warmupDirectory,
+            TransportSecurity.DISABLED,
+            _ -> {},
+            Duration.ZERO,
+            Duration.ZERO,
+            () -> false);
     warmup.close();
     assertFalse(Files.exists(warmupDirectory));
     assertFalse(warmup.isCompleted());

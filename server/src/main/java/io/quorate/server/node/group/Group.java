@@ -28,7 +28,6 @@ import io.quorate.server.config.ElectionSettings;
 import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.peer.GrpcPeerAdminClient;
 import io.quorate.server.peer.PeerRequestDispatcher;
-import io.quorate.server.raft.ElectionTimeout;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.ratis.RatisGroup;
@@ -376,13 +375,6 @@ public final class Group implements AutoCloseable {
 
   public Optional<String> notWritableReason() {
     return health.notWritableReason();
-  }
-
-  /** Returns whether delays have made the election timeout at least three times as long. */
-  public boolean isOverloaded() {
-    ElectionTimeout timeout = core.replicator.electionTimeout();
-    return timeout.reason() != ElectionTimeout.Reason.STARTUP
-        && timeout.min().compareTo(core.replicator.minElectionTimeout().multipliedBy(3)) >= 0;
   }
 
   /** Returns whether the group has a known leader and at least one member besides this node. */
