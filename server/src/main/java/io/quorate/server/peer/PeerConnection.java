@@ -53,6 +53,9 @@ final class PeerConnection {
   private static final long PROBE_AFTER_NANOS = Duration.ofMillis(500).toNanos();
   private static final long PROBE_TIMEOUT_NANOS = Duration.ofSeconds(2).toNanos();
 
+  /** The same for a replaced leader, not counting the round trip. Its successor can take over. */
+  private static final Duration FORMER_LEADER_PROBE_TIMEOUT = Duration.ofMillis(250);
+
   private static final class PendingRequest {
     final long id;
     final PeerFrame frame;
@@ -88,6 +91,10 @@ final class PeerConnection {
   private final AtomicInteger pendingCount = new AtomicInteger();
   private final AtomicLong pendingBytes = new AtomicLong();
   private volatile long lastReceivedAt;
+
+  /** Whether the peer has been replaced as the leader, and has sent nothing since. */
+  private volatile boolean silentFormerLeader;
+
   private volatile long incarnation;
   private volatile boolean connectionBroken;
   private final RoundTripEstimator roundTrips = new RoundTripEstimator();
@@ -167,6 +174,10 @@ final class PeerConnection {
   /** Returns the minimum recent round-trip time, or empty if it has not been measured yet. */
   Optional<Duration> roundTrip() {
     return roundTrips.shortest();
+  }
+
+  void onReplacedAsLeader() {
+    silentFormerLeader = true;
   }
 
   CompletableFuture<PeerFrame> request(PeerFrame frame, Deadline sendBy, Deadline deadline) {
@@ -368,11 +379,17 @@ final class PeerConnection {
       current.probed = true;
       current.probedAt = now;
       write(current, helloFrame());
-    } else if (now - current.probedAt > PROBE_TIMEOUT_NANOS) {
+    } else if (now - current.probedAt > probeTimeoutNanos()) {
       discard(current, "no response for " + TimeUnit.NANOSECONDS.toMillis(idleNanos) + " ms");
     } else {
-      sweepBy.accept(new Deadline(current.probedAt + PROBE_TIMEOUT_NANOS, clock));
+      sweepBy.accept(new Deadline(current.probedAt + probeTimeoutNanos(), clock));
     }
+  }
+
+  private long probeTimeoutNanos() {
+    return silentFormerLeader
+        ? FORMER_LEADER_PROBE_TIMEOUT.plus(roundTrip().orElse(Duration.ZERO)).toNanos()
+        : PROBE_TIMEOUT_NANOS;
   }
 
   /**
@@ -463,6 +480,7 @@ final class PeerConnection {
     @Override
     public void onNext(PeerFrame frame) {
       lastReceivedAt = clock.getAsLong();
+      silentFormerLeader = false;
       var rejection = frames.rejection(frame.getProtocol(), frame.getGroupId());
       if (rejection.isPresent()) {
         context.execute(

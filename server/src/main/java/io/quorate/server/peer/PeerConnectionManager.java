@@ -65,6 +65,7 @@ public final class PeerConnectionManager
 
   private final List<PeerConnectionListener> listeners = new CopyOnWriteArrayList<>();
   private final Set<String> connectedPeers = ConcurrentHashMap.newKeySet();
+  private volatile String lastLeader = "";
   private volatile boolean closed;
 
   public PeerConnectionManager(Consensus consensus, Dialer dialer, Ticker ticker, Logger log) {
@@ -189,6 +190,12 @@ public final class PeerConnectionManager
   /** Follows the membership, and handles the timeouts of all connections. */
   void sweep() {
     syncWithMembership();
+    String leader = consensus.leadership().leader();
+    if (!leader.isEmpty() && !leader.equals(lastLeader)) {
+      Optional.ofNullable(connections.get(lastLeader))
+          .ifPresent(PeerConnection::onReplacedAsLeader);
+      lastLeader = leader;
+    }
     connections.values().forEach(PeerConnection::sweep);
   }
 

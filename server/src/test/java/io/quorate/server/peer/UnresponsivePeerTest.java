@@ -132,6 +132,23 @@ class UnresponsivePeerTest {
   }
 
   @Test
+  void givesUpSoonerOnALeaderThatHasBeenReplaced() {
+    var response = connections.request("b", TERM, clock.after(Duration.ofSeconds(30)));
+    await().until(() -> connections.isUp("b"));
+    connections.sweep();
+    clock.advance(Duration.ofMillis(600));
+    connections.sweep();
+    await().until(() -> hellos.get() == 2);
+    clock.advance(Duration.ofMillis(400));
+    connections.sweep();
+    assertFalse(response.isDone(), "the leader may only be slow");
+
+    local.becomeLeader(8);
+    connections.sweep();
+    await().until(response::isCompletedExceptionally);
+  }
+
+  @Test
   void keepsTheStreamToASlowPeerThatRespondsToProbes() {
     maxHelloReplies = Integer.MAX_VALUE;
     PeerConnectionException failure = sendAndExpectFailure(Duration.ofSeconds(4));
