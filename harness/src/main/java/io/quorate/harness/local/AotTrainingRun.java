@@ -1,5 +1,9 @@
 package io.quorate.harness.local;
 
+import io.quorate.client.CollectionOptions;
+import io.quorate.client.DistanceMetric;
+import io.quorate.client.Document;
+import io.quorate.client.DocumentCollection;
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.os.PortAllocator;
 import io.quorate.server.LauncherOptions;
@@ -165,6 +169,15 @@ public final class AotTrainingRun {
     }
   }
 
+  /** A node that restarts opens the indexes of its collections before it serves. */
+  private static void search(DocumentCollection collection) {
+    collection.create(CollectionOptions.vectors(2, DistanceMetric.COSINE).withTextFields("text"));
+    float[] vector = {1, 0};
+    collection.insert(List.of(Document.of("id", vector, Map.of("text", "a word"))));
+    var _ = collection.search(vector, 1);
+    var _ = collection.search("word", 1);
+  }
+
   private static void runWorkload(List<String> endpoints, int operations, boolean promotes) {
     try (var client = QuorateClient.builder().endpoints(endpoints).timeout(TIMEOUT).build()) {
       var kv = client.kv();
@@ -179,6 +192,7 @@ public final class AotTrainingRun {
       }
       calls.forEach(CompletableFuture::join);
       if (promotes) {
+        search(client.collection("training"));
         // Promote a replica, so that the AOT cache includes the classes that a promotion needs.
         var replication = client.replication();
         replication.setAutoFailover(false);
