@@ -20,12 +20,14 @@ tree= # the tree whose nodes are running; set by `up`
 finish() {
   trap '' INT TERM HUP
   down
+  pkill -KILL -f -- "$work/data/" # nodes in sessions of their own
   rmdir "$work/data" "$work" 2>/dev/null
 }
 child=
 interrupted() { # EXIT CODE
   [ -z "$child" ] || { kill -- "-$child" && wait "$child"; } 2>/dev/null
   down
+  pkill -KILL -f -- "$work/data/"
   rm -rf "$work/data"
   exit "$1"
 }
@@ -53,6 +55,17 @@ build_tree() { # TREE MODULE
 }
 build_head() {
   build_tree "$root" bench || die "failed to build this tree; see the output above"
+}
+
+# Records a built tree's classes as its release build does, so that its nodes start as they would from a package.
+record_classes() { # TREE
+  local jar=$1/cli/target/quorate.jar log=$work/data/classes.log
+  local record=("$1/deploy/build/record-classes" "$LAB_JAVA" "$jar" ../server.options)
+  # Older trees use an AOT cache.
+  [ -x "${record[0]}" ] || record=("$LAB_JAVA" @../server.options -Xmx512m -XX:TieredStopAtLevel=1 -XX:-AOT{RecordTraining,ClassLinking,AdapterCaching}
+    -XX:AOTCacheOutput=server.aot -cp "$jar" io.quorate.harness.local.AotTrainingRun server.aot)
+  run env -C "$1/cli/target" "${record[@]}" >"$log" 2>&1 || die "failed to record the classes of $1; see $log"
+  rm "$log"
 }
 
 # Prints the short hash of this tree's commit, and whether anything but the results and their plots has changed since.

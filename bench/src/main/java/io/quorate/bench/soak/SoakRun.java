@@ -8,9 +8,12 @@ import io.quorate.bench.measurement.ResultFile;
 import io.quorate.chaos.cluster.CliRunner;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.chaos.cluster.NodePlacement;
 import io.quorate.client.CursorExpiredException;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ReadPreference;
+import io.quorate.harness.local.NodeProcess;
+import io.quorate.harness.os.PortAllocator;
 import io.quorate.json.Json;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -109,6 +112,12 @@ public final class SoakRun {
       var repository = Files.createDirectories(directory.resolve("backups"));
       var builder = ProductionCluster.in(directory.resolve("cluster")).tls();
       SETTINGS.forEach(builder::set);
+      // Linux divides the CPU time between sessions, as it would between services. In one session,
+      // the single thread of a starting node competes with every thread of the others.
+      builder.site(
+          _ ->
+              new NodePlacement.Location(
+                  "127.0.0.1", PortAllocator.block(), NodeProcess.detached()));
       builder
           .set("backup.repository", repository.toString())
           .mirror("m1", "n1")
