@@ -1,14 +1,11 @@
 package io.quorate.chaos;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.chaos.load.BackgroundWriters;
-import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -43,24 +40,6 @@ class ReturningNodeIT {
     assertTrue(
         cluster.status(node).traffic().logBytesReceived() > 0,
         "the node should have received log entries");
-  }
-
-  @Test
-  void isReadyOnlyAfterItHasStoredTheEntriesThatItMissed() {
-    var node = cluster.followers().getFirst();
-    node.kill();
-    // This is more than one append can carry, and less than the leader retains.
-    for (var i = 0; i < 100; i++) cluster.client().kv().put("missed", "v".repeat(VALUE_BYTES));
-    var missed = cluster.status(cluster.leader()).raft().commitIndex();
-    var starting = CompletableFuture.runAsync(node::start);
-    await()
-        .atMost(Cluster.TIMEOUT)
-        .pollInterval(Duration.ofMillis(1))
-        .ignoreExceptions()
-        .until(() -> node.httpGet("/readyz").startsWith("200"));
-    var stored = node.status().raft().commitIndex();
-    starting.join();
-    assertTrue(stored >= missed, "ready with " + stored + " of " + missed + " entries");
   }
 
   @Test

@@ -96,6 +96,19 @@ class DelayedAppendsIT {
   }
 
   @Test
+  void aReturningMemberIsReadyOnlyAfterItHasStoredItsBacklog() {
+    var member = cluster.node("n2");
+    cluster.stop("n2");
+    var _ = write(3, 100);
+    var delay = link.hold();
+    member.start();
+    await().until(() -> delay.getNumberOfDependents() > 0);
+    await().until(() -> member.httpGet("/readyz").contains("the entries that it missed"));
+    delay.complete(null);
+    await().until(() -> member.httpGet("/readyz").startsWith("200"));
+  }
+
+  @Test
   void aNewStreamStartsAtTheFirstMissingEntry() {
     var _ = link.hold();
     var written = write(2 * RatisProperties.OUTSTANDING_APPENDS, 1_000_000);
