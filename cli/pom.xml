@@ -136,6 +136,8 @@
                   <includes>
                     <include>*.aot</include>
                     <include>*.aot.sha256</include>
+                    <include>*.jsa</include>
+                    <include>*.jsa.sha256</include>
                   </includes>
                 </fileset>
               </filesets>
