@@ -176,8 +176,9 @@ final class PeerConnection {
     return roundTrips.shortest();
   }
 
-  void onReplacedAsLeader() {
-    silentFormerLeader = true;
+  /** Records that the peer has been replaced as the leader, or that it leads again. */
+  void setReplacedAsLeader(boolean replaced) {
+    silentFormerLeader = replaced;
   }
 
   CompletableFuture<PeerFrame> request(PeerFrame frame, Deadline sendBy, Deadline deadline) {
@@ -388,7 +389,9 @@ final class PeerConnection {
 
   private long probeTimeoutNanos() {
     return silentFormerLeader
-        ? FORMER_LEADER_PROBE_TIMEOUT.plus(roundTrip().orElse(Duration.ZERO)).toNanos()
+        ? FORMER_LEADER_PROBE_TIMEOUT
+            .plus(roundTrip().orElse(FORMER_LEADER_PROBE_TIMEOUT))
+            .toNanos()
         : PROBE_TIMEOUT_NANOS;
   }
 

@@ -192,8 +192,8 @@ public final class PeerConnectionManager
     syncWithMembership();
     String leader = consensus.leadership().leader();
     if (!leader.isEmpty() && !leader.equals(lastLeader)) {
-      Optional.ofNullable(connections.get(lastLeader))
-          .ifPresent(PeerConnection::onReplacedAsLeader);
+      connections.forEach(
+          (peer, connection) -> connection.setReplacedAsLeader(peer.equals(lastLeader)));
       lastLeader = leader;
     }
     connections.values().forEach(PeerConnection::sweep);

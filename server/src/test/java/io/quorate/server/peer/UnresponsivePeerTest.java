@@ -139,7 +139,7 @@ class UnresponsivePeerTest {
     clock.advance(Duration.ofMillis(600));
     connections.sweep();
     await().until(() -> hellos.get() == 2);
-    clock.advance(Duration.ofMillis(400));
+    clock.advance(Duration.ofMillis(600));
     connections.sweep();
     assertFalse(response.isDone(), "the leader may only be slow");
 
