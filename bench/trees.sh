@@ -17,17 +17,21 @@ export SKIP_QUORATE_BUILD=1 # see ./quorate; a tree must not change during a mea
 mkdir -p target/runs && work=$(mktemp -d "$PWD/target/runs/run-XXXXXX") && mkdir "$work/data" || exit 3
 port=${BENCH_PORT:-17400}
 tree= # the tree whose nodes are running; set by `up`
+kill_detached_nodes() {
+  local pid
+  for pid in $(pgrep -x java); do ! grep -qsF -- "$work/data/" "/proc/$pid/cmdline" || kill -KILL "$pid"; done
+}
 finish() {
   trap '' INT TERM HUP
   down
-  pkill -KILL -f -- "$work/data/" # nodes in sessions of their own
+  kill_detached_nodes
   rmdir "$work/data" "$work" 2>/dev/null
 }
 child=
 interrupted() { # EXIT CODE
   [ -z "$child" ] || { kill -- "-$child" && wait "$child"; } 2>/dev/null
   down
-  pkill -KILL -f -- "$work/data/"
+  kill_detached_nodes
   rm -rf "$work/data"
   exit "$1"
 }
