@@ -73,7 +73,7 @@ final class HttpWarmup {
         var client = connector.executeRequest(PUT.repeat(PUTS_PER_CONNECTION - 1) + LAST_PUT);
         client.waitUntilClosed();
         String responses = client.takeOutputString();
-        if (!responses.startsWith("HTTP/1.1 200")) {
+        if (responses.split("HTTP/1.1 200", -1).length != PUTS_PER_CONNECTION + 1) {
           throw new IllegalStateException("an HTTP put failed: " + responses);
         }
       }

@@ -38,8 +38,8 @@ public final class FailoverJitWarmup implements AutoCloseable {
   /** Keeps the elections from competing with startup, and lets short-lived nodes skip them. */
   private static final Duration DELAY = Duration.ofSeconds(5);
 
-  /** Spreads out the warm-ups of a new cluster's nodes, which start at the same time. */
-  private static final Duration MAX_JITTER = Duration.ofSeconds(5);
+  /** Spreads out the warm-ups of nodes that start at the same time. */
+  private static final Duration MAX_JITTER = Duration.ofSeconds(3);
 
   /** How long a node that is the leader or is catching up keeps trying. */
   private static final Duration MAX_POSTPONEMENT = Duration.ofMinutes(10);
@@ -75,8 +75,9 @@ public final class FailoverJitWarmup implements AutoCloseable {
       Consumer<BooleanSupplier> http,
       BooleanSupplier useful) {
     long jitter = ThreadLocalRandom.current().nextLong(MAX_JITTER.toMillis());
-    Duration httpDelay = restarted ? Duration.ZERO : DELAY.plusMillis(jitter);
-    return new FailoverJitWarmup(directory, security, http, httpDelay, DELAY, useful);
+    Duration delay = DELAY.plusMillis(jitter);
+    return new FailoverJitWarmup(
+        directory, security, http, restarted ? Duration.ZERO : delay, delay, useful);
   }
 
   FailoverJitWarmup(
