@@ -84,8 +84,8 @@ public final class HttpServer implements AutoCloseable {
                 ProbeReply.Live::of),
             probe(
                 "/readyz",
-                "readiness probe: returns 200 if this node serves reads and is in contact with a"
-                    + " leader",
+                "readiness probe: returns 200 if this node serves reads, is in contact with a"
+                    + " leader, and has caught up since it started",
                 ProbeReply.Ready.class,
                 health::notReadyReason,
                 ProbeReply.Ready::of),
