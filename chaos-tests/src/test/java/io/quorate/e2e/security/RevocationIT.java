@@ -53,6 +53,8 @@ class RevocationIT {
           "quorate.v1.Snapshots/(Read|Close) .*",
           // This can only advance a file-based replica to newer data and a newer policy.
           "POST /reload",
+          // A primary refuses this for every caller.
+          "quorate.v1.Cluster/IsolateLeader .*|POST /v1/cluster/isolate-leader .*",
           // Invalid forms. The valid ones are tested separately.
           "quorate.v1.Cluster/SetReplicationMode |.*'mode':''.*|.*'?role'?: ?'none'.*",
           ".*/n9/(drain|resync|staged-backup).*|POST /v1/cluster/restore .*|PATCH /v1/auth .*");
