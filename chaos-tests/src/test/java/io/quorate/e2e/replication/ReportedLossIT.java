@@ -151,8 +151,10 @@ class ReportedLossIT {
     for (var rollback : rollbacks) {
       var writes = writes(rollback);
       for (var write : writes) {
+        // The replica may have held a client's retry until it became the primary.
         assertFalse(
-            write.isReflectedIn(kept), () -> write + " is in a rollback file but was not lost");
+            write.isReflectedIn(kept) && !load.unknown.contains(write),
+            () -> write + " is in a rollback file but was not lost");
         assertTrue(
             missing.contains(write) || load.unknown.contains(write),
             () ->
