@@ -104,7 +104,8 @@
         <executions>
           <execution>
             <id>lib</id>
-            <phase>package</phase>
+            <!-- The AOT caches need these jars. Within one phase, the order of plugins depends on the active profiles. -->
+            <phase>prepare-package</phase>
             <goals>
               <goal>copy-dependencies</goal>
             </goals>
