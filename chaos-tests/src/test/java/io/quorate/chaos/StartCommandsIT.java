@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -105,6 +106,9 @@ class StartCommandsIT {
     var master = startSynapNode(2, 2);
     var replicas = List.of(startSynapNode(3, 2), startSynapNode(4, 2));
     awaitResponse(2, "/replication/status", "\"connected_replicas\":2");
+    // A replica is connected before it is in sync, and only then can it take over without loss.
+    var allInSync = Pattern.compile("write quorum of 2 among \\S+, \\S+, ");
+    poll("three members in sync", () -> allInSync.matcher(log()).find());
     awaitResponse(2, "/kv/set", "\"success\":true", "-d", "{\"key\":\"k\",\"value\":\"John Doe\"}");
 
     master.close();
