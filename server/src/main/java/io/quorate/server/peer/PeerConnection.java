@@ -53,7 +53,7 @@ final class PeerConnection {
   private static final long PROBE_AFTER_NANOS = Duration.ofMillis(500).toNanos();
   private static final long PROBE_TIMEOUT_NANOS = Duration.ofSeconds(2).toNanos();
 
-  /** The same for a replaced leader, not counting the round trip. Its successor can take over. */
+  /** How long a replaced leader may take to answer a probe, in addition to the round trip. */
   private static final Duration FORMER_LEADER_PROBE_TIMEOUT = Duration.ofMillis(250);
 
   private static final class PendingRequest {
@@ -176,7 +176,7 @@ final class PeerConnection {
     return roundTrips.shortest();
   }
 
-  /** Records that the peer has been replaced as the leader, or that it leads again. */
+  /** Records whether the last leader change replaced this peer. */
   void setReplacedAsLeader(boolean replaced) {
     silentFormerLeader = replaced;
   }
