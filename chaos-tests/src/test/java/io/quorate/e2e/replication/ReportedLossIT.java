@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.grpc.StatusRuntimeException;
 import io.quorate.chaos.Clusters;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
@@ -115,6 +116,10 @@ class ReportedLossIT {
       load.awaitAcknowledged(WRITERS + 1 + random.nextInt(60));
       cluster.stop(stoppedNodes);
       load.stop();
+      // A replica without a leader holds a client's retry, and would apply it after its promotion.
+      // Once it has rejected this later write, it no longer holds earlier ones.
+      var next = cluster.node(replicas.getFirst()).direct();
+      assertThrows(StatusRuntimeException.class, () -> next.put("later", "value", Cluster.TIMEOUT));
       var isForced = async || !bothReplicasStayUp;
       var summary = promoteAndCheck(cluster, replicas.getFirst(), isForced, stoppedNodes, load);
       forced += isForced ? 1 : 0;
@@ -151,10 +156,8 @@ class ReportedLossIT {
     for (var rollback : rollbacks) {
       var writes = writes(rollback);
       for (var write : writes) {
-        // The replica may have held a client's retry until it became the primary.
         assertFalse(
-            write.isReflectedIn(kept) && !load.unknown.contains(write),
-            () -> write + " is in a rollback file but was not lost");
+            write.isReflectedIn(kept), () -> write + " is in a rollback file but was not lost");
         assertTrue(
             missing.contains(write) || load.unknown.contains(write),
             () ->
