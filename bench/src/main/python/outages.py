@@ -22,6 +22,7 @@ LATE_S = 0.1
 CALL_TIMEOUT_S = 1
 RETRY_DELAY_S = 0.02
 START_TIMEOUT_S = 120
+CATCH_UP_TIMEOUT_S = 300
 CONNECTIONS = 128
 VALUE = "v" * 256
 
@@ -182,6 +183,7 @@ class Load:
         self.cluster = cluster
         self.node = 0
         self.connections = asyncio.Semaphore(CONNECTIONS)
+        self.pending = set()
         self.completed = []
 
     async def run(self):
@@ -193,12 +195,22 @@ class Load:
                 puts.create_task(self.put(f"k{number % 10_000}", due))
 
     async def put(self, key, due):
+        self.pending.add(due)
         async with self.connections:
             while await self.cluster.put(node := self.node, key) is None:
                 if self.node == node:
                     self.node = (node + 1) % len(NODES)
                 await asyncio.sleep(RETRY_DELAY_S)
+        self.pending.remove(due)
         self.completed.append((due, monotonic()))
+
+    async def catch_up(self):
+        """Waits until no put is overdue, so that a backlog does not count toward the next phase."""
+        deadline = monotonic() + CATCH_UP_TIMEOUT_S
+        while (now := monotonic()) - min(self.pending, default=now) > LATE_S:
+            if now > deadline:
+                raise RuntimeError(f"{self.cluster.name} cannot keep up; lower --rate")
+            await asyncio.sleep(LATE_S)
 
     def pause_ms(self, since):
         """Returns the longest time without a completed put."""
@@ -206,13 +218,17 @@ class Load:
         return round(1000 * max(later - earlier for earlier, later in pairwise(ends)))
 
     def late(self, since):
-        return sum(end >= since and end - due > LATE_S for due, end in self.completed)
+        """Counts the late puts that were due since then, including those that are still pending."""
+        now = monotonic()
+        puts = [*self.completed, *((due, now) for due in self.pending)]
+        return sum(due >= since and end - due > LATE_S for due, end in puts)
 
 
 async def kill_leaders(cluster, load):
     """Kills the leader repeatedly. Each kill comes 3 s after the previous victim is ready."""
     kills = []
     restarted = None
+    await load.catch_up()
     for _ in range(cluster.options.kills):
         victim = await cluster.leader()
         began = monotonic()
@@ -242,6 +258,7 @@ async def kill_leaders(cluster, load):
 
 async def restart_all(cluster, load):
     """Restarts the followers and then the leader, each after the previous one is ready."""
+    await load.catch_up()
     began = monotonic()
     leader = await cluster.leader()
     for node in sorted(NODES, key=lambda node: node == leader):
