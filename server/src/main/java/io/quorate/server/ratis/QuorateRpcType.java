@@ -1,6 +1,7 @@
 package io.quorate.server.ratis;
 
 import io.quorate.server.raft.ReplicationTracker;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongUnaryOperator;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcFactory;
@@ -81,6 +82,7 @@ public final class QuorateRpcType implements RpcType {
               follower,
               group.settings().heartbeatInterval().toMillis(),
               group.fence(),
+              () -> host.isUnreachable(follower.getId()),
               group.host()::cappedCommitIndex);
       member.setWakeCallback(appender::notifyLogAppender);
       return appender;
@@ -104,9 +106,12 @@ public final class QuorateRpcType implements RpcType {
   }
 
   static final class Appender extends GrpcLogAppender {
+    private static final long UNREACHABLE_RETRY_MS = 1000;
+
     private final FollowerProgressInterceptor progress;
     private final long intervalMs;
     private final RaftFence fence;
+    private final BooleanSupplier unreachable;
     private final LongUnaryOperator highWatermark;
     private final CommitNotificationTimer commitNotifier = new CommitNotificationTimer();
     private final AppendWindow window;
@@ -132,12 +137,19 @@ public final class QuorateRpcType implements RpcType {
      */
     private volatile boolean inLongSleep = true;
 
+    /**
+     * Whether the appender waits until {@code PeerChannels} has reconnected. Each failed request
+     * would cause further attempts to connect, at the expense of a new leader's first writes.
+     */
+    private volatile boolean awaitsConnection;
+
     Appender(
         RaftServer.Division division,
         FollowerProgressInterceptor state,
         FollowerInfo follower,
         long intervalMs,
         RaftFence fence,
+        BooleanSupplier unreachable,
         LongUnaryOperator highWatermark) {
       super(division, state, follower);
       this.progress = state;
@@ -145,7 +157,12 @@ public final class QuorateRpcType implements RpcType {
       this.highWatermark = highWatermark;
       this.intervalMs = intervalMs;
       this.fence = fence;
+      this.unreachable = unreachable;
       this.window = new AppendWindow(this);
+    }
+
+    private boolean isPaused() {
+      return awaitsConnection || fence.isRaised();
     }
 
     AppendWindow window() {
@@ -169,7 +186,7 @@ public final class QuorateRpcType implements RpcType {
      */
     @Override
     public long getHeartbeatWaitTimeMs() {
-      if (fence.isRaised()) {
+      if (isPaused()) {
         return intervalMs;
       }
       FollowerInfo follower = getFollower();
@@ -198,7 +215,7 @@ public final class QuorateRpcType implements RpcType {
 
     @Override
     public boolean shouldSendAppendEntries() {
-      return !fence.isRaised() && super.shouldSendAppendEntries();
+      return !isPaused() && super.shouldSendAppendEntries();
     }
 
     /**
@@ -208,7 +225,7 @@ public final class QuorateRpcType implements RpcType {
     @Override
     public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(
         long callId, boolean heartbeat) throws RaftLogIOException {
-      if (fence.isRaised()) {
+      if (isPaused()) {
         return null;
       }
       // After a failure, the follower may lack earlier entries and reject these. As after an
@@ -270,6 +287,10 @@ public final class QuorateRpcType implements RpcType {
     public long getWaitTimeMs() {
       // Ratis calls this method on the appender's thread, before every sleep.
       window.cancelIfStalled();
+      awaitsConnection =
+          !window.hasStream()
+              && getFollower().getLastRpcSendTime().elapsedTimeMs() < UNREACHABLE_RETRY_MS
+              && unreachable.getAsBoolean();
       // Set the flag before computing the sleep time, so that any later change to the commit index
       // wakes this thread.
       inLongSleep = true;
@@ -320,7 +341,7 @@ public final class QuorateRpcType implements RpcType {
      * request if the follower already knows the index.
      */
     private boolean canSendCommitIndex() {
-      return !fence.isRaised()
+      return !isPaused()
           && !hasPendingDataRequests()
           && highWatermarkIndex() > getFollower().getCommitIndex();
     }
@@ -342,7 +363,7 @@ public final class QuorateRpcType implements RpcType {
      */
     @Override
     public @Nullable TermIndex shouldNotifyToInstallSnapshot() {
-      TermIndex first = fence.isRaised() ? null : super.shouldNotifyToInstallSnapshot();
+      TermIndex first = isPaused() ? null : super.shouldNotifyToInstallSnapshot();
       return first == null || first.getIndex() == 0
           ? first
           : TermIndex.valueOf(first.getTerm(), first.getIndex() + 1);

@@ -172,6 +172,10 @@ public final class RaftServerHost implements AutoCloseable {
     return connections.connect(peer);
   }
 
+  boolean isUnreachable(RaftPeerId peer) {
+    return connections.isUnreachable(peer);
+  }
+
   /** Opens the Raft port, unless it is already open. */
   public void start() throws IOException {
     if (server.getLifeCycleState() == LifeCycle.State.NEW) {

@@ -208,6 +208,17 @@ public final class PeerConnections {
     }
   }
 
+  /** Returns whether the last attempt of every channel to connect to the peer has failed. */
+  public boolean isUnreachable(RaftPeerId peer) {
+    try {
+      return channels(connections.getProxy(peer))
+          .map(channel -> channel.getState(/* requestConnection= */ false))
+          .allMatch(ConnectivityState.TRANSIENT_FAILURE::equals);
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
   private static Stream<ManagedChannel> channels(GrpcServerProtocolClient client) {
     return Stream.of(PrivateField.CHANNEL, PrivateField.HEARTBEAT_CHANNEL)
         .flatMap(field -> Stream.ofNullable((ManagedChannel) field.find(client)));
