@@ -101,6 +101,7 @@ final class PeerConnection {
 
   private final SynchronizationContext context;
   private @Nullable Stream stream;
+  private @Nullable ManagedChannel channel;
 
   /**
    * An error message that is set if an unexpected node responded at the peer's address, and is
@@ -266,19 +267,27 @@ final class PeerConnection {
    * to terminate.
    */
   CompletableFuture<@Nullable ManagedChannel> close() {
-    var channel = new CompletableFuture<@Nullable ManagedChannel>();
+    var lastChannel = new CompletableFuture<@Nullable ManagedChannel>();
     context.execute(
         () -> {
           closed = true;
-          Stream last = stream;
-          if (last == null) {
+          ManagedChannel last = channel;
+          if (stream == null) {
+            closeChannel();
             failAll("the peer connection is closed");
           } else {
-            discardBroken(last, "the peer connection is closed");
+            discardBroken(stream, "the peer connection is closed");
           }
-          channel.complete(last == null ? null : last.channel);
+          lastChannel.complete(last);
         });
-    return channel;
+    return lastChannel;
+  }
+
+  private void closeChannel() {
+    if (channel != null) {
+      channel.shutdownNow();
+      channel = null;
+    }
   }
 
   private void send(PendingRequest request) {
@@ -302,7 +311,10 @@ final class PeerConnection {
 
   private @Nullable Stream ensureStream() {
     if (stream == null && !closed && clock.getAsLong() - nextDialAt >= 0) {
-      Stream opening = new Stream(dialer.dial(address));
+      if (channel == null) {
+        channel = dialer.dial(address);
+      }
+      Stream opening = new Stream(channel);
       stream = opening;
       opening.requests =
           (ClientCallStreamObserver<PeerFrame>)
@@ -409,7 +421,8 @@ final class PeerConnection {
 
   /**
    * Discards the gRPC stream and fails its pending requests. The channel is discarded too, so that
-   * gRPC's backoff does not delay the next connection attempt.
+   * gRPC's backoff does not delay the next connection attempt. It is kept if the peer is starting,
+   * because accepting connections would slow that peer down.
    */
   private void discard(Stream broken, String cause) {
     if (broken != stream) {
@@ -426,7 +439,9 @@ final class PeerConnection {
     nextIdleDialAt = broken.handshakeDone ? nextDialAt : nextDialAt + reconnectDelay.toNanos();
     sweepBy.accept(new Deadline(nextIdleDialAt, clock));
     backoff = Math.min(BACKOFF_MAX, backoff * 2);
-    broken.channel.shutdownNow();
+    if (!broken.peerIsStarting) {
+      closeChannel();
+    }
     if (broken.handshakeDone && !closed) {
       log.info(
           "lost the connection to node {} at {}: {}; reconnecting now, then every {} ms",
@@ -472,6 +487,7 @@ final class PeerConnection {
     ClientCallStreamObserver<PeerFrame> requests;
 
     boolean handshakeDone;
+    boolean peerIsStarting;
     boolean probed;
     long probedAt;
     long measuredAt = openedAt;
@@ -525,12 +541,16 @@ final class PeerConnection {
     public void onError(Throwable failure) {
       Status status = Status.fromThrowable(failure);
       String detail = status.getDescription() == null ? "" : " " + status.getDescription();
-      boolean wrongCluster =
-          GrpcErrorMapper.fromStatus(failure).error().getCode() == ErrorCode.WRONG_CLUSTER;
+      ErrorCode code = GrpcErrorMapper.fromStatus(failure).error().getCode();
+      boolean wrongCluster = code == ErrorCode.WRONG_CLUSTER;
       context.execute(
           () -> {
             wrongPeerReason =
                 wrongCluster ? "a node of another cluster responded at " + address : "";
+            // Only the peer itself sends this status; a failed connection has another one.
+            peerIsStarting =
+                status.getCode() == Status.Code.FAILED_PRECONDITION
+                    && code == ErrorCode.UNAVAILABLE;
             discardBroken(this, status.getCode() + detail);
           });
     }

@@ -7,13 +7,16 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.Attributes;
 import io.grpc.Server;
+import io.grpc.ServerTransportFilter;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PeerHello;
 import io.quorate.proto.internal.v1.TermRequest;
+import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.ManualClock;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.Membership;
@@ -50,12 +53,22 @@ class UnresponsivePeerTest {
   private final AtomicInteger streams = new AtomicInteger();
   private final AtomicInteger hellos = new AtomicInteger();
   private volatile int maxHelloReplies = 1;
+  private final AtomicInteger sockets = new AtomicInteger();
+  private volatile int rejectedStreams;
   private Server server;
 
   @BeforeEach
   void start() throws IOException {
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress("localhost", 0))
+            .addTransportFilter(
+                new ServerTransportFilter() {
+                  @Override
+                  public Attributes transportReady(Attributes attributes) {
+                    sockets.incrementAndGet();
+                    return attributes;
+                  }
+                })
             .addService(
                 new NodeGrpc.NodeImplBase() {
                   @Override
@@ -90,7 +103,12 @@ class UnresponsivePeerTest {
 
     @Override
     public void onNext(PeerFrame frame) {
-      if (frame.hasHello() && frame.getId() == 0 && hellos.incrementAndGet() <= maxHelloReplies) {
+      if (streams.get() <= rejectedStreams) {
+        replies.onError(
+            SnapshotRpcErrorCodec.toWire(RequestException.unavailable("this node is starting")));
+      } else if (frame.hasHello()
+          && frame.getId() == 0
+          && hellos.incrementAndGet() <= maxHelloReplies) {
         replies.onNext(
             PeerFrameHeaderCodec.of(FakeGroup.GROUP)
                 .stamp(PeerFrame.newBuilder().setHello(PeerHello.newBuilder().setFrom("b"))));
@@ -120,6 +138,23 @@ class UnresponsivePeerTest {
             });
     ExecutionException failure = assertThrows(ExecutionException.class, response::get);
     return assertInstanceOf(PeerConnectionException.class, failure.getCause());
+  }
+
+  @Test
+  void keepsTheConnectionToAPeerThatIsStarting() {
+    rejectedStreams = 3;
+    await()
+        .until(
+            () -> {
+              // The clock does not advance during the first handshake, which may be slow.
+              if (connections.isBroken("b")) {
+                clock.advance(Duration.ofMillis(50));
+              }
+              connections.sweep();
+              return connections.isUp("b");
+            });
+    assertEquals(4, streams.get());
+    assertEquals(1, sockets.get());
   }
 
   @Test
