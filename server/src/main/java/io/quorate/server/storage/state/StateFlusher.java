@@ -19,10 +19,10 @@ public final class StateFlusher implements AutoCloseable {
   private static final Duration CHECK_DELAY = Duration.ofMillis(500);
 
   /**
-   * The time spent on applying entries after which they are flushed. A new JVM needs several times
-   * as long to replay them.
+   * The time spent on applying entries after which they are flushed. A new JVM needs about ten
+   * times as long to replay them.
    */
-  private static final Duration MAX_APPLY_TIME = Duration.ofMillis(250);
+  private static final Duration MAX_APPLY_TIME = Duration.ofMillis(100);
 
   /** Keeps a busy node from writing many small files for the sake of {@link #MAX_APPLY_TIME}. */
   private static final Duration MIN_INTERVAL = Duration.ofSeconds(3);
