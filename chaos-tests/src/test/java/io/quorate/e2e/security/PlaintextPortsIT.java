@@ -2,7 +2,6 @@ package io.quorate.e2e.security;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.ManagedChannel;
@@ -68,7 +67,7 @@ class PlaintextPortsIT {
       await().atMost(Duration.ofSeconds(100)).until(() -> isLogged(cluster, "failover warm-up"));
 
       assertEquals(Set.of(), servedPlaintext);
-      assertFalse(isLogged(cluster, "failover warm-up failed"));
+      assertTrue(isLogged(cluster, "failover warm-up finished"), () -> warmUpMessages(cluster));
       assertTrue(
           refusedPlaintext.size() >= GRPC_AND_RAFT_PORTS + WARM_UP_PORTS,
           refusedPlaintext::toString);
@@ -101,6 +100,14 @@ class PlaintextPortsIT {
         // stable.
         .preset("wan")
         .set("disk.min_free_bytes", "16MiB");
+  }
+
+  private static String warmUpMessages(Cluster cluster) {
+    return cluster.nodes().stream()
+        .flatMap(node -> node.log().lines())
+        .filter(line -> line.contains("warm-up"))
+        .toList()
+        .toString();
   }
 
   private static boolean isLogged(Cluster cluster, String text) {

@@ -153,14 +153,21 @@ public final class HttpServer implements AutoCloseable {
 
   /**
    * Loads and compiles the code of a put, without effect on the node. Blocks until done or
-   * canceled.
+   * canceled, or until real requests keep the server busy.
    */
   public void warmUp(BooleanSupplier canceled) {
     try {
-      HttpWarmup.run(config, newHandler::apply, canceled);
+      HttpWarmup.run(
+          config,
+          newHandler::apply,
+          () -> canceled.getAsBoolean() || requestsInFlight() >= HttpWarmup.BUSY_REQUESTS);
     } catch (Exception e) {
       throw new IllegalStateException(e);
     }
+  }
+
+  private long requestsInFlight() {
+    return (long) exchanges.inFlight() - watches.openStreams();
   }
 
   /**
@@ -253,7 +260,7 @@ public final class HttpServer implements AutoCloseable {
   public void drain(Duration timeout) throws InterruptedException {
     suspend();
     Deadline deadline = Deadline.after(timeout);
-    while (exchanges.inFlight() > watches.openStreams() && !deadline.isPast()) {
+    while (requestsInFlight() > 0 && !deadline.isPast()) {
       TimeUnit.MILLISECONDS.sleep(5);
     }
   }

@@ -7,6 +7,7 @@ import io.quorate.server.api.WriteApi;
 import io.quorate.server.http.route.KvRequestExecutor;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -20,8 +21,14 @@ import org.eclipse.jetty.server.Server;
  * no port, and their writes are discarded.
  */
 final class HttpWarmup {
-  /** More calls than the JVM needs to compile a method with C1. */
-  private static final int PUTS = 270;
+  /** With this many real requests in flight, the warm-up would only compete with them. */
+  static final int BUSY_REQUESTS = 8;
+
+  /** C1 compiles a method after 200 calls, or after several times as many while it is busy. */
+  private static final int PUTS = 750;
+
+  /** Leaves CPU time for replication and the compiler after each connection. */
+  private static final Duration PAUSE = Duration.ofMillis(20);
 
   /** Pipelining saves a handover between threads for each put. */
   private static final int PUTS_PER_CONNECTION = 15;
@@ -76,6 +83,7 @@ final class HttpWarmup {
         if (responses.split("HTTP/1.1 200", -1).length != PUTS_PER_CONNECTION + 1) {
           throw new IllegalStateException("an HTTP put failed: " + responses);
         }
+        Thread.sleep(PAUSE);
       }
     } finally {
       server.stop();
@@ -86,6 +94,7 @@ final class HttpWarmup {
     var reply = WriteReply.newBuilder();
     reply.getResultBuilder().getPutBuilder().setVersion(1);
     reply.getTokenBuilder().setGroup(ByteString.copyFrom(new byte[16])).setIndex(1);
-    return (_, _, _) -> List.of(CompletableFuture.completedFuture(reply.build()));
+    WriteReply built = reply.build();
+    return (_, _, executor) -> List.of(CompletableFuture.supplyAsync(() -> built, executor));
   }
 }

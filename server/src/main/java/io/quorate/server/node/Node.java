@@ -198,7 +198,6 @@ public final class Node extends AbstractNode {
                 return ManagementFactory.getPlatformMBeanServer();
               });
       group = findGroup();
-      startWarmUp(restarted);
       libraries.get();
       ratis = host.get();
     } catch (ExecutionException e) {
@@ -226,6 +225,7 @@ public final class Node extends AbstractNode {
                         .ifPresent(this::haltPersistently))));
     resources.add(backups).start();
     resources.add(archiver).start();
+    startWarmUp(restarted);
   }
 
   private void startWarmUp(boolean restarted) throws IOException {
@@ -239,6 +239,7 @@ public final class Node extends AbstractNode {
                   security,
                   restarted,
                   servers.http::warmUp,
+                  () -> notReadyReason().isEmpty(),
                   this::canWarmUp));
     }
   }

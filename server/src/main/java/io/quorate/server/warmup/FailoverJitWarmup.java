@@ -28,15 +28,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Loads and JIT-compiles the failover code after startup, so that the first real failover is fast.
- * On its own thread, it warms up the HTTP server. It then repeatedly writes to the leader of a
- * temporary in-process Raft group, closes that leader's peer connections, and waits for another
- * member to be elected.
+ * On its own thread, it warms up the HTTP server. It later writes to the leader of a temporary
+ * in-process Raft group, closes that leader's peer connections, and waits for another member to be
+ * elected.
  */
 public final class FailoverJitWarmup implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FailoverJitWarmup.class);
 
-  /** Keeps the elections from competing with startup, and lets short-lived nodes skip them. */
+  /** Lets a new cluster finish its startup, and short-lived nodes skip the warm-up. */
   private static final Duration DELAY = Duration.ofSeconds(5);
+
+  /** Keeps the election out of a rolling restart, during which every commit needs this node. */
+  private static final Duration DELAY_AFTER_RESTART = Duration.ofMinutes(1);
 
   /** Spreads out the warm-ups of nodes that start at the same time. */
   private static final Duration MAX_JITTER = Duration.ofSeconds(3);
@@ -48,14 +51,19 @@ public final class FailoverJitWarmup implements AutoCloseable {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
   private static final Duration STEP_TIMEOUT = Duration.ofSeconds(20);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
-  static final int ELECTIONS = 2;
-  private static final int PUTS_PER_LEADER = 140;
+
+  /** Another process can take a port of the group, and a pause can change its leader. */
+  private static final int MAX_ATTEMPTS = 3;
+
+  private static final int PUTS = 280;
   private static final int PUTS_PER_BURST = 10;
 
   private final Path directory;
   private final TransportSecurity security;
+  private final Schedule electionSchedule;
   private final CountDownLatch stopping = new CountDownLatch(1);
   private final Thread thread;
+  private volatile boolean running;
   private volatile boolean completed;
 
   /**
@@ -65,106 +73,117 @@ public final class FailoverJitWarmup implements AutoCloseable {
    * @param restarted whether the node returns to an existing cluster, whose clients may move to it
    *     at any moment
    * @param http warms up the HTTP server, until the given condition asks it to stop
-   * @param useful whether the node is ready and would benefit from a warm-up; checked before each
-   *     election, which is postponed while this is false
+   * @param ready whether the node is ready; the warm-up does not compete with its startup
+   * @param useful whether the node would benefit from the election, which is postponed while this
+   *     is false
    */
   public static FailoverJitWarmup start(
       Path directory,
       TransportSecurity security,
       boolean restarted,
       Consumer<BooleanSupplier> http,
+      BooleanSupplier ready,
       BooleanSupplier useful) {
     long jitter = ThreadLocalRandom.current().nextLong(MAX_JITTER.toMillis());
-    Duration delay = DELAY.plusMillis(jitter);
     return new FailoverJitWarmup(
-        directory, security, http, restarted ? Duration.ZERO : delay, delay, useful);
+        directory,
+        security,
+        http,
+        new Schedule(ready, restarted ? Duration.ZERO : DELAY.plusMillis(jitter)),
+        new Schedule(useful, (restarted ? DELAY_AFTER_RESTART : DELAY).plusMillis(jitter)));
   }
+
+  /** A step starts once its condition has held both before and after the delay. */
+  record Schedule(BooleanSupplier condition, Duration delay) {}
 
   FailoverJitWarmup(
       Path directory,
       TransportSecurity security,
       Consumer<BooleanSupplier> http,
-      Duration httpDelay,
-      Duration delay,
-      BooleanSupplier useful) {
+      Schedule httpSchedule,
+      Schedule electionSchedule) {
     this.directory = directory;
     this.security = security;
+    this.electionSchedule = electionSchedule;
     this.thread =
-        NodeThreads.platform()
-            .name("quorate-warmup")
-            .start(() -> run(http, httpDelay, delay, useful));
+        NodeThreads.platform().name("quorate-warmup").start(() -> run(http, httpSchedule));
+  }
+
+  /** Returns whether a step is running, as opposed to being postponed or over. */
+  public boolean isRunning() {
+    return running;
   }
 
   boolean isCompleted() {
     return completed;
   }
 
-  private void run(
-      Consumer<BooleanSupplier> http, Duration httpDelay, Duration delay, BooleanSupplier useful) {
+  private void run(Consumer<BooleanSupplier> http, Schedule httpSchedule) {
     try {
-      Deadline deadline = Deadline.after(MAX_POSTPONEMENT);
-      sleep(httpDelay);
-      try {
-        http.accept(() -> stopping.getCount() == 0);
-      } catch (IllegalStateException e) {
-        logFailure(e);
+      boolean httpDone = runStep(httpSchedule, () -> http.accept(() -> stopping.getCount() == 0));
+      for (int attempt = 0; attempt < MAX_ATTEMPTS && !completed; attempt++) {
+        completed = runStep(electionSchedule, this::runFailover);
       }
-      int elections = 0;
-      while (elections < ELECTIONS) {
-        while (!useful.getAsBoolean()) {
-          if (deadline.isPast()) {
-            return;
-          }
-          sleep(CHECK_INTERVAL);
-        }
-        sleep(delay);
-        if (useful.getAsBoolean()) {
-          elections += runFailovers(ELECTIONS - elections, useful);
-          LOG.info("failover warm-up has held {} of {} elections", elections, ELECTIONS);
-        }
-      }
-      completed = true;
-    } catch (IOException | InterruptedException | TimeoutException | RuntimeException e) {
-      logFailure(e);
+      LOG.info(
+          "failover warm-up {}",
+          httpDone && completed ? "finished" : "failed; the first failover will be slower");
+    } catch (InterruptedException | CancellationException e) {
+      LOG.debug("the warm-up was canceled: {}", e.getMessage());
     }
   }
 
-  private void logFailure(Exception e) {
-    if (stopping.getCount() > 0) {
-      LOG.info("failover warm-up failed; the first failover will be slower: {}", e.toString());
+  private interface Step {
+    void run() throws IOException, InterruptedException, TimeoutException;
+  }
+
+  /** Returns whether the step succeeded. */
+  private boolean runStep(Schedule schedule, Step step) throws InterruptedException {
+    Deadline deadline = Deadline.after(MAX_POSTPONEMENT);
+    do {
+      while (!schedule.condition.getAsBoolean()) {
+        if (deadline.isPast()) {
+          throw new CancellationException("it was postponed for too long");
+        }
+        sleep(CHECK_INTERVAL);
+      }
+      sleep(schedule.delay);
+    } while (!schedule.condition.getAsBoolean());
+    running = true;
+    try {
+      step.run();
+      return true;
+    } catch (IOException | TimeoutException | RuntimeException e) {
+      if (stopping.getCount() > 0) {
+        LOG.info("a step of the warm-up did not complete: {}", e.toString());
+      }
+      return false;
+    } finally {
+      running = false;
     }
   }
 
-  /** Holds up to {@code count} elections, and returns how many were held. */
-  private int runFailovers(int count, BooleanSupplier useful)
-      throws IOException, InterruptedException, TimeoutException {
+  private void runFailover() throws IOException, InterruptedException, TimeoutException {
     PeerVerifier verifier = PeerVerifier.withoutMembers(security.forLoopback());
     Map<WarmupMember, WarmupNode> nodes = new HashMap<>();
     try (var group = new WarmupGroup(directory, verifier);
         var started = new CloseableStack()) {
       group.members().forEach(it -> nodes.put(it, started.add(new WarmupNode(it, verifier))));
-      WarmupMember leader = awaitLeader(group, 0);
-      int elections = 0;
-      for (; elections < count && useful.getAsBoolean(); elections++) {
-        WarmupNode node = Objects.requireNonNull(nodes.get(leader));
-        write(node);
-        long term = leader.leadership().term();
-        // A member can only detect the loss of an established connection.
-        await(
-            "peer connections",
-            () -> nodes.values().stream().allMatch(it -> it.connectedPeers() == nodes.size() - 1));
-        node.close();
-        WarmupMember next = awaitLeader(group, term);
-        nodes.put(leader, started.add(new WarmupNode(leader, verifier)));
-        leader = next;
-      }
-      return elections;
+      // A member can only detect the loss of an established connection.
+      await(
+          "peer connections",
+          () -> nodes.values().stream().allMatch(it -> it.connectedPeers() == nodes.size() - 1));
+      WarmupMember leader = awaitLeader(group);
+      long term = leader.leadership().term();
+      WarmupNode node = Objects.requireNonNull(nodes.get(leader));
+      write(node);
+      node.close();
+      await("new leader", () -> leader(group, term).isPresent());
     }
   }
 
   private void write(WarmupNode leader) throws InterruptedException, TimeoutException {
     StreamObserver<ClientFrame> client = leader.connectClient();
-    for (int put = 1; put <= PUTS_PER_LEADER; put++) {
+    for (int put = 1; put <= PUTS; put++) {
       client.onNext(WarmupNode.put(put));
       int sent = put;
       if (sent % PUTS_PER_BURST == 0) {
@@ -174,10 +193,10 @@ public final class FailoverJitWarmup implements AutoCloseable {
     client.onCompleted();
   }
 
-  private WarmupMember awaitLeader(WarmupGroup group, long afterTerm)
+  private WarmupMember awaitLeader(WarmupGroup group)
       throws InterruptedException, TimeoutException {
-    await("leader", () -> leader(group, afterTerm).isPresent());
-    return leader(group, afterTerm)
+    await("leader", () -> leader(group, 0).isPresent());
+    return leader(group, 0)
         .orElseThrow(() -> new TimeoutException("the new leader lost leadership"));
   }
 
@@ -189,6 +208,9 @@ public final class FailoverJitWarmup implements AutoCloseable {
 
   private void await(String what, BooleanSupplier condition)
       throws InterruptedException, TimeoutException {
+    if (!electionSchedule.condition.getAsBoolean()) {
+      throw new CancellationException("the node is no longer a ready follower");
+    }
     Deadline deadline = Deadline.after(STEP_TIMEOUT);
     while (!condition.getAsBoolean()) {
       if (deadline.isPast()) {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.quorate.server.security.TransportSecurity;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,23 +21,26 @@ import org.junit.jupiter.api.io.TempDir;
 class FailoverJitWarmupTest {
   @TempDir Path directory;
 
+  private static FailoverJitWarmup start(Path directory, BooleanSupplier useful) {
+    return new FailoverJitWarmup(
+        directory,
+        TransportSecurity.DISABLED,
+        _ -> {},
+        new FailoverJitWarmup.Schedule(() -> true, Duration.ZERO),
+        new FailoverJitWarmup.Schedule(useful, Duration.ZERO));
+  }
+
   @Test
-  void resumesAfterAnInterruptionAndLeavesNoFilesOrThreads() {
+  void repeatsAFailedAttemptAndLeavesNoFilesOrThreads() throws IOException {
     var before = threads();
-    var warmupDirectory = directory.resolve("warm-up");
-    // The second check while the group exists postpones the warm-up.
+    // This file makes the first attempt fail. Each attempt is preceded by two checks.
+    var obstacle = Files.createFile(directory.resolve("parent"));
+    var warmupDirectory = obstacle.resolve("warm-up");
     var checks = new AtomicInteger();
-    BooleanSupplier useful = () -> !Files.exists(warmupDirectory) || checks.incrementAndGet() != 2;
-    try (var warmup =
-        new FailoverJitWarmup(
-            warmupDirectory,
-            TransportSecurity.DISABLED,
-            _ -> {},
-            Duration.ZERO,
-            Duration.ZERO,
-            useful)) {
+    BooleanSupplier useful = () -> checks.incrementAndGet() != 3 || obstacle.toFile().delete();
+    try (var warmup = start(warmupDirectory, useful)) {
       Awaitility.await().atMost(Duration.ofMinutes(3)).until(warmup::isCompleted);
-      assertEquals(FailoverJitWarmup.ELECTIONS + 1, checks.get());
+      assertFalse(warmup.isRunning());
       assertFalse(Files.exists(warmupDirectory));
     }
     Awaitility.await()
@@ -59,14 +63,7 @@ class FailoverJitWarmupTest {
   @Test
   void stopsOnCloseAndDeletesItsDirectory() {
     var warmupDirectory = directory.resolve("warm-up");
-    var warmup =
-        new FailoverJitWarmup(
-            warmupDirectory,
-            TransportSecurity.DISABLED,
-            _ -> {},
-            Duration.ZERO,
-            Duration.ZERO,
-            () -> true);
+    var warmup = start(warmupDirectory, () -> true);
     Awaitility.await().until(() -> Files.exists(warmupDirectory));
     warmup.close();
     Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> !Files.exists(warmupDirectory));
@@ -76,14 +73,7 @@ class FailoverJitWarmupTest {
   @Test
   void doesNothingIfNotUseful() {
     var warmupDirectory = directory.resolve("warm-up");
-    var warmup =
-        new FailoverJitWarmup(
-            warmupDirectory,
-            TransportSecurity.DISABLED,
-            _ -> {},
-            Duration.ZERO,
-            Duration.ZERO,
-            () -> false);
+    var warmup = start(warmupDirectory, () -> false);
     warmup.close();
     assertFalse(Files.exists(warmupDirectory));
     assertFalse(warmup.isCompleted());
