@@ -69,8 +69,9 @@ public final class ElectionSettings {
       GROUP.constant(
           "election.transfer_timeout",
           duration(ofMillis(100), ofMinutes(5)),
-          ofSeconds(5),
-          "How long a leader that is shutting down tries to transfer leadership.");
+          ofSeconds(20),
+          "How long a leader that is shutting down tries to transfer leadership. For up to half of"
+              + " this time, it keeps serving while the other voters catch up.");
 
   public static final Setting<Boolean> FAST_FAILOVER =
       GROUP.constant(

@@ -284,6 +284,7 @@ public final class Node extends AbstractNode {
             backups,
             archiver,
             new LongAdder(),
+            this::isWarmingUp,
             this::retire);
     GroupLifecycle lifecycle = new GroupLifecycle(context, groups, servers, nodes);
     // Close the watcher that follows promotions only after the Raft groups are closed, because its
@@ -372,6 +373,11 @@ public final class Node extends AbstractNode {
         .open()
         .map(Group::shipper)
         .orElseThrow(() -> RequestException.unavailable(serving.notServingMessage()));
+  }
+
+  private boolean isWarmingUp() {
+    FailoverJitWarmup current = warmUp;
+    return current != null && current.isRunning();
   }
 
   private boolean canWarmUp() {

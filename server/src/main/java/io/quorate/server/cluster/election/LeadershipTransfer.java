@@ -13,8 +13,8 @@ import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.Replicator;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,18 +34,18 @@ public final class LeadershipTransfer {
 
   private final Replicator replicator;
   private final LeadershipTransferTargets targets;
-  private final BiConsumer<PeerAddress, Deadline> preparation;
+  private final Preparation preparation;
   private final StepDownAnnouncer intentPublisher;
 
-  /**
-   * Creates the component.
-   *
-   * @param preparation see {@link TransferPreparation#prepare}
-   */
+  /** See {@link TransferPreparation#prepare}. */
+  public interface Preparation {
+    void prepare(PeerAddress target, List<PeerAddress> others, Deadline deadline);
+  }
+
   public LeadershipTransfer(
       Replicator replicator,
       LeadershipTransferTargets targets,
-      BiConsumer<PeerAddress, Deadline> preparation,
+      Preparation preparation,
       StepDownAnnouncer intentPublisher) {
     this.preparation = preparation;
     this.replicator = replicator;
@@ -94,9 +94,13 @@ public final class LeadershipTransfer {
     }
     RequestException failure =
         RequestException.refused("no voter accepted the leadership transfer");
+    // Once this node has stopped, the other voters must form the majority and serve its clients.
+    List<PeerAddress> others =
+        new ArrayList<>(trigger.equals("stop") ? choice.eligible() : List.of());
     for (PeerAddress target : choice.eligible()) {
+      others.remove(target);
       try {
-        return transferTo(target, trigger, requestedBy, deadline);
+        return transferTo(target, others, trigger, requestedBy, deadline);
       } catch (RequestException e) {
         if (deadline.isPast() || !replicator.leadership().ready()) {
           throw e;
@@ -125,6 +129,15 @@ public final class LeadershipTransfer {
    */
   public LeaderChange transferTo(
       PeerAddress target, String trigger, String requestedBy, Deadline deadline) {
+    return transferTo(target, List.of(), trigger, requestedBy, deadline);
+  }
+
+  private LeaderChange transferTo(
+      PeerAddress target,
+      List<PeerAddress> others,
+      String trigger,
+      String requestedBy,
+      Deadline deadline) {
     MembershipChanger.requireLeader(replicator);
     targets
         .ineligibilityReason(target)
@@ -134,7 +147,7 @@ public final class LeadershipTransfer {
             });
     // A leader that is unfit to serve must not wait for its successor.
     if (StepDownAnnouncements.PLANNED.contains(trigger)) {
-      preparation.accept(target, deadline);
+      preparation.prepare(target, others, deadline);
       MembershipChanger.requireLeader(replicator);
     }
     long start = System.nanoTime();
@@ -163,15 +176,17 @@ public final class LeadershipTransfer {
         throw e;
       }
     }
+    // The new leader may be stopping too, which must not hold up a shutdown.
+    Deadline confirmBy = trigger.equals("stop") ? deadline.atMost(MAX_TRANSFER_TIME) : deadline;
     if (!BlockingWaits.until(
-        () -> replicator.leadership().term() > before.term() && hasLeader(), deadline)) {
+        () -> replicator.leadership().term() > before.term() && hasLeader(), confirmBy)) {
       throw RequestException.timeout(
           Outcome.UNKNOWN, action + ": this node stepped down, but no new leader is known yet");
     }
     String leader = replicator.leadership().leader();
     // The transfer is complete. Wait until the new leader is ready, if time allows, so that the
     // caller's next request succeeds.
-    BlockingWaits.until(() -> targets.isServing(leader), deadline);
+    BlockingWaits.until(() -> targets.isServing(leader), confirmBy);
     return LeaderChange.newBuilder()
         .setLeader(membership.nameOf(leader))
         .setPrevious(membership.nameOf(replicator.self()))

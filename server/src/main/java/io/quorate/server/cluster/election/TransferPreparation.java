@@ -15,23 +15,30 @@ import io.quorate.server.raft.Replicator;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.storage.state.StateAccess;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
- * Lets the target of a leadership transfer apply its log and connect to the other members while the
- * leader still accepts writes. The target catches up in rounds until one is short, like a new
- * member in section 4.2.1 of the Raft dissertation. Thread-safe.
+ * Lets the target of a leadership transfer finish its warm-up, apply its log and connect to the
+ * other members while the leader still accepts writes. The target catches up in rounds until one is
+ * short, like a new member in section 4.2.1 of the Raft dissertation. Thread-safe.
  *
  * @param connect starts to open this node's Raft connections to a peer, and tests whether they are
  *     open
  */
 public record TransferPreparation(
-    Replicator replicator, StateAccess state, PeerTransport transport, Predicate<String> connect) {
-  private static final Duration MAX_TIME = Duration.ofSeconds(5);
+    Replicator replicator,
+    StateAccess state,
+    PeerTransport transport,
+    Predicate<String> connect,
+    BooleanSupplier isWarmingUp) {
+  private static final Duration MAX_TIME = Duration.ofSeconds(10);
   private static final Duration SHORT_ROUND = Duration.ofMillis(50);
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration CONNECT_TIMEOUT = Duration.ofMillis(500);
@@ -41,25 +48,25 @@ public record TransferPreparation(
    * Blocks until the target is prepared, this node stops being a ready leader, or half of the time
    * until the deadline has passed.
    *
+   * @param others further voters to prepare, whose failures are ignored
    * @throws RequestException {@code REFUSED} if the target does not respond
    */
-  public void prepare(PeerAddress target, Deadline transferDeadline) {
+  public void prepare(PeerAddress target, List<PeerAddress> others, Deadline transferDeadline) {
     Deadline deadline =
         Deadline.after(Comparators.min(MAX_TIME, transferDeadline.remaining().dividedBy(2)));
+    if (!others.isEmpty()) {
+      // The target takes part, because a slow voter may leave no time for its own rounds.
+      CompletableFuture.allOf(
+              Stream.concat(others.stream(), Stream.of(target))
+                  .map(voter -> request(voter, deadline, deadline).exceptionally(_ -> null))
+                  .toArray(CompletableFuture<?>[]::new))
+          .join();
+    }
     for (int round = 0; round < MAX_ROUNDS && replicator.leadership().ready(); round++) {
       Deadline shortRound = Deadline.after(SHORT_ROUND);
-      Duration timeout = deadline.remaining();
-      var request =
-          PrepareTransferRequest.newBuilder()
-              .setIndex(replicator.commitIndex())
-              .setTimeoutMs((int) timeout.toMillis());
+      Deadline replyBy = transferDeadline.atMost(deadline.remaining().plus(RESPONSE_TIMEOUT));
       try {
-        transport
-            .request(
-                target.id(),
-                PeerFrame.newBuilder().setPrepareTransfer(request).build(),
-                transferDeadline.atMost(timeout.plus(RESPONSE_TIMEOUT)))
-            .join();
+        request(target, deadline, replyBy).join();
       } catch (CompletionException e) {
         throw RequestException.refused(
             target.name()
@@ -72,12 +79,22 @@ public record TransferPreparation(
     }
   }
 
+  private CompletableFuture<?> request(PeerAddress voter, Deadline prepareBy, Deadline replyBy) {
+    var request =
+        PrepareTransferRequest.newBuilder()
+            .setIndex(replicator.commitIndex())
+            .setTimeoutMs((int) prepareBy.remaining().toMillis());
+    return transport.request(
+        voter.id(), PeerFrame.newBuilder().setPrepareTransfer(request).build(), replyBy);
+  }
+
   /** Performs one round on the target. Never blocks. */
   public CompletableFuture<PrepareTransferReply> handle(PrepareTransferRequest request) {
     Deadline deadline = Deadline.after(Duration.ofMillis(request.getTimeoutMs()));
     return CompletableFuture.supplyAsync(
         () -> {
           BlockingWaits.until(this::isConnectedToAll, deadline.atMost(CONNECT_TIMEOUT));
+          BlockingWaits.until(() -> !isWarmingUp.getAsBoolean(), deadline);
           state
               .awaitApplied(request.getIndex())
               .orTimeout(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS)

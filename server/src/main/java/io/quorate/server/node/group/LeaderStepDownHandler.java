@@ -49,12 +49,21 @@ final class LeaderStepDownHandler implements StepDownAnnouncer {
             core.config.get(NodeSettings.REPLACE_AFTER));
     var preparation =
         new TransferPreparation(
-            core.replicator, core.state, core.peerConnections, node.ratis()::connect);
+            core.replicator,
+            core.state,
+            core.peerConnections,
+            node.ratis()::connect,
+            node.isWarmingUp());
     this.transfer =
         new LeadershipTransfer(
             core.replicator,
             new LeadershipTransferTargets(core.replicator, health, probe),
-            preparation::prepare,
+            (target, others, deadline) -> {
+              // A leader that stops after a fatal error accepts no writes in the meantime.
+              if (core.state.haltReason() == null) {
+                preparation.prepare(target, others, deadline);
+              }
+            },
             this);
 
     core.dispatcher.onRequest(

@@ -19,6 +19,7 @@ import io.quorate.server.storage.disk.DiskSpaceMonitor;
 import io.quorate.server.storage.state.AuthPolicyStore;
 import io.quorate.server.tracing.Tracing;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 
 /**
  * The node-wide components that all groups of a node share.
@@ -47,6 +48,7 @@ public record NodeContext(
     BackupScheduler backups,
     Archiver archiver,
     LongAdder snapshotBytesReceived,
+    BooleanSupplier isWarmingUp,
     RemovalListener removalListener) {
   /** Is notified once when the cluster reports that it has removed this node. */
   public interface RemovalListener {

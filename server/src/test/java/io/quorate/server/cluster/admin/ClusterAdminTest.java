@@ -78,7 +78,10 @@ class ClusterAdminTest {
                 NodeStatus.newBuilder().setState("running").setLeaderReady(true).build());
     LeadershipTransfer leadershipTransfer =
         new LeadershipTransfer(
-            raft, new LeadershipTransferTargets(raft, health, probe), (_, _) -> {}, intents::add);
+            raft,
+            new LeadershipTransferTargets(raft, health, probe),
+            (_, _, _) -> {},
+            intents::add);
     MembershipChanger reconfiguration = new MembershipChanger(raft);
     MemberRegistrar registration =
         new MemberRegistrar(raft, registry, registry, health, () -> self);

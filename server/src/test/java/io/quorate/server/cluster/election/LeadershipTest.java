@@ -63,7 +63,8 @@ class LeadershipTest {
   private final LeadershipTransfer leadershipTransfer =
       new LeadershipTransfer(raft, targets, this::prepare, announced::add);
 
-  private void prepare(PeerAddress target, Deadline deadline) {
+  private void prepare(PeerAddress target, List<PeerAddress> others, Deadline deadline) {
+    others.forEach(other -> prepared.add(other.id()));
     prepared.add(target.id());
     if (frozen.contains(target.id())) {
       throw RequestException.refused("no response");
@@ -207,7 +208,7 @@ class LeadershipTest {
   void writesAreNotPausedForATargetThatDoesNotPrepare() {
     frozen.add("c");
     assertEquals("b", leadershipTransfer.stepDown("stop", "", soon()).getLeader());
-    assertEquals(List.of("c", "b"), prepared);
+    assertEquals(List.of("b", "c", "b"), prepared, "a stop also prepares the other voters");
     assertEquals(List.of("b"), raft.transfers);
   }
 

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -32,6 +33,7 @@ class TransferPreparationTest {
   private final Set<String> connected = ConcurrentHashMap.newKeySet();
   private final CompletableFuture<Object> awaitedIndex = new CompletableFuture<>();
   private final CompletableFuture<Void> applied = new CompletableFuture<>();
+  private final AtomicInteger warmUpPolls = new AtomicInteger(3);
   private final TransferPreparation preparation =
       new TransferPreparation(
           replicator,
@@ -42,14 +44,16 @@ class TransferPreparationTest {
                 return applied;
               }),
           transport,
-          peer -> connected.add(peer) || connected.contains(peer));
+          peer -> connected.add(peer) || connected.contains(peer),
+          () -> warmUpPolls.getAndDecrement() > 0);
 
   @Test
-  void theTargetConnectsAndAppliesTheLeadersEntriesBeforeItReplies() {
+  void theTargetConnectsWarmsUpAndAppliesTheLeadersEntriesBeforeItReplies() {
     var reply = preparation.handle(request(Duration.ofMinutes(1)));
     await().until(awaitedIndex::isDone);
     assertEquals(7L, awaitedIndex.join());
     assertEquals(Set.of("b", "c"), connected);
+    assertTrue(warmUpPolls.get() < 0);
     assertFalse(reply.isDone());
 
     applied.complete(null);
@@ -65,11 +69,28 @@ class TransferPreparationTest {
   void theTargetGetsAtMostHalfOfTheTransfersTime() {
     replicator.lead(2);
     transport.onRequest = sent -> sent.response().complete(PeerFrame.getDefaultInstance());
-    preparation.prepare(peer("b"), Deadline.after(Duration.ofSeconds(4)));
+    preparation.prepare(peer("b"), List.of(), Deadline.after(Duration.ofSeconds(4)));
 
     var request = transport.requests.getFirst().frame().getPrepareTransfer();
     assertEquals(replicator.commitIndex, request.getIndex());
     assertTrue(request.getTimeoutMs() <= 2000, request::toString);
+  }
+
+  @Test
+  void preparesOtherVotersFirstAndIgnoresTheirFailures() {
+    replicator.lead(2);
+    transport.onRequest =
+        sent -> {
+          if (sent.peer().equals("c")) {
+            sent.failConnection(true);
+          } else {
+            sent.response().complete(PeerFrame.getDefaultInstance());
+          }
+        };
+    preparation.prepare(peer("b"), List.of(peer("c")), Deadline.after(Duration.ofMinutes(1)));
+
+    assertEquals("c", transport.requests.getFirst().peer());
+    assertEquals("b", transport.requests.getLast().peer());
   }
 
   @Test
@@ -78,7 +99,8 @@ class TransferPreparationTest {
     transport.onRequest = sent -> sent.failConnection(true);
     var deadline = Deadline.after(Duration.ofMinutes(1));
     var refusal =
-        assertThrows(RequestException.class, () -> preparation.prepare(peer("b"), deadline));
+        assertThrows(
+            RequestException.class, () -> preparation.prepare(peer("b"), List.of(), deadline));
     assertEquals(ErrorCode.REFUSED, refusal.error().getCode());
   }
 
