@@ -1,10 +1,15 @@
 package io.quorate.server.http;
 
+import com.google.common.util.concurrent.MoreExecutors;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.http.route.HttpConnectionLimit;
 import io.quorate.server.security.PortGuard;
+import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.Stream;
 import org.eclipse.jetty.http.UriCompliance;
+import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
@@ -32,8 +37,7 @@ final class JettyListener implements AutoCloseable {
   private static final int ACCEPTORS = 1;
 
   /** The number of threads that read requests and run the non-blocking routes. */
-  private static final int SELECTORS =
-      Math.clamp(Runtime.getRuntime().availableProcessors() / 4, 1, 8);
+  static final int SELECTORS = Math.clamp(Runtime.getRuntime().availableProcessors() / 4, 1, 8);
 
   private static final int THREAD_IDLE_MS = 5_000;
 
@@ -101,19 +105,43 @@ final class JettyListener implements AutoCloseable {
    * because Jetty's own queue makes startup a third slower.
    */
   static QueuedThreadPool createThreadPool() {
-    QueuedThreadPool threads =
-        new QueuedThreadPool(
-            MAX_THREADS + ACCEPTORS + SELECTORS,
-            ACCEPTORS + SELECTORS,
-            THREAD_IDLE_MS,
-            0,
-            new LinkedBlockingQueue<>(),
-            null);
+    QueuedThreadPool threads = new RequestThreadPool();
     // By default, Jetty stops only one thread per idle timeout, so those of a burst stay for hours.
     threads.setMaxEvictCount(MAX_THREADS);
     threads.setName("quorate-http");
     threads.setDaemon(true);
     return threads;
+  }
+
+  /**
+   * Reads requests on few threads at a time. Jetty hands the first request of each connection to
+   * the pool. When all clients reconnect in a failover, a thread for each would starve Raft's.
+   */
+  private static final class RequestThreadPool extends QueuedThreadPool {
+    private final List<Executor> readers =
+        Stream.generate(() -> MoreExecutors.newSequentialExecutor(super::execute))
+            .limit(SELECTORS)
+            .toList();
+
+    RequestThreadPool() {
+      super(
+          MAX_THREADS + ACCEPTORS + SELECTORS,
+          ACCEPTORS + SELECTORS,
+          THREAD_IDLE_MS,
+          0,
+          new LinkedBlockingQueue<>(),
+          null);
+    }
+
+    @Override
+    public void execute(Runnable task) {
+      // An HTTP connection does the same work here as on a selector thread, so it never blocks.
+      if (task instanceof ConnectionMetaData) {
+        readers.get(Math.floorMod(task.hashCode(), readers.size())).execute(task);
+      } else {
+        super.execute(task);
+      }
+    }
   }
 
   private static HttpConfiguration createHttpConfiguration() {

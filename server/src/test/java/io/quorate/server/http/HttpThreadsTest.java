@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.NodeStatus;
@@ -23,6 +24,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -98,6 +101,34 @@ class HttpThreadsTest {
     for (Socket socket : sockets) {
       assertEquals(200, status(socket));
     }
+  }
+
+  @Test
+  void aBurstOfNewConnectionsIsReadOnFewThreads() throws IOException {
+    var active = new AtomicInteger();
+    var peak = new AtomicInteger();
+    server.serve(
+        new KvApi(
+            (writes, context, executor) -> {
+              peak.accumulateAndGet(active.incrementAndGet(), Math::max);
+              // Simulates code that has not been compiled yet.
+              new CompletableFuture<Boolean>()
+                  .completeOnTimeout(true, 20, TimeUnit.MILLISECONDS)
+                  .join();
+              active.decrementAndGet();
+              return keys.writeAll(writes, context, executor);
+            },
+            keys,
+            (_, _) -> new CompletableFuture<>()),
+        FakeCluster.of(ClusterStatus.getDefaultInstance()),
+        FakeNode.AUTH);
+    for (int i = 0; i < 50; i++) {
+      send(connect(), head(PUT, VALUE, "") + VALUE);
+    }
+    for (Socket socket : sockets) {
+      assertEquals(200, status(socket));
+    }
+    assertTrue(peak.get() <= 2 * JettyListener.SELECTORS, peak + " threads");
   }
 
   private static boolean isInExchange(StackTraceElement[] stack) {
