@@ -104,7 +104,7 @@ class PlaintextPortsIT {
 
   private static String warmUpMessages(Cluster cluster) {
     return cluster.nodes().stream()
-        .flatMap(node -> node.log().lines())
+        .flatMap(node -> node.log().lines().stream())
         .filter(line -> line.contains("warm-up"))
         .toList()
         .toString();
