@@ -76,9 +76,13 @@ class LeadershipTransferIT {
                 order.getFirst().terminate();
                 order.getFirst().start();
                 cluster.awaitAllServing();
-                assertEquals(
-                    List.of(order.getLast().name(), order.getFirst().name()),
-                    cluster.client().admin().status().successors());
+                // The others may reconnect to the node a moment after it has become ready.
+                var successors =
+                    await()
+                        .until(
+                            () -> cluster.client().admin().status().successors(),
+                            names -> names.size() == 2);
+                assertEquals(List.of(order.getLast().name(), order.getFirst().name()), successors);
               }
               leader.terminate();
               cluster.awaitOtherLeader(leader);
