@@ -103,7 +103,13 @@ class DelayedAppendsIT {
     var delay = link.hold();
     member.start();
     await().until(() -> delay.getNumberOfDependents() > 0);
-    await().until(() -> member.httpGet("/readyz").contains("the entries that it missed"));
+    link.awaitHeartbeats(5);
+    // The reason depends on whether a heartbeat compared the logs before the entries were sent.
+    await()
+        .until(
+            () -> member.httpGet("/readyz"),
+            reply ->
+                reply.contains("the entries that it missed") || reply.contains("does not match"));
     delay.complete(null);
     await().until(() -> member.httpGet("/readyz").startsWith("200"));
   }
