@@ -99,18 +99,15 @@ class DelayedAppendsIT {
   void aReturningMemberIsReadyOnlyAfterItHasStoredItsBacklog() {
     var member = cluster.node("n2");
     cluster.stop("n2");
-    var _ = write(3, 100);
-    var delay = link.hold();
+    var _ = write(20, 1_000_000);
+    var first = link.hold();
     member.start();
-    await().until(() -> delay.getNumberOfDependents() > 0);
-    link.awaitHeartbeats(5);
-    // The reason depends on whether a heartbeat compared the logs before the entries were sent.
-    await()
-        .until(
-            () -> member.httpGet("/readyz"),
-            reply ->
-                reply.contains("the entries that it missed") || reply.contains("does not match"));
-    delay.complete(null);
+    await().until(() -> first.getNumberOfDependents() > 0);
+    // The first request shows that the logs match, but contains only part of the backlog.
+    var rest = link.hold();
+    first.complete(null);
+    await().until(() -> member.httpGet("/readyz").contains("the entries that it missed"));
+    rest.complete(null);
     await().until(() -> member.httpGet("/readyz").startsWith("200"));
   }
 
