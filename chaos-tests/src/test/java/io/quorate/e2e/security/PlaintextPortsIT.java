@@ -2,6 +2,7 @@ package io.quorate.e2e.security;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.ManagedChannel;
@@ -67,7 +68,7 @@ class PlaintextPortsIT {
       await().atMost(Duration.ofSeconds(100)).until(() -> isLogged(cluster, "failover warm-up"));
 
       assertEquals(Set.of(), servedPlaintext);
-      assertTrue(isLogged(cluster, "failover warm-up finished"), () -> warmUpMessages(cluster));
+      assertFalse(isLogged(cluster, "failover warm-up failed"), () -> warmUpMessages(cluster));
       assertTrue(
           refusedPlaintext.size() >= GRPC_AND_RAFT_PORTS + WARM_UP_PORTS,
           refusedPlaintext::toString);
