@@ -206,6 +206,8 @@ public final class Node extends AbstractNode {
       Throwables.throwIfUnchecked(cause);
       throw new IOException(e);
     }
+    // Delete the temporary files that remain if the process was killed during a warm-up.
+    DurableFiles.deleteTree(directory.warmUpDirectory());
     StateMachineRecovery.recoverLog(directory, group);
     openGroup(ratis);
     LOG.info("{} is up: gRPC {}, HTTP {}", profile.name(), profile.grpc(), profile.http());
@@ -228,9 +230,7 @@ public final class Node extends AbstractNode {
     startWarmUp(restarted);
   }
 
-  private void startWarmUp(boolean restarted) throws IOException {
-    // Delete the temporary files that remain if the process was killed during a warm-up.
-    DurableFiles.deleteTree(directory.warmUpDirectory());
+  private void startWarmUp(boolean restarted) {
     if (config.get(ElectionSettings.WARM_UP)) {
       warmUp =
           resources.add(
