@@ -198,18 +198,17 @@ public final class WriteForwarder implements WriteApi {
   private void sendQueued() {
     sender.execute(
         () -> {
-          if (holding) {
-            return;
-          }
           String leader = consensus.leadership().leader();
           if (!leader.equals(lastLeader)) {
             lastLeader = leader;
             queue.resetWindows();
           }
-          List<ForwardedWrite> batch = queue.take(FRAME_WRITES, FRAME_BYTES);
-          while (!batch.isEmpty()) {
+          while (!holding) {
+            List<ForwardedWrite> batch = queue.take(FRAME_WRITES, FRAME_BYTES);
+            if (batch.isEmpty()) {
+              return;
+            }
             attempt(batch);
-            batch = queue.take(FRAME_WRITES, FRAME_BYTES);
           }
         });
   }

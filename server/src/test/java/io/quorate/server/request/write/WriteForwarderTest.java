@@ -56,6 +56,7 @@ class WriteForwarderTest {
   private final FakeGroup group = new FakeGroup("a", "a", "b", "c").becomeFollower("b", 5);
   private final FakePeerTransport transport = new FakePeerTransport();
   private final List<Long> proposed = new CopyOnWriteArrayList<>();
+  private volatile Runnable onProposal = () -> {};
   private final WriteForwarder forwarder =
       new WriteForwarder(
           group, transport, this::propose, new LeaderChangeNotifier(group), Optional::empty);
@@ -63,6 +64,7 @@ class WriteForwarderTest {
   private List<CompletableFuture<WriteReply>> propose(
       List<WriteRequest> writes, RequestContext call, Executor executor) {
     writes.forEach(write -> proposed.add(write.getSequence()));
+    onProposal.run();
     return writes.stream()
         .map(_ -> CompletableFuture.completedFuture(WriteReply.getDefaultInstance()))
         .toList();
@@ -377,6 +379,21 @@ class WriteForwarderTest {
     assertEquals(
         List.of("did 1", "did 2"), replies.stream().map(it -> it.join().getNode()).toList());
     assertEquals(List.of(), proposed);
+  }
+
+  @Test
+  void holdsAWriteThatArrivesWhileEarlierOnesAreBeingProposed() {
+    group.becomeLeader(6);
+    onProposal =
+        () -> {
+          onProposal = () -> {};
+          forwarder.hold();
+          var _ = forward(2);
+        };
+    forward(1).join();
+    assertEquals(List.of(1L), proposed);
+    forwarder.resume();
+    await().until(() -> proposed.equals(List.of(1L, 2L)));
   }
 
   @Test
