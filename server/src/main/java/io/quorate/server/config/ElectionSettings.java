@@ -71,7 +71,7 @@ public final class ElectionSettings {
           duration(ofMillis(100), ofMinutes(5)),
           ofSeconds(20),
           "How long a leader that is shutting down tries to transfer leadership. For up to half of"
-              + " this time, it keeps serving while the other voters catch up.");
+              + " this time, and at most 10 s, it keeps serving while the other voters catch up.");
 
   public static final Setting<Boolean> FAST_FAILOVER =
       GROUP.constant(

@@ -96,7 +96,7 @@ public final class LeadershipTransfer {
         RequestException.refused("no voter accepted the leadership transfer");
     // Once this node has stopped, the other voters must form the majority and serve its clients.
     List<PeerAddress> others =
-        new ArrayList<>(trigger.equals("stop") ? choice.eligible() : List.of());
+        new ArrayList<>(trigger.equals("stop") ? targets.responsiveVoters() : List.of());
     for (PeerAddress target : choice.eligible()) {
       others.remove(target);
       try {
@@ -129,6 +129,7 @@ public final class LeadershipTransfer {
    */
   public LeaderChange transferTo(
       PeerAddress target, String trigger, String requestedBy, Deadline deadline) {
+    requireEligible(target);
     return transferTo(target, List.of(), trigger, requestedBy, deadline);
   }
 
@@ -138,18 +139,12 @@ public final class LeadershipTransfer {
       String trigger,
       String requestedBy,
       Deadline deadline) {
-    MembershipChanger.requireLeader(replicator);
-    targets
-        .ineligibilityReason(target)
-        .ifPresent(
-            obstacle -> {
-              throw RequestException.refused(obstacle + promotionAdvice());
-            });
     // A leader that is unfit to serve must not wait for its successor.
     if (StepDownAnnouncements.PLANNED.contains(trigger)) {
       preparation.prepare(target, others, deadline);
-      MembershipChanger.requireLeader(replicator);
     }
+    // The preparation, or an attempt with another target, may have taken seconds.
+    requireEligible(target);
     long start = System.nanoTime();
     Leadership before = replicator.leadership();
     Membership membership = replicator.membership();
@@ -193,6 +188,16 @@ public final class LeadershipTransfer {
         .setTerm(replicator.leadership().term())
         .setDurationMs(Duration.ofNanos(System.nanoTime() - start).toMillis())
         .build();
+  }
+
+  private void requireEligible(PeerAddress target) {
+    MembershipChanger.requireLeader(replicator);
+    targets
+        .ineligibilityReason(target)
+        .ifPresent(
+            obstacle -> {
+              throw RequestException.refused(obstacle + promotionAdvice());
+            });
   }
 
   /**

@@ -82,6 +82,15 @@ public final class LeadershipTransferTargets {
     return new Candidates(eligible, rejectionReasons);
   }
 
+  /** Returns the other voters that respond to the leader, whether or not they could lead. */
+  List<PeerAddress> responsiveVoters() {
+    Membership membership = replicator.membership();
+    return membership.peers().stream()
+        .filter(peer -> !peer.id().equals(replicator.self()))
+        .filter(peer -> membership.voters().contains(peer.id()) && health.isResponsive(peer.id()))
+        .toList();
+  }
+
   /** Returns the reason why the peer cannot become the leader now, or empty if it is eligible. */
   public Optional<String> ineligibilityReason(PeerAddress peer) {
     return ineligibilityReason(peer, status -> {});

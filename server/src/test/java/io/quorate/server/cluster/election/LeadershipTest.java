@@ -41,6 +41,7 @@ class LeadershipTest {
   private final List<LeadershipIntent> announced = new ArrayList<>();
   private final List<String> prepared = new CopyOnWriteArrayList<>();
   private final Set<String> frozen = ConcurrentHashMap.newKeySet();
+  private final Map<String, String> statesAfterPreparation = new ConcurrentHashMap<>();
   private final FakeNetwork network = new FakeNetwork();
   private final PeerHealth health =
       new PeerHealth(
@@ -66,6 +67,7 @@ class LeadershipTest {
   private void prepare(PeerAddress target, List<PeerAddress> others, Deadline deadline) {
     others.forEach(other -> prepared.add(other.id()));
     prepared.add(target.id());
+    states.putAll(statesAfterPreparation);
     if (frozen.contains(target.id())) {
       throw RequestException.refused("no response");
     }
@@ -210,6 +212,22 @@ class LeadershipTest {
     assertEquals("b", leadershipTransfer.stepDown("stop", "", soon()).getLeader());
     assertEquals(List.of("b", "c", "b"), prepared, "a stop also prepares the other voters");
     assertEquals(List.of("b"), raft.transfers);
+  }
+
+  @Test
+  void skipsATargetThatBecomesIneligibleWhileItPrepares() {
+    statesAfterPreparation.put("c", "disk_stalled");
+    assertEquals("b", leadershipTransfer.stepDown("step_down", "", soon()).getLeader());
+    assertEquals(List.of("b"), raft.transfers);
+  }
+
+  @Test
+  void aStopWaitsForALaggingVoterButNotForAnUnresponsiveOne() {
+    raft.voters("a", "b", "c", "d").unresponsive("d");
+    raft.commitIndex = 5000;
+    raft.matchIndexes.put("c", 5000L);
+    assertEquals("c", leadershipTransfer.stepDown("stop", "", soon()).getLeader());
+    assertEquals(List.of("b", "c"), prepared);
   }
 
   @Test
