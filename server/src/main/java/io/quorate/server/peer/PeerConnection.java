@@ -314,11 +314,10 @@ final class PeerConnection {
       if (channel == null) {
         channel = dialer.dial(address);
       }
-      Stream opening = new Stream(channel);
+      Stream opening = new Stream();
       stream = opening;
       opening.requests =
-          (ClientCallStreamObserver<PeerFrame>)
-              NodeGrpc.newStub(opening.channel).peerStream(opening);
+          (ClientCallStreamObserver<PeerFrame>) NodeGrpc.newStub(channel).peerStream(opening);
       write(opening, helloFrame());
     }
     return stream;
@@ -479,7 +478,6 @@ final class PeerConnection {
 
   /** One gRPC stream to the peer, and the observer of its responses. */
   private final class Stream implements StreamObserver<PeerFrame> {
-    final ManagedChannel channel;
     final long openedAt = clock.getAsLong();
 
     // The field is never null when it is used, because it is assigned right after construction.
@@ -491,10 +489,6 @@ final class PeerConnection {
     boolean probed;
     long probedAt;
     long measuredAt = openedAt;
-
-    Stream(ManagedChannel channel) {
-      this.channel = channel;
-    }
 
     @Override
     public void onNext(PeerFrame frame) {
