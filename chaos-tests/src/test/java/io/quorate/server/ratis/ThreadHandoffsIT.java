@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.quorate.chaos.Clusters;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.cluster.ReplicatedSettings;
 import io.quorate.command.TermIndex;
 import java.io.IOException;
 import java.time.Duration;
@@ -54,7 +55,16 @@ class ThreadHandoffsIT {
         RatisElectionControl.request(groupId, id, id, 0, new TermIndex(0, 0)));
     cluster.nodes().forEach(ClusterNode::awaitReady);
     // Wait for the last entries that a new cluster writes, so that they cannot hide a missed event.
+    await().until(this::hasAppliedInitialEntries);
     await().during(Duration.ofMillis(300)).until(this::isIdle);
+  }
+
+  private boolean hasAppliedInitialEntries() {
+    try (var view = leader.group().callbacks().local().state().view()) {
+      return view.nodes().size() == 2
+          && !view.elections(1).isEmpty()
+          && !view.settings().equals(ReplicatedSettings.DEFAULT);
+    }
   }
 
   private boolean isIdle() {
