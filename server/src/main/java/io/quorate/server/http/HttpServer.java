@@ -157,13 +157,15 @@ public final class HttpServer implements AutoCloseable {
    */
   public void warmUp(BooleanSupplier canceled) {
     try {
-      HttpWarmup.run(
-          config,
-          newHandler::apply,
-          () -> canceled.getAsBoolean() || requestsInFlight() >= HttpWarmup.BUSY_REQUESTS);
+      HttpWarmup.run(config, newHandler::apply, () -> canceled.getAsBoolean() || isBusy());
     } catch (Exception e) {
       throw new IllegalStateException(e);
     }
+  }
+
+  /** Returns whether so many requests are in flight that a warm-up would compete with them. */
+  public boolean isBusy() {
+    return requestsInFlight() >= HttpWarmup.BUSY_REQUESTS;
   }
 
   private long requestsInFlight() {

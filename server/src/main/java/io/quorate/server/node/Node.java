@@ -240,7 +240,8 @@ public final class Node extends AbstractNode {
                   restarted,
                   servers.http::warmUp,
                   () -> notReadyReason().isEmpty(),
-                  this::canWarmUp));
+                  this::canWarmUp,
+                  servers.http::isBusy));
     }
   }
 

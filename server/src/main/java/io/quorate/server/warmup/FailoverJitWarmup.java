@@ -41,6 +41,9 @@ public final class FailoverJitWarmup implements AutoCloseable {
   /** Keeps the election out of a rolling restart, during which every commit needs this node. */
   private static final Duration DELAY_AFTER_RESTART = Duration.ofMinutes(1);
 
+  /** How long a step waits for a busy node, whose requests may only be waiting for locks. */
+  private static final Duration MAX_BUSY_DELAY = Duration.ofMinutes(1);
+
   /** Spreads out the warm-ups of nodes that start at the same time. */
   private static final Duration MAX_JITTER = Duration.ofSeconds(3);
 
@@ -76,6 +79,7 @@ public final class FailoverJitWarmup implements AutoCloseable {
    * @param ready whether the node is ready; the warm-up does not compete with its startup
    * @param useful whether the node would benefit from the election, which is postponed while this
    *     is false
+   * @param busy whether requests are piling up, which delays the election
    */
   public static FailoverJitWarmup start(
       Path directory,
@@ -83,18 +87,22 @@ public final class FailoverJitWarmup implements AutoCloseable {
       boolean restarted,
       Consumer<BooleanSupplier> http,
       BooleanSupplier ready,
-      BooleanSupplier useful) {
+      BooleanSupplier useful,
+      BooleanSupplier busy) {
     long jitter = ThreadLocalRandom.current().nextLong(MAX_JITTER.toMillis());
     return new FailoverJitWarmup(
         directory,
         security,
         http,
-        new Schedule(ready, restarted ? Duration.ZERO : DELAY.plusMillis(jitter)),
-        new Schedule(useful, (restarted ? DELAY_AFTER_RESTART : DELAY).plusMillis(jitter)));
+        new Schedule(ready, () -> false, restarted ? Duration.ZERO : DELAY.plusMillis(jitter)),
+        new Schedule(useful, busy, (restarted ? DELAY_AFTER_RESTART : DELAY).plusMillis(jitter)));
   }
 
-  /** A step starts once its condition has held both before and after the delay. */
-  record Schedule(BooleanSupplier condition, Duration delay) {}
+  /**
+   * A step starts once its condition has held both before and after the delay. The delay starts
+   * again whenever the node is busy.
+   */
+  record Schedule(BooleanSupplier condition, BooleanSupplier busy, Duration delay) {}
 
   FailoverJitWarmup(
       Path directory,
@@ -146,7 +154,7 @@ public final class FailoverJitWarmup implements AutoCloseable {
         }
         sleep(CHECK_INTERVAL);
       }
-      sleep(schedule.delay);
+      delay(schedule);
     } while (!schedule.condition.getAsBoolean());
     running = true;
     try {
@@ -160,6 +168,17 @@ public final class FailoverJitWarmup implements AutoCloseable {
     } finally {
       running = false;
     }
+  }
+
+  private void delay(Schedule schedule) throws InterruptedException {
+    Deadline end = Deadline.after(schedule.delay);
+    Deadline latest = end.orLater(Deadline.after(MAX_BUSY_DELAY));
+    do {
+      sleep(end.atMost(CHECK_INTERVAL).remaining());
+      if (schedule.busy.getAsBoolean()) {
+        end = latest.atMost(schedule.delay);
+      }
+    } while (!end.isPast());
   }
 
   private void runFailover() throws IOException, InterruptedException, TimeoutException {

@@ -2,6 +2,7 @@ package io.quorate.server.warmup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.server.security.TransportSecurity;
 import java.io.IOException;
@@ -9,6 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
@@ -26,8 +29,8 @@ class FailoverJitWarmupTest {
         directory,
         TransportSecurity.DISABLED,
         _ -> {},
-        new FailoverJitWarmup.Schedule(() -> true, Duration.ZERO),
-        new FailoverJitWarmup.Schedule(useful, Duration.ZERO));
+        new FailoverJitWarmup.Schedule(() -> true, () -> false, Duration.ZERO),
+        new FailoverJitWarmup.Schedule(useful, () -> false, Duration.ZERO));
   }
 
   @Test
@@ -68,6 +71,40 @@ class FailoverJitWarmupTest {
     warmup.close();
     Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> !Files.exists(warmupDirectory));
     assertFalse(warmup.isCompleted());
+  }
+
+  @Test
+  void abandonsAnElectionThatIsNoLongerUseful() {
+    var warmupDirectory = directory.resolve("warm-up");
+    var started = new AtomicBoolean();
+    BooleanSupplier untilStarted =
+        () -> {
+          started.compareAndSet(false, Files.exists(warmupDirectory));
+          return !started.get();
+        };
+    try (var warmup = start(warmupDirectory, untilStarted)) {
+      Awaitility.await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> started.get() && !warmup.isRunning());
+      assertFalse(warmup.isCompleted());
+      assertFalse(Files.exists(warmupDirectory));
+    }
+  }
+
+  @Test
+  void delaysAStepWhileTheNodeIsBusy() {
+    var checks = new AtomicInteger();
+    var checksBeforeStep = new CompletableFuture<Integer>();
+    BooleanSupplier busy = () -> checks.incrementAndGet() <= 4;
+    try (var _ =
+        new FailoverJitWarmup(
+            directory,
+            TransportSecurity.DISABLED,
+            _ -> checksBeforeStep.complete(checks.get()),
+            new FailoverJitWarmup.Schedule(() -> true, busy, Duration.ofMillis(600)),
+            new FailoverJitWarmup.Schedule(() -> false, busy, Duration.ZERO))) {
+      assertTrue(checksBeforeStep.join() > 4);
+    }
   }
 
   @Test
