@@ -152,6 +152,14 @@ class LeaderIsolationIT {
     assertEquals(2, reachableFrom(leader));
     assertEquals(1, reachableFrom(old));
     assertTimeout(Duration.ofSeconds(20), old::terminate);
+
+    // The restart ends the isolation, so the next one need not wait for the rest of the minute.
+    cluster.start(old.name());
+    cluster.client().kv().withWriteConcern(WriteConcern.ALL).put("key", "all");
+    var outdated = IsolateLeaderRequest.newBuilder().setTerm(1).build();
+    for (var node : cluster.nodes()) {
+      assertFails("the request is for the leader of", () -> stub(node).isolateLeader(outdated));
+    }
   }
 
   @Test

@@ -87,7 +87,7 @@ public final class LeaderIsolation {
 
   /** Throws {@code REFUSED} if this node knows that a member is isolated. */
   public void requireNone() {
-    intents.requireNoIsolation(replicator.membership());
+    intents.requireNoIsolation(replicator);
   }
 
   /** Runs the checks that any member can run before it forwards the request to the leader. */

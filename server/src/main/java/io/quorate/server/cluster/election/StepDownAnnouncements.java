@@ -3,7 +3,9 @@ package io.quorate.server.cluster.election;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.proto.internal.v1.LeadershipIntent;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.raft.Membership;
+import io.quorate.server.raft.Leadership;
+import io.quorate.server.raft.Replicator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -37,19 +39,35 @@ public final class StepDownAnnouncements {
     }
   }
 
-  /** Throws {@code REFUSED} if a member has announced an isolation that has not ended yet. */
-  public synchronized void requireNoIsolation(Membership membership) {
-    for (Received received : byTerm.values()) {
+  /**
+   * Throws {@code REFUSED} if a member has announced an isolation that has not ended yet. A restart
+   * ends it early, which only the next leader can tell. The followers of a later term therefore
+   * leave the check to that leader.
+   */
+  public void requireNoIsolation(Replicator replicator) {
+    List<Received> all;
+    synchronized (this) {
+      all = List.copyOf(byTerm.values());
+    }
+    for (Received received : all) {
       long elapsedMs = (System.nanoTime() - received.nanos()) / 1_000_000;
       long remainingMs = received.intent().getIsolationMs() - elapsedMs;
-      if (remainingMs > 0) {
+      if (remainingMs > 0 && stillApplies(received.intent(), replicator)) {
         throw RequestException.refused(
             "%s is isolated by `quorate leader isolate` for another %d s; retry afterward"
                 .formatted(
-                    membership.nameOf(received.intent().getNodeId()),
+                    replicator.membership().nameOf(received.intent().getNodeId()),
                     Math.ceilDiv(remainingMs, 1000)));
       }
     }
+  }
+
+  private static boolean stillApplies(LeadershipIntent isolation, Replicator replicator) {
+    Leadership now = replicator.leadership();
+    String node = isolation.getNodeId();
+    return node.equals(replicator.self())
+        || now.term() <= isolation.getTerm()
+        || (now.isLeader() && replicator.matchIndex(node) <= 0);
   }
 
   /**

@@ -98,8 +98,7 @@ final class ClusterManager implements AutoCloseable {
     ClusterRegistry registry = new StateMachineClusterRegistry(core.state::view);
     CommandProposer proposals = newProposals(core, requests);
     MembershipChanger reconfiguration =
-        new MembershipChanger(
-            replicator, () -> leadership.intents.requireNoIsolation(replicator.membership()));
+        new MembershipChanger(replicator, () -> leadership.intents.requireNoIsolation(replicator));
     this.registration =
         new MemberRegistrar(replicator, registry, proposals, health, leadership.self);
     this.reconciler =

@@ -33,7 +33,7 @@ class LeaderIsolationTest {
       new FakeReplicator("a").voters("a", "b", "c").caughtUp("b", "c").lead(5);
   private final StepDownAnnouncements intents = new StepDownAnnouncements();
   private final MembershipChanger membership =
-      new MembershipChanger(raft, () -> intents.requireNoIsolation(raft.membership()));
+      new MembershipChanger(raft, () -> intents.requireNoIsolation(raft));
   private final Map<String, String> conditions = new HashMap<>(Map.of("a", "leader"));
   private final PeerStatusClient probe =
       (id, _) -> CompletableFuture.supplyAsync(() -> status(id), Runnable::run);
