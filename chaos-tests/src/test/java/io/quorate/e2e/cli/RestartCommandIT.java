@@ -57,6 +57,7 @@ class RestartCommandIT {
 
     var refused = quorate.run("restart").expect(ExitCode.REFUSED);
     assertTrue(refused.err().contains("would leave no majority"), refused::toString);
+    assertTrue(refused.err().contains("n2 is stopped; start it with"), refused::toString);
     assertEquals(others, List.of(cluster().node("n1"), cluster().node("n3")));
   }
 

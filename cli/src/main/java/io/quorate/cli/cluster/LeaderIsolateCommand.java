@@ -86,7 +86,7 @@ final class LeaderIsolateCommand extends ClientCommand {
       Thread.sleep(POLL_INTERVAL_MS);
     }
     throw CommandFailure.failed(
-        "the isolation has ended, but no new leader accepts writes; check `quorate status`, and"
+        "the isolation has ended without a completed election; check `quorate status`, and"
             + " retry with a longer --for");
   }
 }

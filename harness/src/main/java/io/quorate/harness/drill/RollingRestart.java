@@ -109,8 +109,12 @@ public final class RollingRestart {
     if (problem.isPresent()) {
       throw new HarnessException(
           kind,
-          "cannot restart %1$s safely: %2$s. To accept an outage, use `%3$s down` and `%3$s up`"
-              .formatted(name, problem.get(), CliCommandName.NAME));
+          "cannot restart %1$s safely: %2$s.%4$s Retry when `%3$s status --check` succeeds. To accept an outage, use `%3$s down` and `%3$s up`"
+              .formatted(
+                  name,
+                  problem.get(),
+                  CliCommandName.NAME,
+                  kind == Kind.REFUSED ? stoppedNodesAdvice() : ""));
     }
   }
 
@@ -156,15 +160,20 @@ public final class RollingRestart {
     progress.accept(advice());
   }
 
-  /** Describes how to continue after an incomplete restart. */
-  private String advice() {
-    var text = new StringBuilder("The restart is incomplete.");
+  private String stoppedNodesAdvice() {
+    var text = new StringBuilder();
     for (var node : cluster.stoppedNodes()) {
       text.append(
           " %1$s is stopped; start it with `%2$s start %1$s`."
               .formatted(node.name(), CliCommandName.NAME));
     }
-    if (pending.isEmpty()) return text.toString();
+    return text.toString();
+  }
+
+  /** Describes how to continue after an incomplete restart. */
+  private String advice() {
+    var text = "The restart is incomplete." + stoppedNodesAdvice();
+    if (pending.isEmpty()) return text;
     return "%1$s Not restarted: %2$s. When `%3$s status --check` succeeds, repeat the command."
         .formatted(text, String.join(", ", pending), CliCommandName.NAME);
   }

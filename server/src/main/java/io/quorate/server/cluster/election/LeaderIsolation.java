@@ -201,7 +201,7 @@ public final class LeaderIsolation {
             .map(LeaderIsolation::describe)
             .collect(Collectors.joining(", "));
     return RequestException.refused(
-        "the other members could not elect a leader: "
+        "the leader was not isolated, because the others would be unable to replace it: "
             + (voters < 3
                 ? "that requires 3 voters, but the cluster has " + voters
                 : "that requires %d healthy voters, one of them with data and not drained, but %s"
