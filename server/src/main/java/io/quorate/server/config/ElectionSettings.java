@@ -70,8 +70,9 @@ public final class ElectionSettings {
           "election.transfer_timeout",
           duration(ofMillis(100), ofMinutes(5)),
           ofSeconds(20),
-          "How long a leader that is shutting down tries to transfer leadership. For up to half of"
-              + " this time, and at most 10 s, it keeps serving while the other voters catch up.");
+          "How long a leader that is shutting down tries to transfer leadership. It keeps serving"
+              + " while a successor and a majority catch up, for at most 10 s or half of the"
+              + " remaining time per successor that it tries.");
 
   public static final Setting<Boolean> FAST_FAILOVER =
       GROUP.constant(

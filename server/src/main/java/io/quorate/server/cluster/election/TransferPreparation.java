@@ -10,14 +10,18 @@ import io.quorate.server.api.ExceptionMessages;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.concurrent.BlockingWaits;
 import io.quorate.server.peer.PeerTransport;
+import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.Replicator;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.storage.state.StateAccess;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
@@ -48,7 +52,8 @@ public record TransferPreparation(
    * Blocks until the target is prepared, this node stops being a ready leader, or half of the time
    * until the deadline has passed.
    *
-   * @param others further voters to prepare, whose failures are ignored
+   * @param others further voters to prepare until a majority is prepared; their failures are
+   *     ignored
    * @throws RequestException {@code REFUSED} if the target does not respond
    */
   public void prepare(PeerAddress target, List<PeerAddress> others, Deadline transferDeadline) {
@@ -56,11 +61,7 @@ public record TransferPreparation(
         Deadline.after(Comparators.min(MAX_TIME, transferDeadline.remaining().dividedBy(2)));
     if (!others.isEmpty()) {
       // The target takes part, because a slow voter may leave no time for its own rounds.
-      CompletableFuture.allOf(
-              Stream.concat(others.stream(), Stream.of(target))
-                  .map(voter -> request(voter, deadline, deadline).exceptionally(_ -> null))
-                  .toArray(CompletableFuture<?>[]::new))
-          .join();
+      prepareMajority(Stream.concat(others.stream(), Stream.of(target)).toList(), deadline);
     }
     for (int round = 0; round < MAX_ROUNDS && replicator.leadership().ready(); round++) {
       Deadline shortRound = Deadline.after(SHORT_ROUND);
@@ -77,6 +78,26 @@ public record TransferPreparation(
         return;
       }
     }
+  }
+
+  private void prepareMajority(List<PeerAddress> voters, Deadline deadline) {
+    Membership membership = replicator.membership();
+    Set<String> prepared = ConcurrentHashMap.newKeySet();
+    var majority = new CompletableFuture<Boolean>();
+    List<CompletableFuture<?>> replies = new ArrayList<>();
+    for (PeerAddress voter : voters) {
+      replies.add(
+          request(voter, deadline, deadline)
+              .thenRun(
+                  () -> {
+                    prepared.add(voter.id());
+                    if (membership.isMajority(prepared)) {
+                      majority.complete(true);
+                    }
+                  }));
+    }
+    var all = CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new));
+    CompletableFuture.anyOf(majority, all.exceptionally(_ -> null)).join();
   }
 
   private CompletableFuture<?> request(PeerAddress voter, Deadline prepareBy, Deadline replyBy) {

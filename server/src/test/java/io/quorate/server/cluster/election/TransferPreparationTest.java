@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -91,6 +92,27 @@ class TransferPreparationTest {
 
     assertEquals("c", transport.requests.getFirst().peer());
     assertEquals("b", transport.requests.getLast().peer());
+  }
+
+  @Test
+  void waitsOnlyForTheVotersThatAMajorityNeeds() throws Exception {
+    replicator.members(List.of(peer("a"), peer("b"), peer("c"), peer("d"), peer("e")), List.of());
+    replicator.lead(2);
+    transport.onRequest =
+        sent -> {
+          if (Set.of("b", "c").contains(sent.peer())) {
+            sent.response().complete(PeerFrame.getDefaultInstance());
+          }
+        };
+    var others = List.of(peer("e"), peer("d"), peer("c"));
+    var prepared =
+        CompletableFuture.runAsync(
+            () -> preparation.prepare(peer("b"), others, Deadline.after(Duration.ofMinutes(1))));
+    await().during(Duration.ofMillis(200)).until(() -> transport.requests.size() == 4);
+    assertFalse(prepared.isDone());
+
+    transport.requests.getFirst().response().complete(PeerFrame.getDefaultInstance());
+    prepared.get(10, TimeUnit.SECONDS);
   }
 
   @Test
