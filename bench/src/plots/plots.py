@@ -254,7 +254,7 @@ PLOTS = [
     ("throughput", "throughput", throughput),
     ("first-minute", "throughput", first_minute),
     ("key-count", "throughput keys", key_count),
-    ("failover", "throughput", failover),
+    ("failover", "failover", failover),
     ("idle", "throughput", idle),
     ("primary-replica", "replication", primary_replica),
     ("vector-search", "search", vector_search),
