@@ -28,10 +28,10 @@ def until(condition):
     return result
 
 
-def call(operation, *path, body=None, refused=None, **query):
+def call(operation, *path, body=None, refused=None, apis=APIS, **query):
     """Calls an operation, which must succeed, or fail with the error code in `refused`."""
     name = re.sub(r"(?=[A-Z])", "_", operation).lower()
-    method = next(getattr(api, name) for api in APIS if hasattr(api, name))
+    method = next(getattr(api, name) for api in apis if hasattr(api, name))
     if body is not None:
         parameter = name + "_request"
         query[parameter] = typing.get_type_hints(method)[parameter].from_dict(body)
@@ -108,9 +108,12 @@ def documents():
 def unversioned():
     for operation in (
         "livez readyz writable health status metrics replicationStatus replicationStats"
-        " replicationReplicas adminReplicationStatus openapiJson"
+        " replicationReplicas adminReplicationStatus openapiJson leader primary"
     ).split():
         call(operation)
+    address = "http://" + call("getNode", "n2").http
+    replica = openapi_client.ApiClient(openapi_client.Configuration(host=address))
+    assert call("replica", apis=[openapi_client.UnversionedApi(replica)], max_lag_ms=60_000).replica
     call("kvSet", body={"key": "k", "value": "v"})
     call("kvGet", "k")
     call("kvDel", "k")

@@ -1,6 +1,7 @@
 package io.quorate.e2e.http;
 
 import static io.quorate.harness.local.CertificateDirectory.ADMIN;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -25,13 +26,14 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Uses a cluster with TLS and access control through nginx, with the shipped configuration. */
+/** Uses a cluster with TLS and access control through the shipped proxy configurations. */
 @Timeout(120)
 class ProxyIT {
   @RegisterExtension
@@ -203,6 +205,48 @@ class ProxyIT {
         proxy(cluster.nodes(), config -> config.replace("$http_host", "$host")).url());
   }
 
+  @Test
+  void haProxyFollowsTheRolesAcrossAFailover() throws Exception {
+    try (var proxy = new HaProxy(cluster)) {
+      ClusterNode old = cluster.leader();
+      var survivors = new ArrayList<>(cluster.followers());
+      awaitRouting(proxy.leaderUrl(), List.of(old));
+      awaitRouting(proxy.replicasUrl(), survivors);
+
+      old.kill();
+      cluster.awaitOtherLeader(old);
+      ClusterNode elected = cluster.leader();
+      survivors.remove(elected);
+      awaitRouting(proxy.leaderUrl(), List.of(elected));
+      awaitRouting(proxy.replicasUrl(), survivors);
+      call(200, request(proxy.leaderUrl(), "PUT /v1/keys/routed {'value':'v'}"));
+      call(200, request(proxy.replicasUrl(), "GET /v1/keys/routed"));
+
+      old.start();
+      cluster.awaitAllServing();
+      awaitRouting(proxy.replicasUrl(), List.of(old, survivors.getFirst()));
+    }
+  }
+
+  /** Waits until three consecutive connections to a URL reach exactly the given nodes. */
+  private void awaitRouting(String url, List<ClusterNode> nodes) {
+    await()
+        .atMost(Duration.ofSeconds(20))
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .untilAsserted(
+            () -> {
+              var reached = new TreeSet<String>();
+              for (int i = 0; i < 3; i++) {
+                try (var client = cluster.security().newHttpClient()) {
+                  var response = client.send(request(url, "GET /status"), BodyHandlers.ofString());
+                  reached.add(json(200, response).path("id").asText());
+                }
+              }
+              assertEquals(
+                  nodes.stream().map(ClusterNode::name).sorted().toList(), List.copyOf(reached));
+            });
+  }
+
   private NginxProxy proxy(List<ClusterNode> upstreams) throws IOException {
     return proxy(upstreams, config -> config);
   }
@@ -232,8 +276,12 @@ class ProxyIT {
 
   /** Builds "METHOD PATH [BODY]". The body has single instead of double quotes. */
   private HttpRequest request(NginxProxy proxy, String text) {
+    return request(proxy.url(), text);
+  }
+
+  private HttpRequest request(String url, String text) {
     String[] parts = text.split(" ", 3);
-    return HttpRequest.newBuilder(URI.create(proxy.url() + parts[1]))
+    return HttpRequest.newBuilder(URI.create(url + parts[1]))
         .header("Authorization", "Bearer " + token)
         .header("Content-Type", "application/json")
         .method(

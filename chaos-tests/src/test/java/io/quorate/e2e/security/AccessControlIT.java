@@ -85,7 +85,13 @@ class AccessControlIT {
           SnapshotsGrpc.getServiceDescriptor(),
           ServerReflectionGrpc.getServiceDescriptor());
   private static final List<String> PROBES =
-      List.of("GET /livez", "GET /readyz", "GET /health", "GET /writable");
+      List.of(
+          "GET /livez",
+          "GET /readyz",
+          "GET /health",
+          "GET /writable",
+          "GET /leader",
+          "GET /primary");
 
   // The check after each test waits until the cursors of abandoned scans have expired.
   @RegisterExtension
@@ -148,6 +154,7 @@ class AccessControlIT {
         .flatMap(message -> message.getRealOneofs().stream())
         .forEach(oneof -> untested.addAll(oneof.getFields()));
     List<String> requests = new ArrayList<>(PROBES);
+    requests.add("GET /replica");
     for (Case test : cases) {
       MethodDescriptor<?, ?> method = test.method();
       if (method == null) {
@@ -242,6 +249,8 @@ class AccessControlIT {
     for (String probe : PROBES) {
       assertEquals("OK", client.request(probe).code(), probe);
     }
+    var follower = connection(anonymous, cluster.followers().getFirst());
+    await().until(() -> follower.request("GET /replica").code(), "OK"::equals);
     assertEquals("OK", client.request("GET /console/").code());
     assertEquals("OK", client.call(HealthGrpc.getCheckMethod(), "").code());
     var watch = client.open(HealthGrpc.getWatchMethod(), new Metadata()).send("");

@@ -40,6 +40,7 @@ public record AccessControl(
   Caller check(Route<?, ?> route, Caller caller, Function<String, @Nullable String> headers) {
     String hostHeader = headers.apply("Host");
     if (local
+        && route.rule() != Rule.PUBLIC
         && (route.mutating() || !route.isParameterless())
         && hostHeader != null
         && !isOwnHost(hostHeader)) {

@@ -68,6 +68,7 @@ public final class HttpServer implements AutoCloseable {
     this.config = config;
     this.group = new KvAndClusterApiHolder(health::notServingMessage);
     Supplier<NodeStatus> status = health::status;
+    var roles = new RoleProbes(health);
     routes.addAll(
         List.of(
             Route.simpleGet(
@@ -101,6 +102,26 @@ public final class HttpServer implements AutoCloseable {
                 ProbeReply.Writable.class,
                 health::notWritableReason,
                 ProbeReply.Writable::of),
+            probe(
+                "/leader",
+                "returns 200 if this node is the leader or primary, and has its write quorum",
+                ProbeReply.Leader.class,
+                roles::notLeaderReason,
+                ProbeReply.Leader::of),
+            probe(
+                "/primary",
+                "the same probe as /leader",
+                ProbeReply.Leader.class,
+                roles::notLeaderReason,
+                ProbeReply.Leader::of),
+            probe(
+                "/replica",
+                "returns 200 if this node is a follower, replica or mirror that should receive"
+                    + " reads",
+                RoleProbes.ReplicaQuery.class,
+                ProbeReply.ReadReplica.class,
+                roles::notReplicaReason,
+                ProbeReply.ReadReplica::of),
             Route.simpleGet(
                 Rule.CLUSTER_READ,
                 "/status",
@@ -182,19 +203,30 @@ public final class HttpServer implements AutoCloseable {
       Class<A> responseType,
       Supplier<Optional<String>> failureReason,
       Function<Optional<String>, A> reply) {
+    return probe(
+        path, summary, Route.NoParameters.class, responseType, _ -> failureReason.get(), reply);
+  }
+
+  private <Q, A> Route<Q, A> probe(
+      String path,
+      String summary,
+      Class<Q> requestType,
+      Class<A> responseType,
+      Function<Q, Optional<String>> failureReason,
+      Function<Optional<String>, A> reply) {
     Authorizer authorizer = config.access().authorizer();
     return new Route<>(
         Rule.PUBLIC,
         "GET",
         path,
         summary,
-        Route.NoParameters.class,
+        requestType,
         responseType,
-        (_, context) ->
+        (request, context) ->
             CompletableFuture.completedFuture(
                 reply.apply(
                     failureReason
-                        .get()
+                        .apply(request)
                         .map(
                             reason ->
                                 authorizer.maySeeProbeReason(context.caller())
@@ -312,6 +344,18 @@ public final class HttpServer implements AutoCloseable {
       static Health of(Optional<String> failureReason) {
         return new Health(
             failureReason.isEmpty() ? "healthy" : "unhealthy", failureReason.orElse(null));
+      }
+    }
+
+    record Leader(boolean leader, @Nullable String reason) implements ProbeReply {
+      static Leader of(Optional<String> failureReason) {
+        return new Leader(failureReason.isEmpty(), failureReason.orElse(null));
+      }
+    }
+
+    record ReadReplica(boolean replica, @Nullable String reason) implements ProbeReply {
+      static ReadReplica of(Optional<String> failureReason) {
+        return new ReadReplica(failureReason.isEmpty(), failureReason.orElse(null));
       }
     }
 

@@ -231,9 +231,15 @@ class ReplicationRoutesTest {
         HttpResponse<String> response = client.send(request.build(), BodyHandlers.ofString());
         JsonNode content = method.getValue().at("/responses/200/content");
         // Only a file-based replica can reload.
-        int expectedStatus = path.getKey().equals("/reload") ? 409 : 200;
+        int expectedStatus =
+            switch (path.getKey()) {
+              case "/reload" -> 409;
+              case "/leader", "/primary", "/replica" ->
+                  503; // This node is a leader that is not ready.
+              default -> 200;
+            };
         assertEquals(expectedStatus, response.statusCode(), response.body());
-        if (expectedStatus != 200) {
+        if (expectedStatus == 409) {
           Schema.check(description, failure, json(response.body()), path.getKey());
         } else if (content.has("application/json")) {
           Schema.check(

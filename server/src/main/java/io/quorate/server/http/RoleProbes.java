@@ -1,0 +1,67 @@
+package io.quorate.server.http;
+
+import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import io.quorate.proto.v1.NodeStatus;
+import io.quorate.server.http.route.JsonFields;
+import io.quorate.status.NodeRole;
+import io.quorate.status.NodeState;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Tells a load balancer whether this node is the leader or a replica. Contacts no other node. */
+record RoleProbes(NodeHealth health) {
+  record ReplicaQuery(
+      @JsonPropertyDescription("fails if the node's lag is higher than this, or unknown")
+          @Nullable Long maxLagMs) {}
+
+  Optional<String> notLeaderReason() {
+    return health.notReadyReason().or(() -> leaderProblem(health.status()));
+  }
+
+  Optional<String> notReplicaReason(ReplicaQuery query) {
+    Long maxLagMs = query.maxLagMs();
+    if (maxLagMs != null) {
+      var _ = JsonFields.inRange("max_lag_ms", maxLagMs, 0, Long.MAX_VALUE);
+    }
+    return health.notReadyReason().or(() -> replicaProblem(health.status(), maxLagMs));
+  }
+
+  private static Optional<String> leaderProblem(NodeStatus self) {
+    if (NodeRole.of(self) != NodeRole.LEADER) {
+      return Optional.of("this node is not the leader or primary");
+    }
+    // A primary that cannot reach its write quorum may have been replaced without knowing it.
+    String blocked = self.getReplication().getBlockedReason();
+    if (!blocked.isEmpty()) {
+      return Optional.of(blocked);
+    }
+    return self.getLeaderReady()
+        ? Optional.empty()
+        : Optional.of("this leader is not ready for writes");
+  }
+
+  private static Optional<String> replicaProblem(NodeStatus self, @Nullable Long maxLagMs) {
+    if (NodeRole.of(self) == NodeRole.LEADER) {
+      return Optional.of("this node is the leader or primary");
+    }
+    if (NodeState.of(self) == NodeState.DRAINING) {
+      return Optional.of("this node is drained for maintenance");
+    }
+    if (self.getReadWeight() == 0) {
+      return Optional.of("this node's reads.weight is 0");
+    }
+    // Clients that follow the topology avoid the same members.
+    if (NodeRole.of(self) == NodeRole.WITNESS
+        || self.getReplicasList().stream()
+            .filter(replica -> replica.getNodeId().equals(self.getNodeId()))
+            .anyMatch(replica -> replica.hasServesReads() && !replica.getServesReads())) {
+      return Optional.of("this node is a witness, is syncing, or exceeds replication.max_lag");
+    }
+    long lagMs = self.getLagMs();
+    return maxLagMs == null || (lagMs >= 0 && lagMs <= maxLagMs)
+        ? Optional.empty()
+        : Optional.of(
+            "this node's lag is %s, but max_lag_ms is %d"
+                .formatted(lagMs < 0 ? "unknown" : lagMs + " ms", maxLagMs));
+  }
+}
