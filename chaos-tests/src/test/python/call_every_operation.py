@@ -158,6 +158,8 @@ def maintenance():
     call("configureReplication", "n1", body={"role": "primary"})
     call("okToStop", "n2")
     assert "log.format" in [setting.key for setting in call("getDebugConfig").settings]
+    call("setLogLevel", "n1", body={"level": "info"})
+    assert call("getLogLevel", "n1").level == "info"
     assert call("getDebugLogs").events[0].node == "n1"
     assert "quorate-proposer" in call("getDebugThreads").threads
     assert call("getNode", "n2").id == "n2"

@@ -8,6 +8,9 @@
     </encoder>
   </appender>
   <logger name="io.quorate" level="INFO"/>
+  <!-- log.level hides neither its own changes nor the captured output of hooks and of the JVM. -->
+  <logger name="io.quorate.server.logging.ProcessLogLevel" level="INFO"/>
+  <logger name="io.quorate.output" level="INFO"/>
   <logger name="org.apache.ratis" level="WARN"/>
   <!-- S3 failures are reported through exceptions; warnings would be mixed into the output of backup commands. -->
   <logger name="software.amazon.awssdk" level="ERROR"/>

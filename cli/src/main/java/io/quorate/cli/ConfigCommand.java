@@ -1,5 +1,7 @@
 package io.quorate.cli;
 
+import io.quorate.cli.debug.ConfigShowCommand;
+import io.quorate.cli.debug.LogLevelCommand;
 import io.quorate.client.QuorateException;
 import io.quorate.server.config.ConfigException;
 import io.quorate.server.config.ConfigExplainer;
@@ -23,14 +25,20 @@ import picocli.CommandLine.Option;
 /** Groups the {@code quorate config} subcommands, which inspect a node's configuration. */
 @Command(
     name = "config",
-    description = "Inspects a node's configuration.",
-    subcommands = ConfigCommand.ConfigExplainCommand.class)
+    description = "Inspects the configuration, and changes the log level.",
+    subcommands = {
+      ConfigCommand.ConfigExplainCommand.class,
+      ConfigShowCommand.class,
+      LogLevelCommand.class
+    })
 final class ConfigCommand extends CommandGroup {
 
   @Command(
       name = "explain",
       description = {
         "Shows the effective settings and the source of each value.",
+        "These are the settings with which a node would start. For running nodes, use `quorate"
+            + " config show`.",
         "Also shows the resulting failure detection time, the number of failures tolerated, and the"
             + " longest outage that the retained log covers. Checks the TLS files as the node does"
             + " at startup, and hides values that may contain credentials.",

@@ -13,7 +13,8 @@ import picocli.CommandLine.Option;
     description = {
       "Runs one node in the foreground.",
       "Any setting in the configuration file can be overridden with a QUORATE_* environment"
-          + " variable or with --set. On SIGTERM, the node transfers leadership before it stops.",
+          + " variable or with --set. On SIGTERM, the node transfers leadership before it stops. On"
+          + " SIGHUP, it reloads the log level and the TLS files.",
       "Without --config, --set or a variable that names a setting, it runs a single development"
           + " node on 127.0.0.1:7400, with its data in ./quorate-7400."
     },

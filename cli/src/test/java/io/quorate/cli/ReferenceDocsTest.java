@@ -39,7 +39,8 @@ class ReferenceDocsTest {
         new ReferencePage("configuration.md")
             .section(
                 "settings",
-                table(SettingTables.settings(), "Key", "Default", "Values", "Description"));
+                table(SettingTables.settings(), "Key", "Default", "Values", "Description"))
+            .section("shared", table(SettingTables.shared(), "Applied by", "Settings"));
     page.verify();
     assertDocumented(page, SettingTables.aliases());
   }

@@ -10,14 +10,19 @@ import io.quorate.server.config.MonitoringSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.ProcessMemory;
 import io.quorate.server.logging.OutputCapture;
+import io.quorate.server.logging.ProcessLogLevel;
 import io.quorate.server.logging.ServerLogging;
 import io.quorate.server.node.ServerNode;
 import io.quorate.server.node.SystemPropertyDefaults;
 import java.io.IOException;
+import java.lang.invoke.MethodHandleProxies;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -77,6 +82,13 @@ public final class Main {
   }
 
   private static int run(@Nullable Path file, Map<String, String> overrides, List<?> interceptors) {
+    // A signal that arrives during startup takes effect once the node exists.
+    var created = new CompletableFuture<ServerNode>();
+    boolean handlesHangUp =
+        onHangUp(
+            () -> {
+              var _ = created.thenAccept(ServerNode::reload);
+            });
     NodeConfig config;
     try {
       config = NodeConfig.load(file, System.getenv(), overrides, ProcessMemory.ofThisProcess());
@@ -90,6 +102,10 @@ public final class Main {
       return 2;
     }
     ServerLogging.install(config.get(MonitoringSettings.LOG_FORMAT), config.nodeName());
+    ProcessLogLevel.set(config.get(MonitoringSettings.LOG_LEVEL));
+    if (!handlesHangUp) {
+      LOG.warn("this JVM does not let the node handle SIGHUP, so that signal would stop it");
+    }
     if (config.isDevelopment()) {
       LOG.warn(
           "no settings were given, so this is a single development node: its data is not"
@@ -122,6 +138,7 @@ public final class Main {
       }
       throw e;
     }
+    created.complete(node);
     node.ownProcess(Main::exitAfterFatalError);
     Runtime.getRuntime()
         .addShutdownHook(
@@ -151,6 +168,31 @@ public final class Main {
       LOG.error("cannot start: unexpected error; please report this as a bug", e);
       node.close();
       return 1;
+    }
+  }
+
+  /**
+   * Replaces the JVM's handler of SIGHUP, which exits. This uses reflection because javac's warning
+   * about {@code sun.misc.Signal} cannot be suppressed.
+   *
+   * @return false if the JVM does not allow it, as with {@code -Xrs}
+   */
+  private static boolean onHangUp(Runnable action) {
+    try {
+      Class<?> signal = Class.forName("sun.misc.Signal");
+      Class<?> handlerType = Class.forName("sun.misc.SignalHandler");
+      var run =
+          MethodHandles.lookup()
+              .findVirtual(Runnable.class, "run", MethodType.methodType(void.class));
+      Object handler =
+          MethodHandleProxies.asInterfaceInstance(
+              handlerType, MethodHandles.dropArguments(run.bindTo(action), 0, signal));
+      signal
+          .getMethod("handle", signal, handlerType)
+          .invoke(null, signal.getConstructor(String.class).newInstance("HUP"), handler);
+      return true;
+    } catch (ReflectiveOperationException e) {
+      return false;
     }
   }
 

@@ -35,6 +35,10 @@ class RestartCommandIT {
         .run("up", "--set=preset=ci", "--base-port=" + PortAllocator.blocks(3), "--timeout=90s")
         .expect(ExitCode.OK);
     var quorate = new CliRunner(directory);
+    var changed = quorate.run("up", "--set=limits.value_bytes=1KiB").expect(ExitCode.OK);
+    assertTrue(
+        changed.out().contains("n1, n2, n3 must be restarted to apply limits.value_bytes; run"),
+        changed::toString);
     try (var client = cluster().clientBuilder().timeout(Cluster.TIMEOUT).build()) {
       // Neither order of the names puts n2 last.
       var _ = client.admin().transferLeadership("n2", Cluster.TIMEOUT);
@@ -45,6 +49,9 @@ class RestartCommandIT {
       assertEquals(List.of("n3", "n1", "n2"), result.json().findValuesAsText("node"));
       var after = client.admin().status();
       assertTrue(after.health().healthy(), after::toString);
+      assertEquals(
+          List.of(),
+          after.health().warnings().stream().filter(it -> it.contains("limits.")).toList());
       assertNotEquals(before.leader(), after.leader());
       assertEquals(before.term() + 1, after.term());
       after.nodes().forEach(node -> assertEquals(Optional.of("east"), node.region()));

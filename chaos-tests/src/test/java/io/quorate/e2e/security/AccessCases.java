@@ -349,6 +349,8 @@ final class AccessCases {
       admin(null, request, REJECTED);
     }
     admin(null, "GET /v1/debug/logs", REJECTED); // The node is not a standalone server.
+    admin(null, "PUT /v1/nodes/_local/log-level {'level':'info'}", REJECTED);
+    add(null, "GET /v1/nodes/_local/log-level", REJECTED, READ_CLUSTER);
     admin(null, "POST /v1/cluster/step-down", OK);
   }
 

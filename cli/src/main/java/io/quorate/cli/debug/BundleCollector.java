@@ -95,11 +95,7 @@ record BundleCollector(Admin admin, Supplier<Message> statusReply, DebugHttpClie
       cluster.add(BundleItem.collect("status.txt", () -> redactLines(StatusTable.of(status))));
       cluster.add(
           BundleItem.collect("status.json", () -> redactJson(ApiJson.toText(statusReply.get()))));
-      status.nodes().forEach(node -> byGrpcAddress.put(node.address(), target(node)));
-      for (var mirror : status.mirrors()) {
-        byGrpcAddress.put(
-            mirror.address(), target(mirror.name(), mirror.address(), mirror.httpAddress()));
-      }
+      byGrpcAddress.putAll(targets(status));
     } catch (QuorateException e) {
       cluster.add(BundleItem.failed("status.txt", String.valueOf(e.getMessage())));
       cluster.add(BundleItem.failed("status.json", String.valueOf(e.getMessage())));
@@ -117,6 +113,16 @@ record BundleCollector(Admin admin, Supplier<Message> statusReply, DebugHttpClie
     var nodes = inDirectories(pending.stream().map(CompletableFuture::join).toList());
     cluster.add(elections.join());
     return new Contents(cluster, nodes);
+  }
+
+  /** Returns the members and mirrors of a cluster by their gRPC addresses. */
+  static Map<String, Target> targets(ClusterStatus status) {
+    var targets = new LinkedHashMap<String, Target>();
+    status.nodes().forEach(node -> targets.put(node.address(), target(node)));
+    for (var mirror : status.mirrors()) {
+      targets.put(mirror.address(), target(mirror.name(), mirror.address(), mirror.httpAddress()));
+    }
+    return targets;
   }
 
   /** Asks an endpoint for its HTTP address, in case the cluster's status does not list it. */
@@ -202,7 +208,7 @@ record BundleCollector(Admin admin, Supplier<Message> statusReply, DebugHttpClie
             field(body, "threads", String.class));
   }
 
-  private static <T> T field(String json, String name, Class<T> type) throws IOException {
+  static <T> T field(String json, String name, Class<T> type) throws IOException {
     Object value = Json.parse(json) instanceof Map<?, ?> fields ? fields.get(name) : null;
     if (value == null || !type.isInstance(value)) {
       throw new IOException("the response lacks the field " + name);
@@ -210,7 +216,7 @@ record BundleCollector(Admin admin, Supplier<Message> statusReply, DebugHttpClie
     return type.cast(value);
   }
 
-  private static <T> CompletableFuture<T> async(Supplier<T> task) {
+  static <T> CompletableFuture<T> async(Supplier<T> task) {
     return CompletableFuture.supplyAsync(task, Thread::startVirtualThread);
   }
 }

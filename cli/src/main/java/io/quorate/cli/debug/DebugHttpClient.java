@@ -26,8 +26,8 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 
 /**
- * Reads from the HTTP ports of nodes with the credentials of the command. It does not follow
- * redirects. Thread-safe.
+ * Calls the HTTP ports of nodes with the credentials of the command. It does not follow redirects.
+ * Thread-safe.
  */
 final class DebugHttpClient implements AutoCloseable {
   private final HttpClient http;
@@ -73,7 +73,21 @@ final class DebugHttpClient implements AutoCloseable {
    * @throws IOException if the request fails; the message is meant for the user
    */
   String get(String address, String path) throws IOException, InterruptedException {
-    var request = HttpRequest.newBuilder(URI.create(scheme + "://" + address + path));
+    return send(address, path, HttpRequest.newBuilder());
+  }
+
+  /** Works like {@link #get}, but sends a JSON body with the method PUT. */
+  String put(String address, String path, Object body) throws IOException, InterruptedException {
+    var json = HttpRequest.BodyPublishers.ofString(Json.text(body));
+    return send(
+        address,
+        path,
+        HttpRequest.newBuilder().header("Content-Type", "application/json").PUT(json));
+  }
+
+  private String send(String address, String path, HttpRequest.Builder request)
+      throws IOException, InterruptedException {
+    request.uri(URI.create(scheme + "://" + address + path));
     token.ifPresent(it -> request.header("Authorization", "Bearer " + it.secretText()));
     HttpResponse<String> response;
     try {

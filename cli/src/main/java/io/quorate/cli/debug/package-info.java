@@ -1,4 +1,6 @@
-/** Implements {@code quorate debug}, which collects information for diagnosing a problem. */
+/**
+ * Implements {@code quorate debug} and the other diagnostic commands that call each node over HTTP.
+ */
 @NullMarked
 package io.quorate.cli.debug;
 

@@ -11,6 +11,7 @@ import io.quorate.harness.local.ClusterLock;
 import io.quorate.harness.local.LocalCluster;
 import io.quorate.harness.local.NodeConfigFile;
 import io.quorate.harness.local.NodeProcess;
+import io.quorate.harness.local.PendingRestarts;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.restore.RestoreJob;
 import io.quorate.server.config.IntendedRole;
@@ -166,9 +167,13 @@ public final class UpCommand extends Subcommand {
     try (var _ = ClusterLock.acquire(root().dataDirectory())) {
       cluster = configure();
     }
+    var running = new ArrayList<>(cluster.file().allNodes());
+    running.removeAll(cluster.stoppedNodes());
     cluster.up(root().timeoutOr(DEFAULT_TIMEOUT));
     new UpReport(cluster.file(), output(), root().hasDataOption())
-        .print(Duration.ofNanos(System.nanoTime() - startedAt));
+        .print(
+            Duration.ofNanos(System.nanoTime() - startedAt),
+            PendingRestarts.of(cluster.file(), running));
     return ExitCode.OK;
   }
 

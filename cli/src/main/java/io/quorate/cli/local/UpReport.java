@@ -4,6 +4,7 @@ import io.quorate.cli.output.Output;
 import io.quorate.harness.local.CertificateDirectory;
 import io.quorate.harness.local.ClusterFile;
 import io.quorate.harness.local.LocalNode;
+import io.quorate.harness.local.PendingRestarts;
 import io.quorate.harness.text.CliCommandName;
 import io.quorate.json.Json;
 import io.quorate.server.config.IntendedRole;
@@ -16,7 +17,7 @@ import java.util.Optional;
  * @param hasDataOption whether those commands need {@code --data}
  */
 record UpReport(ClusterFile file, Output output, boolean hasDataOption) {
-  void print(Duration elapsed) {
+  void print(Duration elapsed, PendingRestarts pending) {
     if (output.json()) {
       output.document(
           Json.fields()
@@ -26,6 +27,7 @@ record UpReport(ClusterFile file, Output output, boolean hasDataOption) {
               .add("console_url", consoleUrl().orElse(null))
               .add("data_dir", file.directory().toString())
               .add("tls_dir", file.tls() ? file.certificates().path().toString() : null)
+              .add("pending_restart", pending.nodes())
               .add("duration_ms", elapsed.toMillis()));
       return;
     }
@@ -36,7 +38,16 @@ record UpReport(ClusterFile file, Output output, boolean hasDataOption) {
               .formatted(node.name(), node.grpc(), file.httpUrl(node), node.pid(), role(node)));
     }
     consoleUrl().ifPresent(url -> output.line("Console: " + url));
-    output.text(nextSteps());
+    output.text(pending.nodes().isEmpty() ? nextSteps() : restartAdvice(pending));
+  }
+
+  private String restartAdvice(PendingRestarts pending) {
+    return "%s must be restarted to apply %s; run `%s restart%s`.\n"
+        .formatted(
+            String.join(", ", pending.nodes()),
+            String.join(", ", pending.settings()),
+            CliCommandName.NAME,
+            hasDataOption ? " --data " + file.directory() : "");
   }
 
   private Optional<String> consoleUrl() {

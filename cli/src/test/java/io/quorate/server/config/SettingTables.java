@@ -23,6 +23,18 @@ public final class SettingTables {
     return CompatibilityAliases.names();
   }
 
+  /** Returns the settings that should be equal, grouped by the nodes that apply them. */
+  public static List<List<String>> shared() {
+    return List.of(
+        List.of("Only the leader or primary", names(SharedSettings.LEADER)),
+        List.of("Each member with data", names(SharedSettings.DATA_MEMBERS)),
+        List.of("Each member, including witnesses", names(SharedSettings.ALL_MEMBERS)));
+  }
+
+  private static String names(List<Setting<?>> keys) {
+    return String.join(", ", keys.stream().map(key -> "`" + key.name() + "`").toList());
+  }
+
   private static <T> List<String> row(Setting<T> key) {
     return List.of(
         "`" + key.name() + "`",

@@ -23,6 +23,15 @@ public final class MonitoringSettings {
               + " per line. An embedded node logs through its application and ignores this"
               + " setting.");
 
+  public static final Setting<LogLevel> LOG_LEVEL =
+      GROUP.constant(
+          "log.level",
+          oneOf(LogLevel.class),
+          LogLevel.INFO,
+          "The lowest severity that the server logs. Libraries log only warnings and errors, even"
+              + " at debug. A change applies without a restart. An embedded node ignores this"
+              + " setting.");
+
   public static final Setting<Boolean> MEASURE_RECALL =
       GROUP.constant(
           "search.measure_recall",

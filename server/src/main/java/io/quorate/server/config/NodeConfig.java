@@ -118,6 +118,44 @@ public final class NodeConfig {
     return sources;
   }
 
+  String print(Setting<?> key) {
+    return settings.print(key);
+  }
+
+  /** Returns the files from which the configuration is loaded. They need not exist. */
+  public List<Path> files() {
+    Path file = sources.file();
+    Path saved = new StoredNodeConfig(dataDir()).settingsFile();
+    return file == null ? List.of(saved) : List.of(file, saved);
+  }
+
+  /**
+   * Loads the {@link #files} again, with the same flags and environment variables.
+   *
+   * @throws ConfigException if the configuration has become invalid
+   */
+  public NodeConfig reload() {
+    return load(sources);
+  }
+
+  /**
+   * Returns the keys of the settings that need a restart to take their values in {@code next}.
+   * Omits defaults that follow from another change, and settings that matter only during startup.
+   */
+  public List<String> pendingRestart(NodeConfig next) {
+    List<Setting<?>> exempt =
+        List.of(
+            NodeSettings.MEMBERS,
+            NodeSettings.ALLOW_BOOTSTRAP,
+            NodeSettings.BOOTSTRAP_DELAY,
+            MonitoringSettings.LOG_LEVEL);
+    return SettingCatalog.ALL.stream()
+        .filter(key -> !exempt.contains(key) && (isExplicit(key) || next.isExplicit(key)))
+        .filter(key -> !get(key).equals(next.get(key)))
+        .map(Setting::name)
+        .toList();
+  }
+
   /** Returns all settings as they were loaded, even if the file has changed since then. */
   public List<EffectiveSetting> effectiveSettings() {
     return SettingCatalog.ALL.stream()

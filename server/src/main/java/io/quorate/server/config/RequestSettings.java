@@ -22,7 +22,8 @@ public final class RequestSettings {
           "limits.value_bytes",
           size(1, Limits.VALUE_BYTES),
           Limits.VALUE_BYTES,
-          "The maximum size of a value that this node accepts.");
+          "The maximum size of a value. The leader checks it, also for writes that other nodes"
+              + " forward.");
 
   public static final Setting<Integer> MESSAGE_BYTES =
       GROUP.constant(

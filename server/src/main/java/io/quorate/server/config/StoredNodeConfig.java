@@ -78,7 +78,7 @@ record StoredNodeConfig(Path path) {
     DurableFiles.replace(settingsFile(), yaml.toString().getBytes(StandardCharsets.UTF_8));
   }
 
-  private Path settingsFile() {
+  Path settingsFile() {
     return path.resolve("configured.yaml");
   }
 }

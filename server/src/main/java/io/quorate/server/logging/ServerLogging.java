@@ -12,6 +12,7 @@ import ch.qos.logback.core.UnsynchronizedAppenderBase;
 import ch.qos.logback.core.encoder.EncoderBase;
 import com.google.common.base.Ascii;
 import io.quorate.server.config.LogFormat;
+import io.quorate.server.config.LogLevel;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.util.Locale;
@@ -65,6 +66,20 @@ public final class ServerLogging {
     recorder.setContext(context);
     recorder.start();
     root.addAppender(recorder);
+    ProcessLogLevel.enable();
+  }
+
+  /** Libraries never log below WARN, because they would log requests and their credentials. */
+  static void setLevel(LogLevel level) {
+    LogLevel libraries = level == LogLevel.ERROR ? LogLevel.ERROR : LogLevel.WARN;
+    setLevel("io.quorate", level);
+    setLevel("org.apache.ratis", libraries);
+    setLevel(Logger.ROOT_LOGGER_NAME, libraries);
+  }
+
+  private static void setLevel(String logger, LogLevel level) {
+    var context = (LoggerContext) LoggerFactory.getILoggerFactory();
+    context.getLogger(logger).setLevel(ch.qos.logback.classic.Level.valueOf(level.name()));
   }
 
   private static LogEvent convert(

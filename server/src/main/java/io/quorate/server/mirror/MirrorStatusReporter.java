@@ -128,6 +128,7 @@ final class MirrorStatusReporter implements NodeHealth, TopologySource {
             .setRegion(config.get(NodeSettings.REGION))
             .setReadWeight(config.get(RequestSettings.READ_WEIGHT))
             .setVersion(Version.TEXT)
+            .setSettings(node.settingsStatus())
             .setLastEntryMs(state.lastEntryMs())
             .setServesReads(obstacle().isEmpty());
     Optional<DigestRoot> digest = state.local().query(Engine::digest);

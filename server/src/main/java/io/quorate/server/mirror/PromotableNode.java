@@ -116,6 +116,11 @@ public final class PromotableNode implements ServerNode {
   }
 
   @Override
+  public void reload() {
+    current.reload();
+  }
+
+  @Override
   public boolean isStopping() {
     return closed;
   }

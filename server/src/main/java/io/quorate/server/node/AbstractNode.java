@@ -2,6 +2,7 @@ package io.quorate.server.node;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.SettingsStatus;
 import io.quorate.server.api.AuthPolicySource;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.CloseableStack;
@@ -45,6 +46,7 @@ public abstract class AbstractNode implements ServerNode, PolicyConfirmation.Api
   protected final DataDirectory directory;
   protected final Ticker ticker;
 
+  private final ConfigMonitor configMonitor;
   private final CompletableFuture<String> fatalError = new CompletableFuture<>();
   private volatile boolean stopping;
 
@@ -66,6 +68,7 @@ public abstract class AbstractNode implements ServerNode, PolicyConfirmation.Api
       this.tracing = resources.add(Tracing.start(config, Version.TEXT));
       this.directory =
           resources.add(DataDirectory.open(config.dataDir(), config.cluster(), config.nodeName()));
+      this.configMonitor = resources.add(new ConfigMonitor(config, security));
     } catch (RuntimeException e) {
       resources.close();
       throw e;
@@ -114,6 +117,15 @@ public abstract class AbstractNode implements ServerNode, PolicyConfirmation.Api
   @Override
   public final TransportSecurity security() {
     return security;
+  }
+
+  @Override
+  public final void reload() {
+    configMonitor.reload();
+  }
+
+  public final SettingsStatus settingsStatus() {
+    return configMonitor.status();
   }
 
   @Override

@@ -267,6 +267,7 @@ public final class Node extends AbstractNode {
     NodeContext context =
         new NodeContext(
             config,
+            this::settingsStatus,
             security,
             authorizer,
             tracing,

@@ -34,6 +34,12 @@ public interface ServerNode extends AutoCloseable {
   /** Returns why this node has permanently stopped serving, or empty if it has not. Thread-safe. */
   Optional<String> retiredReason();
 
+  /**
+   * Rereads the configuration and the TLS files in the background, and restores the configured log
+   * level. Thread-safe.
+   */
+  void reload();
+
   boolean isStopping();
 
   /**

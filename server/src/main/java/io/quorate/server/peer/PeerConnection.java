@@ -512,7 +512,7 @@ final class PeerConnection {
       }
       PendingRequest request = removePending(frame.getId());
       if (frame.hasError() && frame.getError().getCode() == ErrorCode.WRONG_CLUSTER) {
-        log.debug("node {} rejected a frame: {}", peer, frame.getError().getMessage());
+        log.debug("node {} rejected a frame: {}", peer, frame.getError().getCode());
       }
       if (request == null) {
         // Drop the response, because its request has already failed, for example with a timeout.

@@ -1,6 +1,5 @@
 package io.quorate.server.cluster.settings;
 
-import io.quorate.cluster.ReplicatedSettings;
 import io.quorate.proto.v1.ReplicationModeStatus;
 import io.quorate.server.config.IntendedRole;
 import io.quorate.server.config.NodeConfig;
@@ -8,9 +7,7 @@ import io.quorate.server.config.NodeSettings;
 import io.quorate.server.config.ReplicationMode;
 import io.quorate.server.config.ReplicationRole;
 import io.quorate.server.config.ReplicationSettings;
-import io.quorate.server.config.RequestSettings;
 import io.quorate.server.config.Setting;
-import io.quorate.server.config.WatchSettings;
 import io.quorate.server.raft.Consensus;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,7 +32,6 @@ public final class OverriddenSettingWarnings {
   private final Consensus replicator;
   private final boolean witness;
   private final Supplier<Optional<ReplicationModeStatus>> writeQuorum;
-  private final Supplier<Optional<ReplicatedSettings>> replicated;
 
   // The warnings that have already been logged. Accessed only by the thread that calls
   // logChanges().
@@ -47,19 +43,16 @@ public final class OverriddenSettingWarnings {
    *
    * @param witness whether this node is a witness according to its data directory
    * @param writeQuorum the replication mode in effect, or empty in consensus mode
-   * @param replicated the cluster-wide settings, or empty while the state machine is closed
    */
   public OverriddenSettingWarnings(
       NodeConfig config,
       Consensus replicator,
       boolean witness,
-      Supplier<Optional<ReplicationModeStatus>> writeQuorum,
-      Supplier<Optional<ReplicatedSettings>> replicated) {
+      Supplier<Optional<ReplicationModeStatus>> writeQuorum) {
     this.config = config;
     this.replicator = replicator;
     this.witness = witness;
     this.writeQuorum = writeQuorum;
-    this.replicated = replicated;
   }
 
   /**
@@ -81,7 +74,6 @@ public final class OverriddenSettingWarnings {
         || replicator.leadership().isLeader()) {
       effective.ifPresentOrElse(
           quorum -> checkReplication(quorum, warnings), () -> checkConsensus(warnings));
-      replicated.get().ifPresent(settings -> checkReplicated(settings, warnings));
     }
     return warnings;
   }
@@ -176,57 +168,6 @@ public final class OverriddenSettingWarnings {
       List<String> warnings) {
     if (config.isExplicit(key) && !configured.equals(effective)) {
       warnings.add(warning(key, configured, effective, "quorate " + subcommand));
-    }
-  }
-
-  /**
-   * Adds a warning for each cluster-wide setting whose local value differs from the leader's value,
-   * which is the one in effect. See {@link SettingsPublisher}.
-   */
-  private void checkReplicated(ReplicatedSettings effective, List<String> warnings) {
-    // The state has the default until the first leader has published its settings.
-    if (replicator.leadership().isLeader() || effective.equals(ReplicatedSettings.DEFAULT)) {
-      return;
-    }
-    checkReplicated(
-        WatchSettings.CHANGE_LOG_OPERATIONS,
-        config.get(WatchSettings.CHANGE_LOG_OPERATIONS),
-        effective.changeLogOperations(),
-        "",
-        warnings);
-    checkReplicated(
-        WatchSettings.CHANGE_LOG_BYTES,
-        config.get(WatchSettings.CHANGE_LOG_BYTES),
-        effective.changeLogBytes(),
-        "",
-        warnings);
-    checkReplicated(
-        WatchSettings.CHANGE_LOG_AGE,
-        config.get(WatchSettings.CHANGE_LOG_AGE).toMillis(),
-        effective.changeLogAgeMs(),
-        "ms",
-        warnings);
-    checkReplicated(
-        RequestSettings.SESSION_TTL,
-        config.get(RequestSettings.SESSION_TTL).toMillis(),
-        effective.sessionTtlMs(),
-        "ms",
-        warnings);
-  }
-
-  private void checkReplicated(
-      Setting<?> key, long configured, long effective, String unit, List<String> warnings) {
-    if (config.isExplicit(key) && configured != effective) {
-      warnings.add(
-          "%s is %d%s in the configuration, but the leader's value %d%s is in effect; set the same value on all nodes and restart the leader, or run `quorate %s %s`"
-              .formatted(
-                  key.name(),
-                  configured,
-                  unit,
-                  effective,
-                  unit,
-                  replicator.commitPolicy().hasPrimary() ? "switchover" : "leader transfer",
-                  name()));
     }
   }
 

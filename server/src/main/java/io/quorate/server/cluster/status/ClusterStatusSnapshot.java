@@ -23,8 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -316,29 +314,13 @@ record ClusterStatusSnapshot(
         .addAllSuccessors(successors())
         .addAllWarnings(tooFewVotersWarning().stream().toList())
         .addAllWarnings(asyncLossWarning().stream().toList())
-        .addAllWarnings(settingWarnings())
+        .addAllWarnings(SettingWarnings.warnings(statuses.values(), mirrors))
         .addAllWarnings(AccessControlWarnings.warnings(statuses.values()))
         .addAllWarnings(LatencyWarnings.warnings(statuses.values()))
         .addAllWarnings(mirrors.stream().flatMap(it -> MirrorReports.warning(it).stream()).toList())
         .addAllMirrors(mirrors)
         .addAllNodes(nodes());
     return ClusterStatusSummarizer.addTo(status);
-  }
-
-  /**
-   * Returns the members' warnings about their settings. Members that have the same warning share
-   * one line.
-   */
-  private List<String> settingWarnings() {
-    Map<String, Set<String>> nodesByWarning = new TreeMap<>();
-    for (NodeStatus node : statuses.values()) {
-      for (String warning : node.getSettingWarningsList()) {
-        nodesByWarning.computeIfAbsent(warning, _ -> new TreeSet<>()).add(node.getId());
-      }
-    }
-    return nodesByWarning.entrySet().stream()
-        .map(entry -> String.join(", ", entry.getValue()) + ": " + entry.getKey())
-        .toList();
   }
 
   /**
@@ -483,6 +465,9 @@ record ClusterStatusSnapshot(
         .flatMap(leader -> leader.getReplicasList().stream())
         .filter(replica -> replica.getNodeId().equals(id))
         .forEach(replica -> ReplicaStatusMapper.merge(replica, merged));
+    if (merged.hasSettings()) {
+      merged.getSettingsBuilder().clearShared();
+    }
     return merged;
   }
 }

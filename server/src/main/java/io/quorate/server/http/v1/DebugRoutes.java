@@ -6,8 +6,10 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.config.EffectiveSetting;
+import io.quorate.server.config.MonitoringSettings;
 import io.quorate.server.http.route.Route;
 import io.quorate.server.http.route.Route.NoParameters;
+import io.quorate.server.logging.ProcessLogLevel;
 import io.quorate.server.logging.RecentLogs;
 import io.quorate.server.logging.RecentLogs.RecentLogEvents;
 import java.lang.management.ManagementFactory;
@@ -36,7 +38,7 @@ public record DebugRoutes(List<EffectiveSetting> settings) {
             "getDebugConfig",
             "returns the contacted node's effective settings, without credentials",
             NodeSettings.class,
-            () -> new NodeSettings(settings)),
+            () -> new NodeSettings(settings.stream().map(DebugRoutes::current).toList())),
         get(
             "logs",
             "getDebugLogs",
@@ -57,14 +59,22 @@ public record DebugRoutes(List<EffectiveSetting> settings) {
         .other(CLUSTER_ADMIN, NoParameters.class, type, (_, _) -> completedFuture(content.get()));
   }
 
+  private static EffectiveSetting current(EffectiveSetting atStartup) {
+    return ProcessLogLevel.get()
+        .filter(_ -> atStartup.key().equals(MonitoringSettings.LOG_LEVEL.name()))
+        .map(
+            level -> new EffectiveSetting(atStartup.key(), level.toString(), "changed at run time"))
+        .filter(now -> !now.value().equals(atStartup.value()))
+        .orElse(atStartup);
+  }
+
   private static RecentLogEvents logs() {
-    return RecentLogs.ofProcess()
-        .orElseThrow(
-            () ->
-                RequestException.refused(
-                    "this node is embedded in an application, so its log is that of the"
-                        + " application"))
-        .snapshot();
+    return RecentLogs.ofProcess().orElseThrow(DebugRoutes::embeddedNode).snapshot();
+  }
+
+  static RequestException embeddedNode() {
+    return RequestException.refused(
+        "this node is embedded in an application, so its log is that of the application");
   }
 
   private static ThreadDump threads() {

@@ -20,6 +20,7 @@ import io.quorate.proto.v1.RollbackReply;
 import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.proto.v1.RolledBackRecord;
 import io.quorate.server.api.ClusterApi;
+import io.quorate.server.config.LogLevel;
 import io.quorate.server.http.route.AdminCalls;
 import io.quorate.server.http.route.ApiCall;
 import io.quorate.server.http.route.HttpException;
@@ -27,6 +28,7 @@ import io.quorate.server.http.route.JsonFields;
 import io.quorate.server.http.route.Route;
 import io.quorate.server.http.v1.DocumentReadRoutes.StoredDocument;
 import io.quorate.server.http.v1.MemberRoutes.Target;
+import io.quorate.server.logging.ProcessLogLevel;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +59,14 @@ public record NodeRoutes(AdminCalls admin) {
       @JsonPropertyDescription("the number of operations to retain for lagging replicas")
           @Nullable Long logSize,
       @JsonPropertyDescription("a multiple of 1000") @Nullable Long reconnectIntervalMs) {}
+
+  record SetLogLevel(@JsonPropertyDescription(NODE) String node, LogLevel level) {}
+
+  record NodeLogLevel(LogLevel level) {
+    static NodeLogLevel current() {
+      return new NodeLogLevel(ProcessLogLevel.get().orElseThrow(DebugRoutes::embeddedNode));
+    }
+  }
 
   record PromoteMirror(
       @JsonPropertyDescription(NODE) String node,
@@ -150,6 +160,18 @@ public record NodeRoutes(AdminCalls admin) {
                 "configureReplication",
                 "saves replication settings, which take effect at the next start")
             .other(CLUSTER_ADMIN, Settings.class, ReplicationConfigured.class, this::configure),
+        Route.v1("GET", PATH + "/log-level", "getLogLevel", "returns a node's log level")
+            .other(
+                CLUSTER_READ,
+                Target.class,
+                NodeLogLevel.class,
+                (target, call) -> admin.onNode(target.node(), call, NodeLogLevel::current)),
+        Route.v1(
+                "PUT",
+                PATH + "/log-level",
+                "setLogLevel",
+                "sets a node's log level until a restart or SIGHUP")
+            .other(CLUSTER_ADMIN, SetLogLevel.class, NodeLogLevel.class, this::setLogLevel),
         Route.v1(
                 "POST",
                 "/v1/mirrors/{node}/promote",
@@ -220,6 +242,16 @@ public record NodeRoutes(AdminCalls admin) {
             ReplicationConfigured.newBuilder()
                 .setMessage(settings.save(admin.handlers()).message())
                 .build());
+  }
+
+  private CompletableFuture<NodeLogLevel> setLogLevel(SetLogLevel request, ApiCall call) {
+    return admin.onNode(
+        request.node,
+        call,
+        () -> {
+          ProcessLogLevel.set(request.level);
+          return NodeLogLevel.current();
+        });
   }
 
   private static @Nullable Long seconds(String name, @Nullable Long millis) {

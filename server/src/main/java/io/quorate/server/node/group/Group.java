@@ -1,7 +1,6 @@
 package io.quorate.server.node.group;
 
 import io.quorate.command.Command;
-import io.quorate.engine.Engine;
 import io.quorate.proto.internal.v1.HelloReply;
 import io.quorate.proto.internal.v1.HelloRequest;
 import io.quorate.proto.v1.AuthChange;
@@ -26,6 +25,7 @@ import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.ElectionSettings;
 import io.quorate.server.config.SecuritySettings;
+import io.quorate.server.config.SharedSettings;
 import io.quorate.server.peer.GrpcPeerAdminClient;
 import io.quorate.server.peer.PeerRequestDispatcher;
 import io.quorate.server.raft.GroupSpec;
@@ -42,6 +42,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
@@ -90,13 +91,11 @@ public final class Group implements AutoCloseable {
     this.health = new MemberHealth(core, requests.reader, cluster.api);
     this.settingWarnings =
         new OverriddenSettingWarnings(
-            core.config,
-            core.replicator,
-            core.witness,
-            requests::writeQuorumStatus,
-            () -> core.state.query(Engine::settings));
+            core.config, core.replicator, core.witness, requests::writeQuorumStatus);
+    List<String> shared = SharedSettings.of(core.config, core.witness);
     core.statusFields.add(
         status -> {
+          status.setSettings(node.settings().get().toBuilder().addAllShared(shared));
           status.addAllSettingWarnings(settingWarnings.current());
           node.security().mirrorCertificateWarning().ifPresent(status::addSettingWarnings);
           NativeTransport.warning().ifPresent(status::addSettingWarnings);

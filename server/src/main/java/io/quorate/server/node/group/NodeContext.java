@@ -1,5 +1,6 @@
 package io.quorate.server.node.group;
 
+import io.quorate.proto.v1.SettingsStatus;
 import io.quorate.server.backup.BackupScheduler;
 import io.quorate.server.backup.archive.Archiver;
 import io.quorate.server.cluster.NodeProfile;
@@ -20,6 +21,7 @@ import io.quorate.server.storage.state.AuthPolicyStore;
 import io.quorate.server.tracing.Tracing;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * The node-wide components that all groups of a node share.
@@ -30,6 +32,7 @@ import java.util.function.BooleanSupplier;
  */
 public record NodeContext(
     NodeConfig config,
+    Supplier<SettingsStatus> settings,
     TransportSecurity security,
     Authorizer authorizer,
     Tracing tracing,
