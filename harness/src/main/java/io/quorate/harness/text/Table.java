@@ -2,6 +2,7 @@ package io.quorate.harness.text;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * Formats a header and rows as aligned columns, separated by two spaces and without trailing
@@ -25,11 +26,12 @@ public final class Table {
   @Override
   public String toString() {
     var text = new StringBuilder();
+    var widths = IntStream.range(0, rows.getFirst().size()).map(this::width).toArray();
     for (var row : rows) {
       var line = new StringBuilder();
       for (var column = 0; column < row.size(); column++) {
         var cell = row.get(column);
-        line.append(cell).repeat(' ', width(column) - cell.length() + 2);
+        line.append(cell).repeat(' ', widths[column] - cell.length() + 2);
       }
       text.append(line.toString().stripTrailing()).append('\n');
     }
