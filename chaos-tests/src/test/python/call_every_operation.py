@@ -58,6 +58,9 @@ def keys():
     call("putKeyByQuery", key="a/c", body={"value": "2", "ttl_ms": 600_000})
     assert call("getKeyByQuery", key="a/c").value == "2"
     assert len(call("listKeys", prefix="a/").items) == 2
+    assert call("getUsage", prefix="a/").count == 2
+    assert len(call("queryUsage", body={"prefix": "a/"}).prefixes) == 2
+    assert call("getDiskUsage", "_local").total_bytes > 0
     assert len(call("batchGetKeys", body={"keys": ["a/b"]}).items) == 1
     compare = {"key": "a/b", "revision": put.revision}
     steps = [{"put": {"key": "a/d", "value": "3"}}, {"get": {"key": "a/c"}}]
@@ -74,6 +77,7 @@ def leases_and_locks():
     call("listLeases")
     assert call("acquireLock", "job", body={"lease": lease}).acquired
     assert call("getLock", "job").holder.lease == lease
+    assert call("listLocks").items[0].holder.lease == lease
     assert call("releaseLock", "job", lease=lease).released
     assert call("acquireLockByQuery", name="a//b", body={"lease": lease}).acquired
     assert call("getLockByQuery", name="a//b").holder.lease == lease

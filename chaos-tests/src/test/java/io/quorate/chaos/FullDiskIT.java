@@ -127,6 +127,19 @@ class FullDiskIT {
         Cluster.TIMEOUT,
         putIsRejected::getAsBoolean,
         cluster::describe);
+    var usage =
+        InProcessCli.run(
+                "--endpoints",
+                cluster.leader().address(),
+                "--timeout",
+                "30s",
+                "usage",
+                "-o",
+                "json")
+            .expect(0)
+            .json();
+    assertEquals(3, usage.get("disks").size());
+    assertEquals("full/", usage.at("/keys/prefixes/0/prefix").asText());
     Await.until(
         "the change log is trimmed while puts are rejected",
         Cluster.TIMEOUT,

@@ -183,6 +183,8 @@ class MainTest {
             "kv delete k",
             "kv scan k",
             "kv export",
+            "usage",
+            "locks",
             "lease list",
             "collection list",
             "doc get c a",

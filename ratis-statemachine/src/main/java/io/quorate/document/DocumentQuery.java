@@ -137,6 +137,30 @@ public final class DocumentQuery {
     return name[0];
   }
 
+  /** Visits the documents with IDs in [start, end) with their sizes, without reading vectors. */
+  public static void sizes(
+      StateReader state,
+      StateReader.Scanner scanner,
+      String name,
+      Bytes start,
+      Bytes end,
+      StateReader.SizeVisitor visitor) {
+    StoredCollection collection = collection(state, name);
+    Bytes prefix = Keyspace.documents(collection.number());
+    long vectorBytes = (long) Float.BYTES * collection.options().getDimension();
+    scanner.scan(
+        ColumnFamily.DOCUMENT,
+        prefix.concat(start),
+        end.isEmpty() ? prefix.prefixEnd() : prefix.concat(end),
+        (key, value) -> {
+          Bytes id = key.from(prefix.size());
+          var header = DocumentRecord.decode(value.head(DocumentRecord.HEADER_BYTES));
+          long metadataBytes = (long) value.size() - DocumentRecord.HEADER_BYTES;
+          return visitor.visit(
+              id, id.size() + metadataBytes + (header.hasVector() ? vectorBytes : 0));
+        });
+  }
+
   static StoredCollection collection(StateReader state, String name) {
     StoredCollection collection = StoredCollection.find(state, name);
     if (collection == null) {

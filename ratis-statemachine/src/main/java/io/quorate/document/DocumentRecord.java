@@ -38,7 +38,7 @@ record DocumentRecord(
     Hash128 vectorHash,
     Hash128 vector,
     Bytes metadata) {
-  private static final int HEADER_BYTES = 3 * 8 + 2 * Hash128.BYTES;
+  static final int HEADER_BYTES = 3 * 8 + 2 * Hash128.BYTES;
 
   /**
    * The size of serialized metadata up to which heap usage is not estimated before decoding,

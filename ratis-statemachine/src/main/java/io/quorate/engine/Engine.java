@@ -764,6 +764,11 @@ public final class Engine implements AutoCloseable {
     return count[0];
   }
 
+  /** Returns the size of the change log's files, which can still contain trimmed changes. */
+  public long changeLogDiskBytes() {
+    return store.diskBytes(ColumnFamily.CHANGE);
+  }
+
   /** Returns storage statistics. May block if the store is busy. */
   public EngineStats stats() {
     StateSummary summary = head;

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A reader that reports the memory and the work of one read request. Not thread-safe. */
 final class MeteredReader implements StateReader {
-  private static final int BYTES_PER_UNIT = 4096;
+  static final int BYTES_PER_UNIT = 4096;
 
   private final StateReader state;
   private final ReadMeter meter;

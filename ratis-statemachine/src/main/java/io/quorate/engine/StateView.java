@@ -221,6 +221,34 @@ public final class StateView implements AutoCloseable {
     return LeaseQuery.list(reader, from, limit, requester, head.timeMs());
   }
 
+  /** Returns the first keys that are attached to a lease. */
+  public List<Bytes> leaseKeys(long leaseId, int limit) {
+    return LeaseQuery.keys(reader, leaseId, limit);
+  }
+
+  /** Returns the names of locks, as described in {@link LeaseQuery#lockNames}. */
+  public List<String> lockNames(String prefix, String from, int limit) {
+    return LeaseQuery.lockNames(reader, prefix, from, limit);
+  }
+
+  /**
+   * Visits the sizes of the keys in [start, end), without filling the block cache.
+   *
+   * @param collection if not empty, the collection whose documents are visited instead
+   */
+  public void sizes(String collection, Bytes start, Bytes end, StateReader.SizeVisitor visitor) {
+    StateReader.SizeVisitor metered =
+        (name, bytes) -> {
+          meter.work(1 + bytes / MeteredReader.BYTES_PER_UNIT);
+          return visitor.visit(name, bytes);
+        };
+    if (collection.isEmpty()) {
+      KvQuery.sizes(state::scanOnce, start, end, metered);
+    } else {
+      DocumentQuery.sizes(reader, state::scanOnce, collection, start, end, metered);
+    }
+  }
+
   /** Returns the access control policy, including token hashes. */
   public AuthPolicy authPolicy() {
     return head.cluster().authPolicy();

@@ -107,7 +107,17 @@ public final class KvQuery {
     var slice =
         new Slice(state, timeMs, limit == 0 ? Integer.MAX_VALUE : limit, byteBudget, keysOnly);
     state.scan(ColumnFamily.KV, start, end, slice);
-    return new RangeScanPage(slice.records, slice.resume);
+    return new RangeScanPage(slice.records, slice.omittedBytes, slice.resume);
+  }
+
+  /** Visits the keys in [start, end) with their sizes, without copying the values. */
+  public static void sizes(
+      StateReader.Scanner scanner, Bytes start, Bytes end, StateReader.SizeVisitor visitor) {
+    scanner.scan(
+        ColumnFamily.KV,
+        start,
+        end,
+        (key, value) -> visitor.visit(key, (long) key.size() + value.size() - KvRecord.HEADER));
   }
 
   private static final class Slice implements StateReader.Visitor {
@@ -120,6 +130,7 @@ public final class KvQuery {
     private final boolean keysOnly;
     private long bytesLeft;
     private final ArrayList<KeyValue> records = new ArrayList<>();
+    private final List<Integer> omittedBytes = new ArrayList<>();
     private Bytes resume = Bytes.EMPTY;
 
     Slice(StateReader state, long timeMs, int limit, long byteBudget, boolean keysOnly) {
@@ -142,6 +153,9 @@ public final class KvQuery {
               : KvRecord.decode(key, value.bytes(), timeMs);
       state.retain(RECORD_OVERHEAD + 2L * (key.size() + record.value().size()));
       records.add(record);
+      if (keysOnly) {
+        omittedBytes.add(value.size() - KvRecord.HEADER);
+      }
       bytesLeft -= key.size() + record.value().size();
       return true;
     }

@@ -92,6 +92,7 @@ record Lease(
   }
 
   LeaseInfo infoAt(long timeMs) {
-    return new LeaseInfo(id, ttlMs, ending() ? 0 : Math.max(0, expiresMs - timeMs), keys, ending());
+    return new LeaseInfo(
+        id, ttlMs, ending() ? 0 : Math.max(0, expiresMs - timeMs), keys, ending(), owner);
   }
 }

@@ -8,6 +8,7 @@ import io.quorate.store.StateReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeSet;
 
 /** Reads leases and their expiry times. */
 public final class LeaseQuery {
@@ -65,5 +66,59 @@ public final class LeaseQuery {
           return false;
         });
     return next[0];
+  }
+
+  /** Returns the first keys that are attached to a lease. */
+  public static List<Bytes> keys(StateReader state, long leaseId, int limit) {
+    var keys = new ArrayList<Bytes>();
+    state.scanPrefix(
+        ColumnFamily.LEASE,
+        Keyspace.leaseKeys(leaseId),
+        (key, _) -> {
+          state.retain(2L * key.size());
+          keys.add(Keyspace.userKey(key));
+          return keys.size() < limit;
+        });
+    return keys;
+  }
+
+  /**
+   * Returns the names of the first locks, starting at {@code from}, that have a holder or a waiter
+   * and whose keys all start with the prefix. Reads the leases, because there are far more keys.
+   */
+  public static List<String> lockNames(StateReader state, String prefix, String from, int limit) {
+    var leases = new ArrayList<Long>();
+    state.scanPrefix(
+        ColumnFamily.LEASE,
+        Keyspace.LEASE_HEADERS,
+        (key, value) -> {
+          Lease lease = Lease.decode(Keyspace.firstNumber(key), value.bytes());
+          if (lease.lockKeys() > 0) {
+            state.retain(4L * Long.BYTES);
+            leases.add(lease.id());
+          }
+          return true;
+        });
+    var names = new TreeSet<String>();
+    for (long lease : leases) {
+      state.scanPrefix(
+          ColumnFamily.LEASE,
+          Keyspace.leaseKeys(lease),
+          (key, _) -> {
+            String name = LockKeyFormat.nameOf(Keyspace.userKey(key));
+            if (!name.isEmpty()
+                && (name + "/").startsWith(prefix)
+                && name.compareTo(from) >= 0
+                && names.add(name)) {
+              if (names.size() > limit) {
+                names.pollLast();
+              } else {
+                state.retain(2L * key.size());
+              }
+            }
+            return true;
+          });
+    }
+    return List.copyOf(names);
   }
 }

@@ -15,7 +15,6 @@ import io.quorate.proto.v1.OperationResult;
 import io.quorate.store.Batch;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
-import io.quorate.store.StateReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -156,7 +155,7 @@ public final class LeaseTable {
    */
   private OperationResult deleteKeys(Lease ending, int maxKeys) {
     int deleted = 0;
-    for (Bytes key : keys(ending.id(), maxKeys)) {
+    for (Bytes key : LeaseQuery.keys(batch, ending.id(), maxKeys)) {
       if (deleted > 0 && batch.budget().isExhausted()) {
         break;
       }
@@ -172,17 +171,6 @@ public final class LeaseTable {
     batch.delete(ColumnFamily.LEASE, Keyspace.leaseExpiry(lease.expiresMs(), lease.id()));
     batch.delete(ColumnFamily.LEASE, Keyspace.leaseHeader(lease.id()));
     return toResult(lease, deleted, false);
-  }
-
-  private List<Bytes> keys(long leaseId, int maxKeys) {
-    var keys = new ArrayList<Bytes>();
-    StateReader.Visitor collector =
-        (key, value) -> {
-          keys.add(Keyspace.userKey(key));
-          return keys.size() < maxKeys;
-        };
-    batch.scanPrefix(ColumnFamily.LEASE, Keyspace.leaseKeys(leaseId), collector);
-    return keys;
   }
 
   /**

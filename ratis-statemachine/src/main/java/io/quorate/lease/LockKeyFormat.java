@@ -19,4 +19,14 @@ public final class LockKeyFormat {
     var text = new String(key.array(), StandardCharsets.ISO_8859_1);
     return text.endsWith(HOLDER) || text.contains(WAITERS);
   }
+
+  /** Returns the name of the lock that a key belongs to, or an empty string if there is none. */
+  static String nameOf(Bytes key) {
+    if (!matches(key) || !key.toByteString().isValidUtf8()) {
+      return "";
+    }
+    String text = key.utf8();
+    int waiters = text.indexOf(WAITERS);
+    return text.substring(0, waiters >= 0 ? waiters : text.length() - HOLDER.length());
+  }
 }

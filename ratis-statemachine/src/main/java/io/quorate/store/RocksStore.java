@@ -938,6 +938,13 @@ public final class RocksStore implements StateReader, AutoCloseable {
         });
   }
 
+  /** Returns the total size of the files of a column family, in bytes. */
+  public long diskBytes(ColumnFamily columnFamily) {
+    return use(
+        "reading a property",
+        database -> database.getLongProperty(family(columnFamily), "rocksdb.total-sst-files-size"));
+  }
+
   /** Returns the size of a file, or 0 if compaction has just removed it. */
   private static long size(Path file) throws IOException {
     try {

@@ -53,6 +53,13 @@ public interface StateReader {
     void scan(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor);
   }
 
+  /** Receives the sizes of keys or documents, in order. */
+  @FunctionalInterface
+  interface SizeVisitor {
+    /** Handles a key or ID, whose own size is part of {@code bytes}. Returns false to stop. */
+    boolean visit(Bytes name, long bytes);
+  }
+
   /** Receives the records of a scan, one at a time. */
   @FunctionalInterface
   interface Visitor {

@@ -85,7 +85,7 @@ class LeaseTest extends EngineFixture {
     driver.timeMs += 1_000;
     assertEquals(TestResults.lease(0, 0, 0, 2, true), driver.run(new Command.ExpireLeases(2)));
     try (StateView view = driver.engine.view()) {
-      assertEquals(new LeaseInfo(1, 1_000, 0, 3, true), view.lease(1).orElseThrow());
+      assertEquals(new LeaseInfo(1, 1_000, 0, 3, true, ""), view.lease(1).orElseThrow());
     }
     assertEquals(ErrorCode.NOT_FOUND, reason(driver.run(TestOperations.keepAlive(1))));
     assertEquals(ErrorCode.NOT_FOUND, reason(driver.run(TestOperations.revokeLease(1))));

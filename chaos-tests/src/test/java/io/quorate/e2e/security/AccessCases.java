@@ -106,6 +106,11 @@ final class AccessCases {
     read("scan { start: 'other/' }", ADMIN_CLUSTER);
     read("lease_get { lease_id: $LEASE }", WRITE_KEYS);
     read("lease_list {}", WRITE_KEYS);
+    read("usage { prefix: 'a/' }", READ_KEYS);
+    read("usage { prefix: 'a' }", ADMIN_CLUSTER);
+    read("usage { prefix: 'other/' collection: 'docs' }", READ_DOCUMENTS);
+    read("list_locks { prefix: 'a/' }", READ_KEYS);
+    read("list_locks {}", ADMIN_CLUSTER);
     read("list_changes {}", ADMIN_CLUSTER);
     add(WatchGrpc.getWatchMethod(), "key: 'a/k' snapshot {}", OK, READ_KEYS);
     add(WatchGrpc.getWatchMethod(), "prefix: 'a/' keys_only: true", OK, READ_KEYS);
@@ -176,6 +181,7 @@ final class AccessCases {
     add(ServerReflectionGrpc.getServerReflectionInfoMethod(), "list_services: ''", OK);
     add(AuthGrpc.getWhoAmIMethod(), "", OK);
     add(ClusterGrpc.getStatusMethod(), "", OK, READ_CLUSTER);
+    add(ClusterGrpc.getMeasureDiskMethod(), "", OK, READ_CLUSTER);
     add(ClusterGrpc.getLocalStatusMethod(), "", OK, READ_CLUSTER);
     add(ClusterGrpc.getElectionsMethod(), "", OK, READ_CLUSTER);
     add(ClusterGrpc.getOkToStopMethod(), "node: 'n1'", OK, READ_CLUSTER);
@@ -241,6 +247,10 @@ final class AccessCases {
     add(null, "POST /v1/batch-get {'keys':['other/k','a/k']}", OK, READ_KEYS);
     add(null, "POST /v1/transactions {'else':[{'delete':{'key':'a/k'}}]}", OK, WRITE_KEYS);
     add(null, "POST /v1/leases {'ttl_ms':600000}", OK, WRITE_KEYS);
+    add(null, "GET /v1/usage?prefix=a/", OK, READ_KEYS);
+    add(null, "POST /v1/usage {'prefix':'a/'}", OK, READ_KEYS);
+    add(null, "GET /v1/nodes/_local/disk", OK, READ_CLUSTER);
+    add(null, "GET /v1/locks?prefix=a/", OK, READ_KEYS);
     add(null, "GET /v1/leases", OK, WRITE_KEYS);
     add(null, "GET /v1/leases/$LEASE", OK, WRITE_KEYS);
     add(null, "POST /v1/leases/$LEASE/keep-alive", OK, WRITE_KEYS);

@@ -244,6 +244,36 @@ class AccessControlIT {
   }
 
   @Test
+  void leasesAndLocksShowOnlyPermittedNames() {
+    String readLocks = "permission: READ key_prefix: 'l/job/'";
+    TestClient holder =
+        leader().with(createUser("holder", "permission: WRITE key_prefix: 'l/'", readLocks));
+    TestClient observer = leader().with(createUser("observer", readLocks));
+    String lease = lease(holder);
+    write(holder, "put { key: 'l/job/.lock' lease_id: " + lease + " }");
+    write(holder, "put { key: 'l/unreadable/.lock' lease_id: " + lease + " }");
+
+    String get = "lease_get { keys: true lease_id: " + lease + " }";
+    assertEquals("holder", read(admin(), get).getLease().getOwner());
+    assertEquals(2, read(admin(), get).getLease().getAttachedKeysCount());
+    assertEquals(
+        List.of(ByteString.copyFromUtf8("l/job/.lock")),
+        read(holder, get).getLease().getAttachedKeysList());
+    assertEquals(
+        0,
+        read(leader().with(user(Set.of(Need.WRITE_KEYS))), get).getLease().getAttachedKeysCount());
+
+    String list = "list_locks { prefix: 'l/job/' limit: 1 }";
+    assertEquals(
+        "holder", read(holder, list).getLocks().getLocks(0).getHolder().getLease().getOwner());
+    assertFalse(read(observer, list).getLocks().getLocks(0).getHolder().hasLease());
+    assertEquals("", read(observer, list).getLocks().getNext());
+    // A permission on only one of a lock's keys must not reveal the others.
+    assertEquals(0, read(observer, "list_locks { prefix: 'l/job/.l' }").getLocks().getLocksCount());
+    write(holder, "lease_revoke { lease_id: " + lease + " }");
+  }
+
+  @Test
   void probesAndTheConsolesFilesNeedNoCredentials() throws Exception {
     TestClient client = leader();
     for (String probe : PROBES) {

@@ -1,23 +1,30 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
+import io.quorate.cli.CommandFailure;
 import io.quorate.cli.CommandGroup;
 import io.quorate.cli.DurationConverter;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.Output;
 import io.quorate.cli.output.PluralFormatter;
 import io.quorate.client.Lease;
-import io.quorate.client.LeaseInfo;
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.text.DurationFormat;
 import io.quorate.harness.text.Table;
 import io.quorate.json.Json;
+import io.quorate.proto.v1.LeaseGet;
+import io.quorate.proto.v1.LeaseInfo;
+import io.quorate.proto.v1.LeaseList;
+import io.quorate.proto.v1.ReadRequest;
 import io.quorate.server.http.v1.LeaseRoutes;
 import io.quorate.server.http.v1.LeaseRoutes.LeaseState;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -32,7 +39,8 @@ import picocli.CommandLine.Parameters;
       LeaseCommand.LeaseGrantCommand.class,
       LeaseCommand.LeaseKeepAliveCommand.class,
       LeaseCommand.LeaseRevokeCommand.class,
-      LeaseCommand.LeaseListCommand.class
+      LeaseCommand.LeaseListCommand.class,
+      LeaseCommand.LeaseShowCommand.class
     })
 public final class LeaseCommand extends CommandGroup {
 
@@ -115,25 +123,73 @@ public final class LeaseCommand extends CommandGroup {
       description = "Lists the leases.",
       footer = {"", "Example:", "  quorate lease list -o json"})
   static final class LeaseListCommand extends ClientCommand {
+    @Mixin private ReadOptions read = new ReadOptions();
+
     @Override
     protected int run(QuorateClient client) {
-      var leases = client.leases().list();
+      var leases = new ArrayList<LeaseInfo>();
+      var list = LeaseList.newBuilder();
+      do {
+        var page = read.send(client, ReadRequest.newBuilder().setLeaseList(list)).getLeases();
+        leases.addAll(page.getLeasesList());
+        list.setFrom(page.getNext());
+      } while (list.getFrom() != 0);
       if (output().json()) {
-        output().response(Map.of("items", leases.stream().map(LeaseCommand::json).toList()));
+        output().response(Map.of("items", leases.stream().map(LeaseRoutes.Lease::of).toList()));
       } else {
-        var table = new Table("LEASE", "TTL", "REMAINING", "KEYS");
-        for (var info : leases) {
-          var lease = info.lease();
-          table.row(
-              lease.id(),
-              DurationFormat.of(lease.ttl()),
-              DurationFormat.of(lease.remaining()),
-              info.keys());
-        }
-        output().text(table.toString());
+        output().text(table(leases));
       }
       return ExitCode.OK;
     }
+  }
+
+  @Command(
+      name = "show",
+      description = "Shows a lease with its owner and its first 500 keys.",
+      footer = {"", "Example:", "  quorate lease show 4711"})
+  static final class LeaseShowCommand extends ClientCommand {
+    @Parameters(paramLabel = "ID", description = "Lease ID.")
+    private long id;
+
+    @Mixin private ReadOptions read = new ReadOptions();
+
+    @Override
+    protected int run(QuorateClient client) {
+      var get = LeaseGet.newBuilder().setLeaseId(id).setKeys(true);
+      var reply = read.send(client, ReadRequest.newBuilder().setLeaseGet(get));
+      var lease = reply.getLease();
+      if (!lease.getFound()) throw CommandFailure.notFound("lease " + id + " does not exist");
+      if (output().json()) {
+        output().response(LeaseRoutes.GetLeaseResponse.of(reply, true));
+      } else {
+        output().text(table(List.of(lease)) + (lease.getKeys() > 0 ? "\n" : ""));
+        lease.getAttachedKeysList().forEach(key -> output().line(TsvEscaper.escape(key)));
+        long omitted = lease.getKeys() - lease.getAttachedKeysCount();
+        if (omitted > 0) output().note(PluralFormatter.of(omitted, "key") + " not shown");
+      }
+      return ExitCode.OK;
+    }
+  }
+
+  private static String table(List<LeaseInfo> leases) {
+    var table = new Table("LEASE", "TTL", "REMAINING", "KEYS", "OWNER");
+    for (var lease : leases) {
+      table.row(
+          lease.getLeaseId(),
+          DurationFormat.of(Duration.ofMillis(lease.getTtlMs())),
+          remaining(lease),
+          lease.getKeys(),
+          owner(lease));
+    }
+    return table.toString();
+  }
+
+  static String remaining(LeaseInfo lease) {
+    return lease.getFound() ? DurationFormat.of(Duration.ofMillis(lease.getRemainingMs())) : "-";
+  }
+
+  static String owner(LeaseInfo lease) {
+    return lease.getOwner().isEmpty() ? "-" : TsvEscaper.escape(lease.getOwnerBytes());
   }
 
   private static void print(Output output, Lease lease) {
@@ -144,9 +200,5 @@ public final class LeaseCommand extends CommandGroup {
   private static LeaseState json(Lease lease) {
     return new LeaseState(
         Long.toUnsignedString(lease.id()), lease.ttl().toMillis(), lease.remaining().toMillis());
-  }
-
-  private static LeaseRoutes.Lease json(LeaseInfo info) {
-    return new LeaseRoutes.Lease(json(info.lease()), info.keys());
   }
 }

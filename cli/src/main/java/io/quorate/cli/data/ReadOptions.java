@@ -4,7 +4,11 @@ import io.quorate.client.Consistency;
 import io.quorate.client.ConsistencyToken;
 import io.quorate.client.DocumentCollection;
 import io.quorate.client.Kv;
+import io.quorate.client.QuorateClient;
 import io.quorate.client.ReadPreference;
+import io.quorate.client.internal.ClientImpl;
+import io.quorate.proto.v1.ReadReply;
+import io.quorate.proto.v1.ReadRequest;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -52,6 +56,11 @@ final class ReadOptions {
     var view = consistency == null ? collection : collection.withConsistency(parse(consistency));
     if (preference != null) view = view.withReadPreference(preference);
     return token == null ? view : view.withToken(token);
+  }
+
+  /** Sends a read for which the client has no public method. */
+  ReadReply send(QuorateClient client, ReadRequest.Builder request) {
+    return ((ClientImpl) client).read(applyTo(client.kv()), request);
   }
 
   private Consistency parse(String level) {

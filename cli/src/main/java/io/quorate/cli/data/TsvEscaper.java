@@ -1,5 +1,6 @@
 package io.quorate.cli.data;
 
+import com.google.protobuf.ByteString;
 import io.quorate.client.Bytes;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -19,6 +20,10 @@ public final class TsvEscaper {
   public static String escape(Bytes bytes) {
     var text = ByteEncoding.decodeUtf8(bytes);
     return text.map(TsvEscaper::escapeText).orElseGet(() -> escapeBytes(bytes));
+  }
+
+  static String escape(ByteString bytes) {
+    return escape(Bytes.of(bytes.toByteArray()));
   }
 
   private static String escapeText(String text) {

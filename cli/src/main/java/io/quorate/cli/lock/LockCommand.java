@@ -64,6 +64,12 @@ public final class LockCommand extends LockHoldingCommand {
     if (!command.isEmpty() && command.getFirst().isEmpty()) {
       throw usage("COMMAND must not be empty; check for an unset shell variable");
     }
+    if (Set.of("list", "ls", "show", "status").contains(name)
+        && !spec().root().commandLine().getParseResult().originalArgs().contains("--")) {
+      throw usage(
+          "to list the locks, run `quorate locks`; to acquire a lock named \"%s\", run `quorate lock %s --`"
+              .formatted(name, name));
+    }
     requireEncodableArguments();
     return hold(
         name,

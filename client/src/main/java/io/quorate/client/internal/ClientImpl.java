@@ -21,6 +21,11 @@ import io.quorate.client.RequestListener;
 import io.quorate.client.Topology;
 import io.quorate.client.TransactionResult;
 import io.quorate.client.WriteConcern;
+import io.quorate.proto.v1.ClusterGrpc;
+import io.quorate.proto.v1.DirectoryUsage;
+import io.quorate.proto.v1.MeasureDiskRequest;
+import io.quorate.proto.v1.ReadReply;
+import io.quorate.proto.v1.ReadRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -96,6 +101,21 @@ public final class ClientImpl implements QuorateClient {
         callOptions.timeout(),
         transaction.getSerializedSize(),
         scope -> kvCalls.transaction(callOptions.with(concern), transaction, scope));
+  }
+
+  /** Runs a read that only the CLI offers, with the options of a view from {@link #kv}. */
+  public ReadReply read(Kv view, ReadRequest.Builder request) {
+    CallOptions options = ((KvImpl) view).callOptions();
+    return context.block(options.timeout(), 0, scope -> kvCalls.read(options, request, scope));
+  }
+
+  /** Measures the data directory of the node at an address, for the CLI. */
+  public DirectoryUsage measureDisk(String address) {
+    return unary.queryNode(
+        address,
+        ClusterGrpc.getMeasureDiskMethod(),
+        MeasureDiskRequest.getDefaultInstance(),
+        callOptions.timeout());
   }
 
   @Override

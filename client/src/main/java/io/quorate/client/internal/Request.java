@@ -22,11 +22,13 @@ sealed interface Request {
 
   record Read(ReadRequest request, ReadPreference preference) implements Request {
     /**
-     * Returns whether the read's duration depends on the number of documents, so that a slow
-     * response does not indicate a node failure.
+     * Returns whether the read's duration depends on the amount of data, so that a slow response
+     * does not indicate a node failure.
      */
     boolean isLongRunning() {
       return request.hasQueryDocuments()
+          || request.hasUsage()
+          || request.hasListLocks()
           || request.hasCountDocuments()
           || request.hasSearchDocuments();
     }

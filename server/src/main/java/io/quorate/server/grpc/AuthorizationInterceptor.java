@@ -76,6 +76,7 @@ record AuthorizationInterceptor(
               rule(
                   CLUSTER_READ,
                   ClusterGrpc.getStatusMethod(),
+                  ClusterGrpc.getMeasureDiskMethod(),
                   ClusterGrpc.getLocalStatusMethod(),
                   ClusterGrpc.getElectionsMethod(),
                   ClusterGrpc.getOkToStopMethod()))

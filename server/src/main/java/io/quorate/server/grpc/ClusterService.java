@@ -4,11 +4,13 @@ import io.grpc.stub.StreamObserver;
 import io.quorate.proto.v1.AddNodeRequest;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.DirectoryUsage;
 import io.quorate.proto.v1.ElectionList;
 import io.quorate.proto.v1.ElectionsRequest;
 import io.quorate.proto.v1.IsolateLeaderReply;
 import io.quorate.proto.v1.IsolateLeaderRequest;
 import io.quorate.proto.v1.LeaderChange;
+import io.quorate.proto.v1.MeasureDiskRequest;
 import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
 import io.quorate.proto.v1.NodeStatus;
@@ -161,6 +163,11 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   @Override
   public void rollbacks(RollbackRequest request, StreamObserver<RollbackReply> reply) {
     replies.sendResult(reply, () -> node.rollbacks(request, CallerInterceptor.caller()));
+  }
+
+  @Override
+  public void measureDisk(MeasureDiskRequest request, StreamObserver<DirectoryUsage> reply) {
+    replies.sendResult(reply, node::measureDisk);
   }
 
   @Override

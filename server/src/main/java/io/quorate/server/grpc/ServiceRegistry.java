@@ -117,13 +117,14 @@ final class ServiceRegistry extends HandlerRegistry {
   /**
    * Returns whether the gRPC method stays available while client calls are rejected. A member that
    * is waiting for a new primary must still accept the administrative requests that recover the
-   * cluster: promotion, resync, rollback and backup.
+   * cluster: promotion, resync, rollback, backup and disk usage.
    */
   private static boolean isAlwaysServed(String service, String method) {
     return service.equals(NodeGrpc.SERVICE_NAME)
         || service.equals(SnapshotsGrpc.SERVICE_NAME)
         || method.equals(ClusterGrpc.getPromoteReplicaMethod().getFullMethodName())
         || method.equals(ClusterGrpc.getPromoteMirrorMethod().getFullMethodName())
+        || method.equals(ClusterGrpc.getMeasureDiskMethod().getFullMethodName())
         || method.equals(ClusterGrpc.getResyncMethod().getFullMethodName())
         || method.equals(ClusterGrpc.getRollbacksMethod().getFullMethodName());
   }

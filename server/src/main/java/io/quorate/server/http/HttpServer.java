@@ -29,6 +29,7 @@ import io.quorate.server.http.v1.LockRoutes;
 import io.quorate.server.http.v1.MemberRoutes;
 import io.quorate.server.http.v1.NodeRoutes;
 import io.quorate.server.http.v1.TransactionRoutes;
+import io.quorate.server.http.v1.UsageRoutes;
 import io.quorate.server.http.v1.WatchRoutes;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.rpc.NodeHandlers;
@@ -132,6 +133,7 @@ public final class HttpServer implements AutoCloseable {
     routes.addAll(KeyRoutes.all());
     routes.addAll(TransactionRoutes.all());
     routes.addAll(LeaseRoutes.all());
+    routes.addAll(UsageRoutes.all());
     routes.addAll(watches.all());
     routes.addAll(new LockRoutes(group::locks).all());
     routes.addAll(new KvRoutes(requests).all());

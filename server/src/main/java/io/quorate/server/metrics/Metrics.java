@@ -202,6 +202,11 @@ public final class Metrics implements AutoCloseable {
         "Size of the database files, without the Raft log and the search indexes",
         state,
         it -> it.stats().diskBytes());
+    engineGauge(
+        "quorate.change.log.size.bytes",
+        "Size of the change log on disk, which is part of quorate_data_size_bytes",
+        state,
+        Engine::changeLogDiskBytes);
     engineGauge("quorate.sessions", "Client sessions in the cluster", state, Engine::countSessions);
     engineGauge(
         "quorate.leases",

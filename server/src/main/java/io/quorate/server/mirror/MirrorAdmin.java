@@ -5,6 +5,7 @@ import io.quorate.proto.v1.AuthChange;
 import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.ChangePolicyReply;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.DirectoryUsage;
 import io.quorate.proto.v1.ElectionList;
 import io.quorate.proto.v1.ElectionsRequest;
 import io.quorate.proto.v1.IsolateLeaderReply;
@@ -44,6 +45,7 @@ import io.quorate.server.metrics.ActivityHistory;
 import io.quorate.server.rpc.NodeHandlers;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.CommandText;
+import io.quorate.server.storage.disk.DirectoryMeter;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -60,6 +62,7 @@ final class MirrorAdmin implements ClusterApi, AuthApi, NodeHandlers {
   private final MirrorReads reads;
   private final MirrorPromoter promoter;
   private final ActivityHistory activity;
+  private final DirectoryMeter disk;
   private final Authorizer authorizer;
 
   MirrorAdmin(
@@ -75,6 +78,11 @@ final class MirrorAdmin implements ClusterApi, AuthApi, NodeHandlers {
     this.reads = reads;
     this.promoter = promoter;
     this.activity = activity;
+    this.disk =
+        new DirectoryMeter(
+            mirror.config().nodeName(),
+            mirror.config().dataDir(),
+            mirror.directory().nativeLibrary());
     this.authorizer = authorizer;
   }
 
@@ -224,6 +232,11 @@ final class MirrorAdmin implements ClusterApi, AuthApi, NodeHandlers {
   @Override
   public PromotionReply promote(PromotionRequest request, Caller caller) {
     throw refusal();
+  }
+
+  @Override
+  public DirectoryUsage measureDisk() {
+    return disk.measure();
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.quorate.server.node;
 import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.proto.internal.v1.PromotionStepRequest;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.DirectoryUsage;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.LeaderSelection;
 import io.quorate.proto.v1.PromoteMirrorReply;
@@ -38,6 +39,7 @@ import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.CommandText;
 import io.quorate.server.storage.datadir.DataDirectory;
 import io.quorate.server.storage.datadir.MirrorPromotionFile;
+import io.quorate.server.storage.disk.DirectoryMeter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -63,6 +65,7 @@ final class NodeAdmin implements NodeHandlers {
   private final NodeProfile profile;
   private final DataDirectory directory;
   private final NodeServingState serving;
+  private final DirectoryMeter disk;
   private final Authorizer authorizer;
   private final ResyncTask resync;
   private volatile @Nullable PromotionAcceptor promotionAcceptor;
@@ -75,6 +78,7 @@ final class NodeAdmin implements NodeHandlers {
       NodeServingState serving,
       Authorizer authorizer,
       CloseableStack resources) {
+    this.disk = new DirectoryMeter(config.nodeName(), config.dataDir(), directory.nativeLibrary());
     this.authorizer = authorizer;
     this.profile = profile;
     this.directory = directory;
@@ -240,6 +244,11 @@ final class NodeAdmin implements NodeHandlers {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  @Override
+  public DirectoryUsage measureDisk() {
+    return disk.measure();
   }
 
   @Override

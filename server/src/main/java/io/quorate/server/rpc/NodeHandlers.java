@@ -1,5 +1,6 @@
 package io.quorate.server.rpc;
 
+import io.quorate.proto.v1.DirectoryUsage;
 import io.quorate.proto.v1.PromoteMirrorReply;
 import io.quorate.proto.v1.PromoteMirrorRequest;
 import io.quorate.proto.v1.PromotionReply;
@@ -25,6 +26,9 @@ public interface NodeHandlers {
 
   /** Serves a request about the writes that were rolled back after a failover. */
   RollbackReply rollbacks(RollbackRequest request, Caller caller);
+
+  /** Measures the parts of this node's data directory. */
+  DirectoryUsage measureDisk();
 
   /** Starts to replace this node's data, or reports the progress. */
   ResyncReply resync(ResyncRequest request, Caller caller);

@@ -6,6 +6,7 @@ import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.CollectionList;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.Permission;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.WatchRequest;
@@ -118,7 +119,7 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
               if (now.permissions().isAdmin()) {
                 return CompletableFuture.completedFuture(reply);
               }
-              if ((reply.hasLease() || reply.hasLeases())
+              if ((reply.hasLease() || reply.hasLeases() || reply.hasLocks())
                   && !now.principal().equals(access.identity.principal())) {
                 // A reply has only the leases that its caller may see. The caller's identity has
                 // changed since the read started, so repeat the read.
@@ -126,6 +127,10 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
               }
               if (reply.hasLease() && !reply.getLease().getFound()) {
                 return auditHiddenLease(request, access).thenApply(_ -> reply);
+              }
+              if (reply.hasLease()) {
+                return CompletableFuture.completedFuture(
+                    withReadableKeys(reply, now.permissions()));
               }
               if (reply.getScan().hasCollection()) {
                 ReadReply.Builder hidden = reply.toBuilder();
@@ -138,6 +143,15 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
                   ? visibleCollections(request, reply, now.permissions(), access)
                   : CompletableFuture.completedFuture(reply);
             });
+  }
+
+  /** Removes the names of a lease's keys that its owner may not read. */
+  private static ReadReply withReadableKeys(ReadReply reply, Permissions permissions) {
+    var lease = reply.getLease().toBuilder().clearAttachedKeys();
+    reply.getLease().getAttachedKeysList().stream()
+        .filter(key -> permissions.allowsKey(Permission.READ, key))
+        .forEach(lease::addAttachedKeys);
+    return reply.toBuilder().setLease(lease).build();
   }
 
   /**

@@ -75,6 +75,11 @@ record PermissionCheck(Identity caller) {
       case MULTI_GET -> read.getMultiGet().getKeysList().stream().allMatch(key -> key(READ, key));
       case SCAN -> scan(read.getScan());
       case LEASE_GET, LEASE_LIST -> leases();
+      case LIST_LOCKS -> readPrefix(read.getListLocks().getPrefixBytes());
+      case USAGE ->
+          read.getUsage().getCollection().isEmpty()
+              ? readPrefix(read.getUsage().getPrefix())
+              : collection(READ, read.getUsage().getCollection());
       case LIST_COLLECTIONS -> {
         String name = read.getListCollections().getName();
         yield name.isEmpty() || caller.permissions().seesCollection(name) || collection(READ, name);
@@ -102,7 +107,7 @@ record PermissionCheck(Identity caller) {
   boolean watch(WatchRequest watch) {
     return switch (watch.getTargetCase()) {
       case KEY -> key(READ, watch.getKey());
-      case PREFIX -> range(READ, watch.getPrefix(), PrefixSet.end(watch.getPrefix()));
+      case PREFIX -> readPrefix(watch.getPrefix());
       case COLLECTION -> collection(READ, watch.getCollection());
       case TARGET_NOT_SET -> throw unsupported();
     };
@@ -184,6 +189,10 @@ record PermissionCheck(Identity caller) {
 
   private boolean key(Permission needed, ByteString key) {
     return caller.permissions().allowsKey(needed, key) || deny(needed, "key " + quote(key));
+  }
+
+  private boolean readPrefix(ByteString prefix) {
+    return range(READ, prefix, PrefixSet.end(prefix));
   }
 
   private boolean range(Permission needed, ByteString start, ByteString end) {

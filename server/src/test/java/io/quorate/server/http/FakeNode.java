@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.quorate.proto.v1.AuthChange;
 import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.ChangePolicyReply;
+import io.quorate.proto.v1.DirectoryUsage;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.PromoteMirrorReply;
 import io.quorate.proto.v1.PromoteMirrorRequest;
@@ -146,6 +147,11 @@ final class FakeNode implements NodeHealth, NodeHandlers {
   @Override
   public Optional<String> notWritableReason() {
     return notWritable;
+  }
+
+  @Override
+  public DirectoryUsage measureDisk() {
+    return DirectoryUsage.getDefaultInstance();
   }
 
   @Override

@@ -80,6 +80,11 @@ public final class JsonFields {
     return value;
   }
 
+  /** Returns a positive integer field, or 0, which selects the default, if it is absent. */
+  public static int optionalCount(String name, @Nullable Long value) {
+    return value == null ? 0 : (int) inRange(name, value, 1, Integer.MAX_VALUE);
+  }
+
   /** Returns the bytes as text, or null if they are not valid UTF-8. */
   public static @Nullable String text(ByteString bytes) {
     return bytes.isValidUtf8() ? bytes.toStringUtf8() : null;

@@ -13,6 +13,8 @@ public record KeyRecord(
     @Nullable String value,
     @JsonPropertyDescription("replaces value if the value is not valid UTF-8")
         @Nullable String valueBase64,
+    @JsonPropertyDescription("the size of the value; only in a list with keys_only")
+        @Nullable Integer valueBytes,
     @JsonPropertyDescription("the revision of the last write to the key") String revision,
     @JsonPropertyDescription("the revision of the write that created the key")
         String createRevision,
@@ -32,6 +34,7 @@ public record KeyRecord(
         JsonFields.base64(kv.getKey()),
         withValue ? JsonFields.text(kv.getValue()) : null,
         withValue ? JsonFields.base64(kv.getValue()) : null,
+        kv.hasValueBytes() ? kv.getValueBytes() : null,
         JsonFields.unsigned(kv.getRevision()),
         JsonFields.unsigned(kv.getCreateRevision()),
         kv.getVersion(),

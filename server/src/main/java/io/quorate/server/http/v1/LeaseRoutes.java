@@ -10,6 +10,7 @@ import io.quorate.proto.v1.LeaseList;
 import io.quorate.proto.v1.LeaseResult;
 import io.quorate.proto.v1.LeaseRevoke;
 import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.server.api.RequestException;
@@ -57,15 +58,38 @@ public final class LeaseRoutes {
 
   public record Lease(
       @JsonUnwrapped LeaseState state,
-      @JsonPropertyDescription("the number of keys that are attached to the lease") long keys) {
-    static Lease of(LeaseInfo lease) {
+      @JsonPropertyDescription("the number of keys that are attached to the lease") long keys,
+      @JsonPropertyDescription("the user who was granted the lease; absent if it has no owner")
+          @Nullable String owner) {
+    public static Lease of(LeaseInfo lease) {
       String id = JsonFields.unsigned(lease.getLeaseId());
       return new Lease(
-          new LeaseState(id, lease.getTtlMs(), lease.getRemainingMs()), lease.getKeys());
+          new LeaseState(id, lease.getTtlMs(), lease.getRemainingMs()),
+          lease.getKeys(),
+          JsonFields.emptyToNull(lease.getOwner()));
     }
   }
 
-  record GetLeaseResponse(@JsonUnwrapped Lease lease, ReadHeader header) {}
+  record GetLease(
+      String id,
+      @JsonPropertyDescription("whether to return attached_keys") @Nullable Boolean keys) {}
+
+  public record AttachedKey(@Nullable String key, @Nullable String keyBase64) {}
+
+  public record GetLeaseResponse(
+      @JsonUnwrapped Lease lease,
+      @JsonPropertyDescription("those of the first 500 keys that the caller may read")
+          @Nullable List<AttachedKey> attachedKeys,
+      ReadHeader header) {
+    public static GetLeaseResponse of(ReadReply reply, boolean withKeys) {
+      List<AttachedKey> keys =
+          reply.getLease().getAttachedKeysList().stream()
+              .map(key -> new AttachedKey(JsonFields.text(key), JsonFields.base64(key)))
+              .toList();
+      return new GetLeaseResponse(
+          Lease.of(reply.getLease()), withKeys ? keys : null, ReadHeader.of(reply));
+    }
+  }
 
   record ListLeases(
       @JsonPropertyDescription("the maximum number of leases; a page ends after 1000")
@@ -85,7 +109,7 @@ public final class LeaseRoutes {
         Route.v1("GET", "/v1/leases", "listLeases", "lists leases")
             .read(ListLeases.class, ListLeasesResponse.class, LeaseRoutes::list),
         Route.v1("GET", "/v1/leases/{id}", "getLease", "returns a lease without renewing it")
-            .read(LeaseId.class, GetLeaseResponse.class, LeaseRoutes::get),
+            .read(GetLease.class, GetLeaseResponse.class, LeaseRoutes::get),
         Route.v1("POST", "/v1/leases/{id}/keep-alive", "keepLeaseAlive", "renews a lease")
             .write(LeaseId.class, LeaseResponse.class, LeaseRoutes::keepAlive),
         Route.v1("DELETE", "/v1/leases/{id}", "revokeLease", "revokes a lease and deletes its keys")
@@ -123,23 +147,24 @@ public final class LeaseRoutes {
             });
   }
 
-  private static CompletableFuture<GetLeaseResponse> get(LeaseId id, ApiCall call) {
-    LeaseGet.Builder get = LeaseGet.newBuilder().setLeaseId(id.value());
+  private static CompletableFuture<GetLeaseResponse> get(GetLease request, ApiCall call) {
+    LeaseGet.Builder get =
+        LeaseGet.newBuilder()
+            .setLeaseId(JsonFields.parseUnsigned("id", request.id))
+            .setKeys(JsonFields.isTrue(request.keys));
     return call.read(ReadRequest.newBuilder().setLeaseGet(get))
         .thenApply(
             reply -> {
               if (!reply.getLease().getFound()) {
-                throw RequestException.notFound("lease " + id.id + " does not exist");
+                throw RequestException.notFound("lease " + request.id + " does not exist");
               }
-              return new GetLeaseResponse(Lease.of(reply.getLease()), ReadHeader.of(reply));
+              return GetLeaseResponse.of(reply, get.getKeys());
             });
   }
 
   private static CompletableFuture<ListLeasesResponse> list(ListLeases request, ApiCall call) {
-    LeaseList.Builder list = LeaseList.newBuilder();
-    if (request.limit != null) {
-      list.setLimit((int) JsonFields.inRange("limit", request.limit, 1, Integer.MAX_VALUE));
-    }
+    LeaseList.Builder list =
+        LeaseList.newBuilder().setLimit(JsonFields.optionalCount("limit", request.limit));
     if (request.page != null) {
       list.setFrom(JsonFields.parseUnsigned("page", request.page));
     }

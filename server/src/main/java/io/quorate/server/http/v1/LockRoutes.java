@@ -5,7 +5,11 @@ import com.google.protobuf.ByteString;
 import io.quorate.proto.v1.AcquireLockReply;
 import io.quorate.proto.v1.AcquireLockRequest;
 import io.quorate.proto.v1.KeyValue;
+import io.quorate.proto.v1.ListLocks;
+import io.quorate.proto.v1.LockContender;
+import io.quorate.proto.v1.LockInfo;
 import io.quorate.proto.v1.ReadOptions;
+import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ReleaseLockRequest;
 import io.quorate.server.api.LimitExceededException;
 import io.quorate.server.api.LockApi;
@@ -81,11 +85,60 @@ public record LockRoutes(Supplier<LockApi> locks) {
   record ReleaseLockResponse(
       @JsonPropertyDescription("whether the lease held the lock") boolean released) {}
 
+  record LockFilter(
+      @JsonPropertyDescription("selects the locks whose names start with it")
+          @Nullable String prefix,
+      @JsonPropertyDescription("the maximum number of locks; a page ends after 1000")
+          @Nullable Long limit,
+      @JsonPropertyDescription("next_page from the previous response") @Nullable String page) {}
+
+  public record Contender(
+      String lease,
+      @JsonPropertyDescription("the lease's owner; absent unless the caller may see the lease")
+          @Nullable String owner,
+      @JsonPropertyDescription("absent unless the caller may see the lease")
+          @Nullable Long remainingMs,
+      @Nullable String value,
+      @Nullable String valueBase64) {
+    static Contender of(LockContender contender) {
+      return new Contender(
+          JsonFields.unsigned(contender.getKv().getLeaseId()),
+          JsonFields.emptyToNull(contender.getLease().getOwner()),
+          contender.hasLease() ? contender.getLease().getRemainingMs() : null,
+          JsonFields.text(contender.getKv().getValue()),
+          JsonFields.base64(contender.getKv().getValue()));
+    }
+  }
+
+  public record LockState(
+      String name,
+      @JsonPropertyDescription("absent while the lock passes to a waiter")
+          @Nullable Contender holder,
+      @Nullable String fencingToken,
+      @JsonPropertyDescription("the first 100 waiters, in order") List<Contender> waiters,
+      long waiterCount) {
+    public static LockState of(LockInfo lock) {
+      return new LockState(
+          lock.getName(),
+          lock.hasHolder() ? Contender.of(lock.getHolder()) : null,
+          JsonFields.unsignedUnlessZero(lock.getHolder().getKv().getCreateRevision()),
+          lock.getWaitersList().stream().map(Contender::of).toList(),
+          lock.getWaiterCount());
+    }
+  }
+
+  record ListLocksResponse(
+      List<LockState> items,
+      @JsonPropertyDescription("absent on the last page") @Nullable String nextPage,
+      ReadHeader header) {}
+
   public List<Route<?, ?>> all() {
     String path = "/v1/locks/{name}";
     return Route.withQueryVariants(
         "/locks/{name}",
         "/lock",
+        Route.v1("GET", "/v1/locks", "listLocks", "lists locks with their holders and waiters")
+            .read(LockFilter.class, ListLocksResponse.class, LockRoutes::list),
         Route.v1("PUT", path, "acquireLock", "acquires a lock, or waits for it")
             .other(Rule.AUTHENTICATED, AcquireLock.class, AcquireLockResponse.class, this::acquire),
         Route.v1("GET", path, "getLock", "returns the holder of a lock, or 404 if it has none")
@@ -146,5 +199,21 @@ public record LockRoutes(Supplier<LockApi> locks) {
         .get()
         .release(request, call.context())
         .thenApply(reply -> new ReleaseLockResponse(reply.getReleased()));
+  }
+
+  private static CompletableFuture<ListLocksResponse> list(LockFilter fields, ApiCall call) {
+    var list =
+        ListLocks.newBuilder()
+            .setPrefix(JsonFields.orEmpty(fields.prefix))
+            .setLimit(JsonFields.optionalCount("limit", fields.limit))
+            .setFrom(
+                JsonFields.decodeBase64("page", JsonFields.orEmpty(fields.page)).toStringUtf8());
+    return call.read(ReadRequest.newBuilder().setListLocks(list))
+        .thenApply(
+            reply ->
+                new ListLocksResponse(
+                    reply.getLocks().getLocksList().stream().map(LockState::of).toList(),
+                    JsonFields.pageToken(reply.getLocks().getNextBytes()),
+                    ReadHeader.of(reply)));
   }
 }

@@ -9,6 +9,7 @@ import static io.quorate.server.security.Rule.CLUSTER_READ;
 import static io.quorate.server.security.Rule.UNCONFIRMED_ADMIN;
 
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import io.quorate.proto.v1.DirectoryUsage;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.PromoteMirrorReply;
 import io.quorate.proto.v1.PromoteMirrorRequest;
@@ -144,6 +145,12 @@ public record NodeRoutes(AdminCalls admin) {
         resyncRoute(
             Route.v1("DELETE", PATH + "/staged-backup", "discardBackup", "deletes a staged backup"),
             ResyncRequest.newBuilder().setDiscard(true).build()),
+        Route.v1("GET", PATH + "/disk", "getDiskUsage", "measures the parts of a data directory")
+            .other(
+                CLUSTER_READ,
+                Target.class,
+                DirectoryUsage.class,
+                (target, call) -> admin.onNode(target.node(), call, admin.handlers()::measureDisk)),
         Route.v1("GET", PATH + "/rollbacks", "listRollbacks", "lists sets of rolled-back writes")
             .other(
                 UNCONFIRMED_ADMIN,

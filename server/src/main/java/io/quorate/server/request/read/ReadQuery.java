@@ -29,10 +29,11 @@ import java.util.List;
 import java.util.Optional;
 
 /** A read request that can be served from a single snapshot of this node's data. */
-sealed interface ReadQuery {
+interface ReadQuery {
   int MAX_KEYS = 1000;
   long MAX_BYTES = 4L << 20;
   int MAX_LEASES = 1000;
+  int MAX_LEASE_KEYS = 500;
 
   /**
    * Runs the query against a snapshot of the data and the search indexes, and stores the result in
@@ -62,7 +63,11 @@ sealed interface ReadQuery {
             request.getMultiGet().getKeysList().stream().map(ReadQuery::key).toList(),
             call.memory());
       }
-      case LEASE_GET -> new SingleLease(request.getLeaseGet().getLeaseId(), requester(call));
+      case LEASE_GET ->
+          new SingleLease(
+              request.getLeaseGet().getLeaseId(), request.getLeaseGet().getKeys(), requester(call));
+      case LIST_LOCKS -> new LockListQuery(request.getListLocks(), requester(call));
+      case USAGE -> new UsageQuery(request.getUsage(), call);
       case LEASE_LIST -> {
         long limit = Integer.toUnsignedLong(request.getLeaseList().getLimit());
         yield new Leases(
@@ -110,12 +115,13 @@ sealed interface ReadQuery {
         .orElseGet(GetResult::getDefaultInstance);
   }
 
-  private static io.quorate.proto.v1.LeaseInfo result(LeaseInfo lease) {
+  static io.quorate.proto.v1.LeaseInfo result(LeaseInfo lease) {
     return io.quorate.proto.v1.LeaseInfo.newBuilder()
         .setLeaseId(lease.leaseId())
         .setTtlMs(lease.ttlMs())
         .setRemainingMs(lease.remainingMs())
         .setKeys(lease.keys())
+        .setOwner(lease.owner())
         .setFound(true)
         .build();
   }
@@ -233,18 +239,22 @@ sealed interface ReadQuery {
   }
 
   /** A query that looks up one lease by its ID. */
-  record SingleLease(long id, Requester requester) implements ReadQuery {
+  record SingleLease(long id, boolean withKeys, Requester requester) implements ReadQuery {
     @Override
     public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
       reply.setLease(
           view.lease(id, requester)
               .map(ReadQuery::result)
               .orElseGet(() -> io.quorate.proto.v1.LeaseInfo.newBuilder().setLeaseId(id).build()));
+      if (withKeys && reply.getLease().getFound()) {
+        view.leaseKeys(id, MAX_LEASE_KEYS)
+            .forEach(key -> reply.getLeaseBuilder().addAttachedKeys(key.toByteString()));
+      }
     }
 
     @Override
     public boolean isLongRunning() {
-      return false;
+      return withKeys;
     }
   }
 

@@ -116,6 +116,9 @@ record ScanRange(
     int records = limit == 0 ? MAX_PAGE_RECORDS : Math.min(limit, MAX_PAGE_RECORDS);
     RangeScanPage found = view.scan(from, end, records, pageBytes, keysOnly);
     found.records().forEach(record -> page.addKvs(record.toProto()));
+    for (int i = 0; i < found.omittedBytes().size(); i++) {
+      page.setKvs(i, page.getKvs(i).toBuilder().setValueBytes(found.omittedBytes().get(i)));
+    }
     return new Slice(page, found.resume());
   }
 
