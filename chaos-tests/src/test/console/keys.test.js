@@ -95,7 +95,7 @@ test("an edit keeps the TTL, the lease, binary data and line endings", async (op
   let nowMs = Date.now();
   await until("the list counts the TTL down", async () => {
     await page.clock.setFixedTime((nowMs += 600_000));
-    return page.getByRole("row", { name: "keep/crlf TTL elapsed" }).isVisible();
+    return page.getByRole("row", { name: /keep.crlf .* TTL elapsed/ }).isVisible();
   });
 
   // A key with a TTL makes an idle cluster write log entries, which would affect other tests.
@@ -210,6 +210,24 @@ test("browses keys page by page, without their values", async (open) => {
   await assertAccessible(page);
 });
 
+test("shows the sizes of keys, prefixes and the data directory", async (open) => {
+  const cluster = await consensusCluster();
+  const { leader } = await cluster.roles();
+  await putAll(cluster, ["size/a/1", "size/a/2", "size/b/1"]);
+  const page = await open(cluster, leader, { route: "#/keys?prefix=size/" });
+  await page.getByText(/3 keys, 27\sB in total/).waitFor();
+  await page.getByRole("row", { name: /size.b.1 1\sB/ }).waitFor();
+  await page.getByRole("link", { name: /size.a. 18\sB/ }).click();
+  await page.getByText(/2 keys, 18\sB in total/).waitFor();
+
+  await page.getByRole("link", { name: "Usage" }).click();
+  await page.getByRole("row", { name: /Change\slog/ }).waitFor();
+  await page.getByRole("textbox", { name: "Prefix" }).fill("size/");
+  await page.keyboard.press("Enter");
+  await page.getByRole("row", { name: /size.a. 2 18\sB 67%/ }).waitFor();
+  await assertAccessible(page);
+});
+
 test("offers the local copy of the keys without a leader", async (open) => {
   const cluster = await consensusCluster();
   const { leader, followers } = await cluster.roles();
@@ -257,4 +275,9 @@ test("a user with a few prefixes and collections gets usable pages", async (open
   assert.equal(await link("payroll").count(), 0);
   await link("team-notes").click();
   await page.getByText("The collection is empty.").waitFor();
+
+  await link("Usage").click();
+  await link("own/a").waitFor();
+  await page.getByRole("row", { name: "team-notes" }).waitFor();
+  assert.doesNotMatch(await page.getByRole("main").textContent(), /secret|payroll|Data directory/);
 });

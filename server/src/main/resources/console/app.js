@@ -24,6 +24,7 @@ const PAGES = [
     icon: "collection",
     module: "./pages/collections.js",
   },
+  { path: "/usage", title: "Usage", icon: "server", module: "./pages/usage.js" },
   { path: "/actions", title: "Actions", icon: "action", module: "./pages/actions.js" },
 ];
 

@@ -1,9 +1,11 @@
+import { useState } from "preact/hooks";
 import { Badge, Button, Card, Empty, Loading, Table } from "../../components/index.js";
-import { formatNumber, plural, UNKNOWN } from "../../lib/format.js";
+import { formatBytes, formatNumber, plural, UNKNOWN } from "../../lib/format.js";
 import { html } from "../../lib/html.js";
 import { fromEscaped, nameOf, writeField } from "../data/bytes.js";
 import { Pager, ReadError, usePages } from "../data/reads.js";
 import { Countdown } from "./countdown.js";
+import { Totals } from "./totals.js";
 
 const PAGE_SIZE = 50;
 const MAX_NAME_CHARACTERS = 200;
@@ -20,15 +22,18 @@ export function keyColumn(selected, linkTo) {
 
 /** Lists the keys with a prefix, without their values. Loads again when `generation` changes. */
 export function KeyList({ prefix, selected, linkTo, generation }) {
+  const [refreshes, setRefreshes] = useState(0);
+  const reload = () => setRefreshes((count) => count + 1);
   const range = writeField("prefix", fromEscaped(prefix));
-  const { data, error, loading, reload, pager } = usePages(
+  const { data, error, loading, pager } = usePages(
     (read, page) =>
       read("/v1/keys", { query: { ...range, page, limit: PAGE_SIZE, keys_only: true } }),
     prefix,
-    [generation],
+    [generation, refreshes],
   );
   const columns = [
     keyColumn(selected, linkTo),
+    { header: "Value size", numeric: true, cell: (row) => formatBytes(row.value_bytes) },
     { header: "Expires", numeric: true, cell: expiry },
     { header: "Version", numeric: true, optional: true, cell: (row) => formatNumber(row.version) },
     !selected && { header: "Revision", numeric: true, optional: true, cell: (row) => row.revision },
@@ -49,6 +54,7 @@ export function KeyList({ prefix, selected, linkTo, generation }) {
         <${Button} small icon="refresh" label="Refresh keys" busy=${loading} onClick=${reload} />
       `}
     >
+      <${Totals} prefix=${prefix} dependencies=${[generation, refreshes]} />
       <${ReadError} title="Cannot list the keys" error=${error} onRetry=${reload} />
       ${!data && !error && html`<${Loading} />`}
       ${
