@@ -87,7 +87,7 @@ public final class RocksLibrary {
         // The shared library was loaded, so a copy extracted at an earlier startup is not needed.
         DurableFiles.deleteTree(directory);
       } else {
-        RocksDB.loadLibrary(List.of(library.extractTo(directory).toString()));
+        RocksDB.loadLibrary(List.of(library.extractTo(directory).toAbsolutePath().toString()));
       }
       loaded = true;
       return Optional.empty();

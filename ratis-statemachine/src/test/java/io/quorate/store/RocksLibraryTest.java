@@ -52,7 +52,9 @@ class RocksLibraryTest {
   @Test
   void killedServerLeavesNothingInTheTemporaryDirectory(
       @TempDir Path directory, @TempDir Path temporary) throws Exception {
-    assertLoads(CLASS_PATH, temporary, directory.toString());
+    // An embedded node may have a relative data directory.
+    assertLoads(
+        CLASS_PATH, temporary, Path.of("").toAbsolutePath().relativize(directory).toString());
     assertEquals(1, entries(directory).size());
     assertEquals(List.of(), entries(temporary));
   }
