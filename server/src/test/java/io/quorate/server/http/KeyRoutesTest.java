@@ -3,6 +3,7 @@ package io.quorate.server.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class KeyRoutesTest {
   private static final ClusterApi NO_CLUSTER = FakeCluster.of(ClusterStatus.getDefaultInstance());
@@ -166,6 +168,24 @@ class KeyRoutesTest {
     String error = post(body, 400).get("error").asText();
     assertTrue(error.contains(expected), error);
     assertEquals(List.of(), keys.writes);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "{\"key\":\"k\"",
+        "{\"key\":\"k\"]",
+        "{\"key\":\"k",
+        "{\"ttl\":NaN}",
+        "{\"ttl\":+1}",
+        "{/**/}",
+        "{key}",
+        "}"
+      })
+  void reportsThePositionOfASyntaxErrorWithoutParserInternals(String body) throws Exception {
+    String error = post(body, 400).get("error").asText();
+    assertFalse(error.matches(".*(Source|Feature|`|VALUE_|code \\d).*"), error);
+    assertTrue(error.matches(".* \\(line 1, column \\d+\\)"), error);
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.quorate.server.http.route;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonStreamContext;
@@ -38,6 +39,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -120,6 +122,12 @@ public final class ApiJson {
    * annotations on every call.
    */
   private static final Map<RecordComponent, Field> FIELDS = new ConcurrentHashMap<>();
+
+  /** The parts of Jackson's messages that name its own options, token types and input source. */
+  private static final Pattern PARSER_INTERNALS =
+      Pattern.compile(
+          " \\([^()]*(\\[Source: |Feature ').*|: enable `.*|, from `[^`]*`| \\(code \\d[^()]*\\)"
+              + "|(?<=end-of-input) in ([A-Z_]+|null)$");
 
   private ApiJson() {}
 
@@ -397,8 +405,13 @@ public final class ApiJson {
   }
 
   private static String reason(IOException e) {
-    return e instanceof JsonProcessingException json
-        ? json.getOriginalMessage()
-        : String.valueOf(e.getMessage());
+    if (!(e instanceof JsonProcessingException json)) {
+      return String.valueOf(e.getMessage());
+    }
+    String reason = PARSER_INTERNALS.matcher(json.getOriginalMessage()).replaceAll("");
+    JsonLocation at = json.getLocation();
+    return at == null || at.getLineNr() < 1
+        ? reason
+        : "%s (line %d, column %d)".formatted(reason, at.getLineNr(), at.getColumnNr());
   }
 }
