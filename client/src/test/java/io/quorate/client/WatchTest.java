@@ -7,6 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import io.quorate.client.FakeWatch.Cut;
 import io.quorate.proto.v1.ErrorCode;
 import java.time.Duration;
@@ -19,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.slf4j.LoggerFactory;
 
 /** Tests how a watch is routed, resumed and ended. */
 @Timeout(60)
@@ -83,6 +87,33 @@ class WatchTest {
         assertEquals(List.of(5L, 6L, 7L), take(watch, 3));
         assertEquals(responses + 1, server.cuts());
       }
+    }
+  }
+
+  @Test
+  void theWarningAboutAnOutageStatesItsCauseOnce() {
+    var warning = new CompletableFuture<String>();
+    var appender =
+        new AppenderBase<ILoggingEvent>() {
+          @Override
+          protected void append(ILoggingEvent event) {
+            warning.complete(event.getFormattedMessage());
+          }
+        };
+    appender.start();
+    var logger = (Logger) LoggerFactory.getLogger("io.quorate.client.internal.WatchCall");
+    logger.addAppender(appender);
+    client.awaitReady(TIMEOUT);
+    try (var watch = client.kv().withTimeout(Duration.ofSeconds(2)).watchPrefix("").open()) {
+      assertEquals(server.append(1, 0), take(watch, 1));
+      server.refusal = node -> ErrorCode.UNAVAILABLE;
+      servingNode().kill();
+      await().atMost(TIMEOUT).until(warning::isDone);
+      assertEquals(
+          "a watch is disconnected and keeps trying to resume: UNAVAILABLE scripted",
+          warning.join());
+    } finally {
+      logger.detachAppender(appender);
     }
   }
 

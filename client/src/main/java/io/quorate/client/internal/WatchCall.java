@@ -14,6 +14,7 @@ import io.quorate.proto.v1.WatchRequest;
 import io.quorate.proto.v1.WatchResponse;
 import io.quorate.retry.Backoff;
 import java.time.Duration;
+import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -155,7 +156,12 @@ final class WatchCall implements WatchHandle {
     }
     if (remainingNanos() <= 0 && !warned) {
       warned = true;
-      log.warn("a watch is disconnected and keeps trying to resume: {}", attempts.history());
+      var error = attempts.lastError;
+      log.warn(
+          "a watch is disconnected and keeps trying to resume: {}",
+          error == null
+              ? String.join("; ", new LinkedHashSet<>(attempts.history()))
+              : ErrorMapper.text(error));
     }
     var route = new Request.Watch(options.preference(), attempts.failedNodes, attempts.lastNode);
     var unused =
