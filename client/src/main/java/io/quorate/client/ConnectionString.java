@@ -14,7 +14,8 @@ import java.util.Map;
  * quorate://host:port,host:port/?option=value&option=value}. The scheme is optional. {@link
  * QuorateClientBuilder#connectionString} lists the options.
  */
-record ConnectionString(List<String> endpoints, Map<String, String> options) {
+record ConnectionString(List<String> endpoints, boolean https, Map<String, String> options) {
+  static final String HTTPS = "https://";
   private static final String SCHEME = "quorate://";
   private static final int DEFAULT_PORT = 7400;
   private static final String URL_HINT = "; use a node's gRPC address, not its HTTP URL";
@@ -23,16 +24,13 @@ record ConnectionString(List<String> endpoints, Map<String, String> options) {
     var rest = text.startsWith(SCHEME) ? text.substring(SCHEME.length()) : text;
     var queryStart = rest.indexOf('?');
     var hosts = queryStart < 0 ? rest : rest.substring(0, queryStart);
-    if (hosts.contains("://")) {
-      throw new IllegalArgumentException(
-          "connection string must have the form quorate://HOST:PORT,…/?OPTION=VALUE; found \"%s\"%s"
-              .formatted(text, URL_HINT));
-    }
     if (hosts.endsWith("/")) {
       hosts = hosts.substring(0, hosts.length() - 1);
     }
     return new ConnectionString(
-        endpoints(hosts), queryStart < 0 ? Map.of() : options(rest.substring(queryStart + 1)));
+        endpoints(hosts),
+        hosts.contains(HTTPS),
+        queryStart < 0 ? Map.of() : options(rest.substring(queryStart + 1)));
   }
 
   private static List<String> endpoints(String hosts) {
@@ -45,11 +43,15 @@ record ConnectionString(List<String> endpoints, Map<String, String> options) {
 
   /**
    * Validates a {@code host:port} endpoint, and appends the default port if the port is optional
-   * and missing. An IPv6 host must be in brackets.
+   * and missing. An IPv6 host must be in brackets. Removes {@code http://} or {@code https://},
+   * after which the port is required.
    */
   static String endpoint(String text, boolean portOptional) {
     var hasPort = text.indexOf(':', Math.max(0, text.lastIndexOf(']'))) >= 0;
-    var endpoint = portOptional && !hasPort ? text + ":" + DEFAULT_PORT : text;
+    var endpoint =
+        portOptional && !hasPort
+            ? text + ":" + DEFAULT_PORT
+            : text.replaceFirst("^https?://([^/]*)/?$", "$1");
     try {
       // Parse the endpoint as a URI authority, because gRPC parses it that way.
       var uri = new URI("//" + endpoint);

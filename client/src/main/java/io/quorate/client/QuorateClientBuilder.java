@@ -53,7 +53,8 @@ public final class QuorateClientBuilder {
   /**
    * Sets the seed endpoints through which the client finds the cluster. One reachable endpoint is
    * enough. If the endpoints name only mirrors, the client reads from them by default, and still
-   * sends writes to the leader.
+   * sends writes to the leader. An address may start with {@code http://}, or with {@code
+   * https://}, which turns TLS on.
    *
    * @param hostPorts the gRPC addresses of one or more nodes, each as {@code host:port}
    * @throws IllegalArgumentException if an address is malformed
@@ -71,7 +72,9 @@ public final class QuorateClientBuilder {
   public QuorateClientBuilder endpoints(List<String> hostPorts) {
     endpoints =
         hostPorts.stream().map(hostPort -> ConnectionString.endpoint(hostPort, false)).toList();
-    return this;
+    return hostPorts.stream().anyMatch(hostPort -> hostPort.startsWith(ConnectionString.HTTPS))
+        ? tls(tlsOrDefault())
+        : this;
   }
 
   /**
@@ -104,6 +107,9 @@ public final class QuorateClientBuilder {
   public QuorateClientBuilder connectionString(String text) {
     var parsed = ConnectionString.parse(text);
     endpoints = parsed.endpoints();
+    if (parsed.https()) {
+      tls(tlsOrDefault());
+    }
     var setters = new TreeMap<String, Consumer<String>>();
     setters.put("timeout", value -> timeout(DurationText.parse(value)));
     setters.put("client-name", this::clientName);

@@ -60,12 +60,22 @@ class ConnectionStringTest {
     "quorate://my_db, letters",
     "quorate://ada@n1:7400, letters",
     "quorate://my_db:7400, letters",
-    "http://n1, quorate://",
-    "http://n1:7402, gRPC address",
+    "http://n1, HOST:PORT",
+    "http://n1:7402/v1, gRPC address",
+    "redis://n1:7400, gRPC address",
+    "https://n1:7400?tls=false, conflicts",
   })
   void rejectsInvalidInputWithAHint(String text, String hint) {
     var failure = assertThrows(IllegalArgumentException.class, () -> parse(text));
     assertTrue(String.valueOf(failure.getMessage()).contains(hint), failure.getMessage());
+  }
+
+  @Test
+  void acceptsTheSchemesOfTheCommandLine() {
+    assertEquals(parse("n1:7400,n2:7410"), parse("http://n1:7400/,http://n2:7410/"));
+    var builder = QuorateClient.builder().endpoints("https://n1:7400");
+    assertEquals(List.of("n1:7400"), builder.settings().endpoints());
+    assertThrows(IllegalArgumentException.class, () -> builder.connectionString("n1?tls=false"));
   }
 
   @Test
@@ -75,7 +85,7 @@ class ConnectionStringTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"http://n1:7402, gRPC address", "'n1:7400,n2:7400', connectionString"})
+  @CsvSource({"http://n1:7402/v1, gRPC address", "'n1:7400,n2:7400', connectionString"})
   void rejectsAUrlOrAListAsAnEndpointWithAHint(String text, String hint) {
     var failure =
         assertThrows(IllegalArgumentException.class, () -> QuorateClient.builder().endpoints(text));

@@ -220,6 +220,14 @@ final class ErrorMapper {
           + "; either the node's version is too old for this request, or this is not its client"
           + " port (base_port, the first of its ports)";
     }
+    // gRPC drops the cause if an HTTP/1 response arrives before the first call has started.
+    if (text.endsWith("Network closed for unknown reason")) {
+      return "the connection was closed; either the node has stopped, or this is the HTTP port"
+          + " instead of the client port";
+    }
+    if (text.contains("Failed ALPN negotiation")) {
+      return "the server does not offer HTTP/2; if this is the HTTP port, use the client port";
+    }
     if (cause == null || cause.getMessage() == null) {
       return text;
     }
