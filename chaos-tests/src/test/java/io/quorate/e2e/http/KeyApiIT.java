@@ -5,11 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.quorate.chaos.SharedCluster;
 import io.quorate.chaos.cluster.Cluster;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
 import io.quorate.testing.EventReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,6 +26,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -325,6 +329,23 @@ class KeyApiIT {
     assertEquals(primaryUrl + target, response.headers().firstValue("Location").orElse(""));
     assertFields("{'code':'NOT_LEADER','outcome':'NOT_APPLIED'}", json(response.body()));
     assertEquals(503, send(replicaUrl, "DELETE /kv/del/k").statusCode());
+    String rejection = send(replicaUrl, "POST /kv/set {'key':'k','value':'v'}").body();
+    assertTrue(rejection.contains("the primary at " + primaryUrl), rejection);
+  }
+
+  /** gRPC's error depends on whether the response arrives before the call starts. */
+  @RepeatedTest(10)
+  void theJavaClientRecognizesTheHttpPort() {
+    try (var client = QuorateClient.connect(primaryUrl + "?timeout=200ms")) {
+      await()
+          .until(
+              () -> {
+                String failure =
+                    assertThrows(QuorateException.class, () -> client.kv().get("k")).toString();
+                assertFalse(failure.contains("unknown reason"), failure);
+                return failure.contains("is the HTTP port");
+              });
+    }
   }
 
   @ParameterizedTest

@@ -46,6 +46,14 @@ final class HttpErrors {
     return HttpReply.json(status, headers(error), toFailure(error));
   }
 
+  /** Returns an error response whose message has the leader's URL instead of its gRPC address. */
+  HttpReply toReplyWithLeader(Throwable failure, String url) {
+    Error error = errors.toError(ExceptionCauses.of(failure));
+    String message = error.getMessage().replace(error.getLeader(), url);
+    return HttpReply.json(
+        status(error), headers(error), toFailure(error.toBuilder().setMessage(message).build()));
+  }
+
   /** Returns the description of an error that occurs after the response's status has been sent. */
   Failure toFailure(Throwable failure) {
     return toFailure(errors.toError(ExceptionCauses.of(failure)));

@@ -177,9 +177,7 @@ final class HttpRequestExchange {
     CompletableFuture<HttpReply> reply =
         AsyncCalls.call(() -> dispatch(route, match.layout(), match.parameters(), caller, slot))
             .whenComplete((_, _) -> slot.close());
-    return route.kind() == Route.Kind.UNVERSIONED
-        ? reply
-        : reply.exceptionallyCompose(this::redirectOrFail);
+    return reply.exceptionallyCompose(failure -> redirectOrFail(route, failure));
   }
 
   private void admitConnection(Caller caller) {
@@ -194,15 +192,26 @@ final class HttpRequestExchange {
     }
   }
 
-  /** Returns the error response, with status 307 if the leader can serve the request instead. */
-  private CompletableFuture<HttpReply> redirectOrFail(Throwable failure) {
-    HttpReply error = errors.toReply(failure);
+  /**
+   * Returns the error response, with the leader's URL if the leader can serve the request instead.
+   * Unversioned routes do not redirect, because {@code curl -f} would report that as a success.
+   */
+  private CompletableFuture<HttpReply> redirectOrFail(Route<?, ?> route, Throwable failure) {
     String scheme = tlsSession() == null ? "http://" : "https://";
     String target = request.getHttpURI().getPathQuery();
     return redirects
         .targetFor(failure)
         .thenApply(
-            leader -> leader.map(host -> error.redirectTo(scheme + host + target)).orElse(error));
+            leader -> {
+              if (leader.isEmpty()) {
+                return errors.toReply(failure);
+              }
+              String url = scheme + leader.get();
+              HttpReply error = errors.toReplyWithLeader(failure, url);
+              return route.kind() == Route.Kind.UNVERSIONED
+                  ? error
+                  : error.redirectTo(url + target);
+            });
   }
 
   private <Q> CompletableFuture<HttpReply> dispatch(

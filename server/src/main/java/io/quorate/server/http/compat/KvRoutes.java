@@ -5,17 +5,20 @@ import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.google.protobuf.ByteString;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.Delete;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Get;
 import io.quorate.proto.v1.KeyValue;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.ReadRequest;
+import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.http.route.HttpException;
 import io.quorate.server.http.route.JsonFields;
 import io.quorate.server.http.route.KvRequestExecutor;
 import io.quorate.server.http.route.Route;
+import io.quorate.server.request.read.ReadIndexResolver;
 import io.quorate.server.security.Rule;
 import java.util.Base64;
 import java.util.List;
@@ -156,6 +159,8 @@ public final class KvRoutes {
         .get()
         .reads()
         .read(read.build(), context)
+        .exceptionallyCompose(
+            failure -> CompletableFuture.failedFuture(withAdvice(request, failure)))
         .thenApply(
             reply -> {
               if (!reply.getGet().getFound()) {
@@ -173,6 +178,21 @@ public final class KvRoutes {
                   kv.getVersion(),
                   reply.getHeader().getNode());
             });
+  }
+
+  /** Adds the option that avoids the wait to the error of a read that waited for the leader. */
+  private static Throwable withAdvice(GetRequest request, Throwable failure) {
+    if (request.consistency != ReadConsistency.EVENTUAL
+        && ExceptionCauses.of(failure) instanceof RequestException rejection) {
+      var error = rejection.error();
+      if (error.getCode() == ErrorCode.TIMEOUT
+          || error.getMessage().startsWith(ReadIndexResolver.NO_LEADER)) {
+        String advice = ". To read this node's data, which may be stale, add ?consistency=eventual";
+        return new RequestException(
+            error.toBuilder().setMessage(error.getMessage() + advice).build());
+      }
+    }
+    return failure;
   }
 
   private CompletableFuture<DeleteReply> delete(DeleteRequest request, RequestContext context) {

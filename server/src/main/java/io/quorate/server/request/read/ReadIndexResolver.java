@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * changes until the deadline.
  */
 public final class ReadIndexResolver {
+  /** The start of the error message if no leader provides a read index. */
+  public static final String NO_LEADER = "no leader confirmed its leadership within the deadline";
+
   private static final Duration RETRY_DELAY = Duration.ofMillis(20);
 
   private final Function<Consistency, CompletableFuture<ConfirmedReadIndex>> attempt;
@@ -94,8 +97,7 @@ public final class ReadIndexResolver {
 
   private RequestException noLeader(@Nullable String cause) {
     RequestException unavailable =
-        RequestException.unavailable(
-            "no leader confirmed its leadership within the deadline; last error: " + cause);
+        RequestException.unavailable(NO_LEADER + "; last error: " + cause);
     return new RequestException(
         unavailable.error().toBuilder().setLeader(leaderAddress.get()).build());
   }
