@@ -44,7 +44,7 @@ class Needle {
 
       // Failover
       replica.promoteToPrimary();
-      replica.demoteToReplica(primary.name());
+      primary.demoteToReplica(replica.address());
     }
 
     // Setting Up a Raft Cluster

@@ -155,7 +155,10 @@ class EmbeddedNodeIT {
       assertEquals(replica.address(), replicaStatus.address());
       await().until(() -> replication.stats().bytesSent() > 0);
 
-      replica.promoteToPrimary();
+      long epoch = replica.promoteToPrimary().epoch();
+      assertEquals(epoch, primary.demoteToReplica(replica.address()).epoch());
+      assertFalse(primary.isLeader());
+      assertThrows(UnsafeOperationException.class, () -> replica.demoteToReplica(replica.name()));
       await().until(() -> replica.isLeader() && replication.status().connectedReplicas() == 1);
       replica.demoteToReplica(primary.name());
       await().until(primary::isLeader);

@@ -5,11 +5,14 @@ import io.quorate.client.LeaderChange;
 import io.quorate.client.PromotionResult;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ReplicationLag;
+import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.internal.StatusDecoder;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.node.ServerNode;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -79,23 +82,45 @@ public final class EmbeddedNode implements AutoCloseable {
    * {@link io.quorate.client.Replication#promote}.
    *
    * @return the new epoch and its primary
-   * @throws io.quorate.client.UnsafeOperationException if acknowledged writes could be lost;
-   *     nothing has changed
+   * @throws UnsafeOperationException if acknowledged writes could be lost; nothing has changed
    */
   public PromotionResult promoteToPrimary() {
     return client.replication().promote(name());
   }
 
   /**
-   * Demotes this primary to a replica by promoting another node.
+   * Demotes this primary to a replica by promoting another node. Does nothing if that node has
+   * already replaced this one, for example through {@link #promoteToPrimary()}.
    *
    * @param successor the name or address of the replica that becomes the primary
    * @return the new epoch and its primary
-   * @throws io.quorate.client.UnsafeOperationException if acknowledged writes could be lost;
-   *     nothing has changed
+   * @throws UnsafeOperationException if acknowledged writes could be lost; nothing has changed
    */
   public PromotionResult demoteToReplica(String successor) {
-    return client.replication().promote(successor);
+    try {
+      return client.replication().promote(successor);
+    } catch (UnsafeOperationException refusal) {
+      ClusterStatus status = clusterStatus();
+      String primary =
+          status
+              .replication()
+              .primary()
+              .filter(it -> it.reachable() && !isLeader() && !it.name().equals(name()))
+              .filter(it -> List.of(it.name(), it.id(), it.address()).contains(successor))
+              .orElseThrow(() -> refusal)
+              .name();
+      String message = primary + " is already the primary";
+      return new PromotionResult(
+          primary,
+          primary,
+          true,
+          status.epoch(),
+          Duration.ZERO,
+          false,
+          0,
+          message,
+          Optional.empty());
+    }
   }
 
   /**
