@@ -53,12 +53,16 @@ final class ConfigValidator {
   }
 
   /** Adds a message to {@code problems} for each violated constraint. */
-  static void check(ResolvedSettings settings, ProcessMemory process, List<String> problems) {
+  static void check(
+      ResolvedSettings settings,
+      boolean hasSavedRole,
+      ProcessMemory process,
+      List<String> problems) {
     ConfigValidator validator = new ConfigValidator(settings, problems);
     validator.checkAddresses();
     validator.checkTls();
     validator.checkMembers();
-    validator.checkRole();
+    validator.checkRole(hasSavedRole);
     validator.checkMirror();
     validator.checkReplicas();
     validator.checkRaft();
@@ -184,7 +188,7 @@ final class ConfigValidator {
     }
   }
 
-  private void checkRole() {
+  private void checkRole(boolean hasSavedRole) {
     if (!areResolved(
         ReplicationSettings.ROLE,
         PRIMARY_ADDRESS,
@@ -205,7 +209,10 @@ final class ConfigValidator {
         return;
       }
       case PRIMARY -> {
-        if (hasPrimaryAddress) {
+        // After a promotion, the saved role can differ from the one that the other sources
+        // describe.
+        // The address is not cleared, because the default listen and advertised hosts depend on it.
+        if (hasPrimaryAddress && !hasSavedRole) {
           addProblem(
               PRIMARY_ADDRESS,
               "must not be set on the primary: remove the address, or set"

@@ -225,7 +225,9 @@ public final class NodeConfig {
 
   /** Returns the {@code host:port} of the member through which a replica discovers the cluster. */
   public Optional<String> primaryAddress() {
-    return get(ReplicationSettings.PRIMARY_ADDRESS).map(Address::toString);
+    return get(ReplicationSettings.PRIMARY_ADDRESS)
+        .filter(_ -> get(ReplicationSettings.ROLE) != ReplicationRole.PRIMARY)
+        .map(Address::toString);
   }
 
   /**

@@ -57,13 +57,15 @@ public final class ReplicationSettingsStore {
    */
   public synchronized Reply configure(String json) {
     List<String> problems = new ArrayList<>();
-    List<RawSettingValue> fields = parseFields(json, problems);
+    Optional<ReplicationRole> current = currentRole.get();
+    List<RawSettingValue> fields = parseFields(json, current, problems);
     throwIfAny(problems);
     ResolvedSettings next = SettingResolver.resolve(config.sources(), fields);
     Map<String, RawSettingValue> configured = CompatibilityAliases.resolve(fields, problems);
     for (Setting<?> key : SettingCatalog.ALL) {
       RawSettingValue given = configured.get(key.name());
-      if (given != null) {
+      // A member keeps its actual role, whichever role a variable or flag specifies.
+      if (given != null && !(key.equals(ReplicationSettings.ROLE) && current.isPresent())) {
         checkNotOverridden(key, given.text(), next, problems);
       }
     }
@@ -75,11 +77,14 @@ public final class ReplicationSettingsStore {
     }
     return new Reply(
         true,
-        next.get(ReplicationSettings.ROLE) == ReplicationRole.PRIMARY ? "Master" : "Replica",
+        current.orElse(next.get(ReplicationSettings.ROLE)) == ReplicationRole.PRIMARY
+            ? "Master"
+            : "Replica",
         "Replication configured successfully. Server restart required.");
   }
 
-  private List<RawSettingValue> parseFields(String json, List<String> problems) {
+  private List<RawSettingValue> parseFields(
+      String json, Optional<ReplicationRole> current, List<String> problems) {
     JsonNode body;
     try {
       body = JSON.readTree(json);
@@ -92,8 +97,13 @@ public final class ReplicationSettingsStore {
       return List.of();
     }
     switch (body.path("role").asText()) {
-      case "master", "primary" -> checkRoleUnchanged(ReplicationRole.PRIMARY, problems);
-      case "replica" -> checkRoleUnchanged(ReplicationRole.REPLICA, problems);
+      case "master", "primary" -> {
+        checkRoleUnchanged(current, ReplicationRole.PRIMARY, problems);
+        if (!body.path("master_address").asText().isEmpty()) {
+          problems.add("master_address: must not be set on the primary");
+        }
+      }
+      case "replica" -> checkRoleUnchanged(current, ReplicationRole.REPLICA, problems);
       default ->
           problems.add("role: expected \"master\" or \"replica\", found " + body.path("role"));
     }
@@ -127,8 +137,8 @@ public final class ReplicationSettingsStore {
     }
   }
 
-  private void checkRoleUnchanged(ReplicationRole role, List<String> problems) {
-    Optional<ReplicationRole> current = currentRole.get();
+  private static void checkRoleUnchanged(
+      Optional<ReplicationRole> current, ReplicationRole role, List<String> problems) {
     if (current.isPresent() && current.get() != role) {
       problems.add(
           "role: this node is a %s, and its configuration cannot make it a %s. %s"

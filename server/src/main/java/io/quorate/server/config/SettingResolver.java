@@ -106,7 +106,8 @@ final class SettingResolver {
     Pass pass = new Pass();
     SettingCatalog.ALL.forEach(pass::resolve);
     problems.addAll(pass.invalid);
-    ConfigValidator.check(pass.settings, process, problems);
+    boolean hasSavedRole = this.configured.containsKey(ReplicationSettings.ROLE.name());
+    ConfigValidator.check(pass.settings, hasSavedRole, process, problems);
     if (!problems.isEmpty()) {
       throw new ConfigException(problems);
     }

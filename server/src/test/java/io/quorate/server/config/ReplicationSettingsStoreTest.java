@@ -107,6 +107,7 @@ class ReplicationSettingsStoreTest {
       quoteCharacter = '`',
       value = {
         "{\"role\": \"master\"                         | not valid JSON",
+        "{\"role\": \"master\", \"master_address\": \"a:1\"} | must not be set on the primary",
         "[1]                                           | expected a JSON object, found [1]",
         "{}                                            | role: expected \"master\" or \"replica\"",
         "{\"role\": \"none\"}                          | role: expected \"master\" or \"replica\"",
@@ -135,6 +136,22 @@ class ReplicationSettingsStoreTest {
             "replication.log_size: the value 4000 from --set replication.log_size takes precedence"
                 + " over this request; change it there; found 5000"),
         assertRejected("{\"role\": \"master\", \"log_size\": 5000}"));
+  }
+
+  @Test
+  void aPromotedReplicaBecomesThePrimaryAndKeepsListeningOnItsAddress() throws Exception {
+    Path file =
+        Files.writeString(
+            directory.resolve("n1.yaml"),
+            "insecure: true\nreplication: {role: replica, master_address: '192.0.2.1:7001'}\n");
+    flags.put("node.data_dir", directory.toString());
+    NodeConfig before = NodeConfig.load(file, EMPTY, flags);
+    new ReplicationSettingsStore(before, () -> Optional.of(ReplicationRole.PRIMARY))
+        .configure("{\"role\": \"master\"}");
+    NodeConfig next = NodeConfig.load(file, EMPTY, flags);
+    assertEquals(ReplicationRole.PRIMARY, next.get(ReplicationSettings.ROLE));
+    assertEquals(Optional.empty(), next.primaryAddress());
+    assertEquals("0.0.0.0:7400", next.bindAddress());
   }
 
   @Test
