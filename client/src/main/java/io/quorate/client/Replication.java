@@ -118,7 +118,8 @@ public interface Replication {
 
   /**
    * Promotes a replica to primary. The old primary becomes a replica, either immediately or when it
-   * returns. Clients switch to the new primary automatically.
+   * returns. Clients switch to the new primary automatically. If the cluster has an elected leader,
+   * this call transfers its leadership.
    *
    * @param node the name, ID or address of the replica; empty selects the most up-to-date replica
    * @param dataLoss whether to proceed even if acknowledged writes will or may be lost

@@ -87,7 +87,7 @@ class HttpIT {
   }
 
   @Test
-  void rejectsUnsupportedReplicationRequests() throws IOException {
+  void rejectsAReplicationRoleButPlansAPromotion() throws IOException {
     var rejection =
         json(
             runCurl(
@@ -102,11 +102,13 @@ class HttpIT {
                   }'\
                 """));
     assertEquals("INVALID_ARGUMENT", rejection.path("code").asText(), rejection::toString);
-    var promotion =
+    var plan =
         json(
             runCurl(
-                replicas.getFirst(), "curl -X POST http://localhost:15002/replication/promote"));
-    assertEquals("REFUSED", promotion.path("code").asText(), promotion::toString);
+                replicas.getFirst(),
+                "curl http://localhost:15002/replication/promote -H 'Content-Type:"
+                    + " application/json' -d '{\"plan\":true}'"));
+    assertEquals(replicas.getFirst().name(), plan.path("to").asText(), plan::toString);
   }
 
   @Test

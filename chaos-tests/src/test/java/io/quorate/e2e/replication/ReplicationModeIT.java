@@ -207,6 +207,46 @@ class ReplicationModeIT {
   }
 
   @Test
+  void aPromotionTransfersLeadershipUnderAutomaticFailover() throws Exception {
+    cluster.set("replication.auto_failover", "true");
+    cluster.set("raft.election_timeout_min", "3s");
+    cluster.set("raft.election_timeout_max", "4s");
+    cluster.start("n1");
+    cluster.start("n2");
+    await().until(() -> voters(client.admin().status()) == 2);
+    client.kv().withWriteConcern(WriteConcern.parse("all:applied")).put("k", "v");
+    long epoch = client.admin().status().epoch();
+    var replication = client.replication();
+    assertContains(replication.planPromotion().message(), "n2 will replace n1");
+    var _ = client.admin().drainNode("n2");
+    assertResponse(409, "node undrain n2", post(n2, "/replication/promote", "{\"plan\":true}"));
+    assertResponse(409, "drain", post(n2, "/replication/promote", "{}"));
+    var _ = client.admin().undrainNode("n2");
+
+    assertResponse(
+        200, "\"from\":\"n1\",\"to\":\"n2\",\"done\":true", post(n2, "/replication/promote", "{}"));
+    assertResponse(200, "\"role\":\"master\"", get(n2, "/replication/status"));
+    assertContains(replication.promote(n2.address()).message(), "n2 is already the leader");
+    assertEquals("n1", replication.promote().to());
+    assertEquals(epoch, client.admin().status().epoch());
+  }
+
+  @Test
+  void configureAcceptsTheRolesThatAPromotionAssigned() throws Exception {
+    start("async", "n2");
+    client.kv().put("k", "v");
+    client.replication().promote("n2");
+    var master = "{\"role\":\"master\",\"log_size\":5000}";
+    assertResponse(200, "Master", post(n2, "/replication/configure", master));
+    var replica = "{\"role\":\"replica\",\"master_address\":\"%s\"}".formatted(n2.address());
+    assertResponse(200, "Replica", post(n1, "/replication/configure", replica));
+    cluster.stop("n1", "n2");
+    cluster.start("n1", "n2");
+    assertEquals(2, client.kv().put("k", "w").version());
+    assertContains(get(n2, "/replication/status").body(), "\"role\":\"master\"", "log_size\":5000");
+  }
+
+  @Test
   void stoppedReplicaIsReportedAsDisconnectedByEveryApi() throws Exception {
     start("async", "n2");
     cluster.stop("n2");
@@ -234,13 +274,16 @@ class ReplicationModeIT {
   void replicaWithoutAPrimaryAdvisesAPromotion() throws Exception {
     var advice = "quorate failover --dry-run";
     start("semi-sync", "n2");
-    client.kv().put("k", "v");
+    client.kv().withWriteConcern(WriteConcern.parse("all:applied")).put("k", "v");
     cluster.stop("n1");
     assertContains(client.admin().status().health().reason().orElse(""), advice);
     await().untilAsserted(() -> assertResponse(503, advice, post(n2, "/kv/set", PUT)));
     // Retry until the error message suggests a remedy. If the read's last attempt reaches the
     // deadline, the error reports only a timeout.
-    await().untilAsserted(() -> assertContains(get(n2, "/kv/get/k").body(), advice));
+    await()
+        .untilAsserted(
+            () -> assertContains(get(n2, "/kv/get/k").body(), advice, "?consistency=eventual"));
+    assertResponse(200, "\"v\"", get(n2, "/kv/get/k?consistency=eventual"));
     await().untilAsserted(() -> assertResponse(503, advice, get(n2, "/readyz")));
     assertResponse(409, advice, post(n2, "/replication/mode", "{\"mode\":\"async\"}"));
     cluster.checkSafetyOnly();

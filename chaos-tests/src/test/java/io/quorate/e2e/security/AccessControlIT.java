@@ -4,6 +4,7 @@ import static io.quorate.e2e.security.TestClient.audit;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -22,6 +23,7 @@ import io.grpc.reflection.v1.ServiceResponse;
 import io.quorate.chaos.SharedCluster;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.client.QuorateException;
 import io.quorate.e2e.security.AccessCases.Case;
 import io.quorate.e2e.security.AccessCases.Need;
 import io.quorate.e2e.security.TestClient.Result;
@@ -567,6 +569,32 @@ class AccessControlIT {
             .send("GET /metrics")
             .body()
             .matches("(?s).*quorate_auth_denials_total\\{[^}]*user_limit[^}]*} [1-9].*"));
+  }
+
+  @Test
+  void aPromotionTransfersLeadershipInTheCallersName() throws Exception {
+    BearerToken token = createUser("promoter", Need.ADMIN_CLUSTER.grant);
+    ClusterNode leader = leaderNode();
+    assertEquals("OK", follower().with(token).request("POST /replication/promote {}").code());
+    awaitLeader();
+    awaitAudit(leader, "action=quorate.v1.Cluster/TransferLeadership", "user=promoter");
+  }
+
+  @Test
+  void theJavaClientRecognizesTheHttpsPort() {
+    ClusterNode node = leaderNode();
+    try (var client =
+        node.clientBuilder()
+            .endpoints("https://" + node.http())
+            .timeout(Duration.ofMillis(500))
+            .build()) {
+      await()
+          .untilAsserted(
+              () -> {
+                var failure = assertThrows(QuorateException.class, () -> client.kv().get("k"));
+                assertTrue(failure.toString().contains("is the HTTP port"), failure::toString);
+              });
+    }
   }
 
   @Test

@@ -79,6 +79,13 @@ public record Caller(Origin origin, String name, Credentials credentials, Princi
         .build();
   }
 
+  /** Returns this caller under the name that the election history and the log record. */
+  public Caller asRequester() {
+    return principal.name().isEmpty()
+        ? this
+        : new Caller(origin, principal.name(), credentials, principal);
+  }
+
   /** Returns this caller with its verified identity. */
   public Caller authorizedAs(Principal verified) {
     return new Caller(origin, name, credentials, verified);

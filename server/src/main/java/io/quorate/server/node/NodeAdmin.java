@@ -29,6 +29,7 @@ import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.node.group.Group;
 import io.quorate.server.peer.PromotionClient;
 import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.replication.promotion.ElectedLeaderException;
 import io.quorate.server.replication.promotion.EpochWatcher;
 import io.quorate.server.replication.promotion.PromotionAcceptor;
 import io.quorate.server.replication.promotion.PromotionCoordinator;
@@ -174,7 +175,17 @@ final class NodeAdmin implements NodeHandlers {
     if (needsConfirmation(request)) {
       authorizer.confirm(caller, commandOf(request));
     }
-    PromotionReply reply = promotions.promote(request);
+    PromotionReply reply;
+    try {
+      reply = promotions.promote(request);
+    } catch (ElectedLeaderException e) {
+      if (!onlyReplacesLeader(request)) {
+        throw e;
+      }
+      Group group =
+          serving.member().orElseThrow(() -> RequestException.unavailable(serving.waitingFor()));
+      return PromotionByTransfer.run(group, request, e.target(), caller);
+    }
     if (!request.getMode().isEmpty()) {
       // After a change of replication mode, the leader can be ready before the replicas that the
       // new mode requires have started to follow it. Wait for those replicas too.
@@ -190,6 +201,13 @@ final class NodeAdmin implements NodeHandlers {
           Deadline.after(MODE_CHANGE_TIMEOUT));
     }
     return reply;
+  }
+
+  private static boolean onlyReplacesLeader(PromotionRequest request) {
+    return request.getLeaderSelection() == LeaderSelection.SAME
+        && !request.getRecovery()
+        && request.getMode().isEmpty()
+        && request.getBackupTerm() == 0;
   }
 
   /**

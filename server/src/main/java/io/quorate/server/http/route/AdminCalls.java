@@ -77,14 +77,9 @@ public record AdminCalls(
 
   /** Requests a change in the caller's name, which the election history and the log record. */
   public <Q, A> CompletableFuture<A> change(Method<Q, A> method, Q request, ApiCall call) {
-    Caller caller = call.context().caller();
-    String name = caller.principal().name().isEmpty() ? caller.name() : caller.principal().name();
+    Caller caller = call.context().caller().asRequester();
     return invoke(
-        method,
-        request,
-        new RequestContext(
-            Deadline.ofRequest(changeTimeoutMs(call)),
-            new Caller(caller.origin(), name, caller.credentials(), caller.principal())));
+        method, request, new RequestContext(Deadline.ofRequest(changeTimeoutMs(call)), caller));
   }
 
   public static int changeTimeoutMs(ApiCall call) {

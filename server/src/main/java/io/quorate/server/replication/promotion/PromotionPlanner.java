@@ -114,11 +114,9 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
     // Even if the target is already the primary, promote it again if an earlier promotion left a
     // member's log frozen. Only a completed promotion unfreezes that log.
     if (isComplete(states, target, elected) && !states.isAnySealed()) {
-      throw RequestException.refused(
-          elected
-              ? "this cluster elects its leader and already has one; use `quorate leader"
-                  + " transfer` to change it"
-              : states.name(target) + " is already the primary");
+      throw elected
+          ? new ElectedLeaderException(request.getNode().isEmpty() ? "" : target)
+          : RequestException.refused(states.name(target) + " is already the primary");
     }
     if (states.isStuck(target)) {
       throw RequestException.refused(

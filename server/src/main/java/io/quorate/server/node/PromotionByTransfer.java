@@ -1,0 +1,95 @@
+package io.quorate.server.node;
+
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.LeaderChange;
+import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.PromotionReply;
+import io.quorate.proto.v1.PromotionRequest;
+import io.quorate.proto.v1.StatusRequest;
+import io.quorate.proto.v1.StepDownRequest;
+import io.quorate.proto.v1.TransferRequest;
+import io.quorate.server.api.Caller;
+import io.quorate.server.api.ClusterApi;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.concurrent.BlockingWaits;
+import io.quorate.server.node.group.Group;
+import io.quorate.server.rpc.CallerInterceptor;
+import io.quorate.status.NodeRole;
+import io.quorate.status.NodeState;
+import java.util.concurrent.CompletableFuture;
+
+/** Serves a promotion request with a leadership transfer, in a cluster that elects its leader. */
+final class PromotionByTransfer {
+  private PromotionByTransfer() {}
+
+  /**
+   * Plans or performs the transfer, for which the leader authorizes the caller again. Blocks.
+   *
+   * @param target the ID of the new leader, or an empty string for the best candidate
+   */
+  static PromotionReply run(Group group, PromotionRequest request, String target, Caller caller) {
+    var call = new RequestContext(Deadline.ofRequest(request.getTimeoutMs()), caller.asRequester());
+    var reply = PromotionReply.newBuilder().setEpoch(group.spec().epoch());
+    if (request.getDryRun()) {
+      ClusterStatus status =
+          group.clusterApi().status(StatusRequest.getDefaultInstance(), call).join();
+      reply.setFrom(status.getLeader()).setTo(successor(status, target));
+      reply.setMessage(
+          "%s will replace %s as the leader. No acknowledged writes will be lost"
+              .formatted(reply.getTo(), reply.getFrom()));
+    } else {
+      LeaderChange change =
+          BlockingWaits.result(
+              CallerInterceptor.callAs(caller, () -> transfer(group.clusterApi(), target, call)),
+              call.deadline(),
+              Outcome.UNKNOWN,
+              "the leadership transfer");
+      reply.setFrom(change.getPrevious()).setTo(change.getLeader());
+      reply.setDone(true).setUnavailableMs(change.getDurationMs());
+      reply.setMessage(
+          "%s is now the leader. The transfer took %d ms"
+              .formatted(reply.getTo(), change.getDurationMs()));
+    }
+    if (reply.getTo().equals(reply.getFrom())) {
+      reply.setMessage(reply.getTo() + " is already the leader");
+    }
+    return reply.build();
+  }
+
+  private static CompletableFuture<LeaderChange> transfer(
+      ClusterApi api, String target, RequestContext call) {
+    int timeoutMs = Math.clamp(call.deadline().remaining().toMillis(), 1, Integer.MAX_VALUE);
+    return target.isEmpty()
+        ? api.stepDown(StepDownRequest.newBuilder().setTimeoutMs(timeoutMs).build(), call)
+        : api.transferLeadership(
+            TransferRequest.newBuilder().setTarget(target).setTimeoutMs(timeoutMs).build(), call);
+  }
+
+  /** Returns the name of the member that would take over, or throws if there is none. */
+  private static String successor(ClusterStatus status, String target) {
+    if (target.isEmpty() && status.getSuccessorsCount() > 0) {
+      return status.getSuccessors(0);
+    }
+    String obstacle = "no other voter can become the leader";
+    for (NodeStatus node : status.getNodesList()) {
+      String name = node.getId();
+      boolean isLeader = name.equals(status.getLeader());
+      if (target.isEmpty() ? isLeader : !node.getNodeId().equals(target)) {
+        continue;
+      }
+      if (!node.getVoter() || !node.getReachable() || NodeRole.of(node) == NodeRole.WITNESS) {
+        obstacle = name + " is not a reachable voter that stores data";
+      } else if (!isLeader && NodeState.of(node) == NodeState.DRAINING) {
+        obstacle =
+            "%1$s is drained; choose another voter, or run `quorate node undrain %1$s`"
+                .formatted(name);
+      } else {
+        return name;
+      }
+    }
+    throw RequestException.refused(obstacle);
+  }
+}
