@@ -168,6 +168,9 @@ def maintenance():
     assert "quorate-proposer" in call("getDebugThreads").threads
     assert call("getNode", "n2").id == "n2"
     until(lambda: any(sample.write_p99_ms for sample in call("getActivity").samples))
+    assert call("getTop", sort="bytes").total.requests > 0
+    assert call("listClients").clients
+    call("listWatches", limit=5)
     assert call("listBackups").backups == []
     call("createBackup", body={"dry_run": True}, refused="REFUSED")  # There is no repository.
     call("startScrub", body={})

@@ -33,7 +33,7 @@ public final class QuorateClientBuilder {
   private List<String> endpoints = List.of();
   private boolean discover = true;
   private Duration timeout = Duration.ofSeconds(5);
-  private String clientName = "java";
+  private String clientName = "java-" + ProcessHandle.current().pid();
   private Consistency consistency = Consistency.LINEARIZABLE;
   private ReadPreference readPreference = ReadPreference.LOCAL;
   private WriteConcern writeConcern = WriteConcern.DEFAULT;
@@ -226,8 +226,8 @@ public final class QuorateClientBuilder {
   }
 
   /**
-   * Sets the name that identifies this client in the server's list of sessions. The default is
-   * {@code "java"}.
+   * Sets the name that identifies this client in {@code quorate top} and {@code quorate clients}.
+   * The default is {@code java-PID}, with the ID of this process.
    *
    * @param name at most 256 bytes in UTF-8
    * @throws IllegalArgumentException if the name is too long

@@ -136,6 +136,9 @@ final class GrpcSeeds {
     seeds.put(ClusterGrpc.getStatusMethod(), List.of("timeout_ms: 200"));
     seeds.put(ClusterGrpc.getLocalStatusMethod(), List.of(""));
     seeds.put(ClusterGrpc.getElectionsMethod(), List.of("limit: 1"));
+    seeds.put(ClusterGrpc.getTopMethod(), List.of("limit: 1"));
+    seeds.put(ClusterGrpc.getClientsMethod(), List.of("limit: 1"));
+    seeds.put(ClusterGrpc.getWatchesMethod(), List.of("limit: 1"));
     seeds.put(ClusterGrpc.getOkToStopMethod(), List.of("node: 'n1'"));
     seeds.put(ClusterGrpc.getRollbacksMethod(), List.of("", "name: 'a' from: 1"));
     seeds.put(ClusterGrpc.getScrubMethod(), List.of("", "start: true node: 'n1'"));

@@ -130,6 +130,7 @@ class HttpBackupsAndActivityIT {
     cluster.checkSafetyOnly();
     assertEquals("[\"n1\"]", call("n2", 200, "GET /v1/cluster/activity").get("missing").toString());
     assertFalse(call("n2", 200, "GET /v1/cluster").get("writable").asBoolean());
+    assertEquals("n1", call("n2", 200, "GET /v1/cluster/top").at("/coverage/missing/0").asText());
     call("n2", 200, "GET /v1/cluster/elections");
     call("n2", 200, "GET /v1/auth/whoami");
     call("n2", 200, "GET /v1/backups");

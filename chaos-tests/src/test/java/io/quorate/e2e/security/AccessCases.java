@@ -184,6 +184,9 @@ final class AccessCases {
     add(ClusterGrpc.getMeasureDiskMethod(), "", OK, READ_CLUSTER);
     add(ClusterGrpc.getLocalStatusMethod(), "", OK, READ_CLUSTER);
     add(ClusterGrpc.getElectionsMethod(), "", OK, READ_CLUSTER);
+    add(ClusterGrpc.getTopMethod(), "", OK, READ_CLUSTER);
+    add(ClusterGrpc.getClientsMethod(), "", OK, READ_CLUSTER);
+    add(ClusterGrpc.getWatchesMethod(), "", OK, READ_CLUSTER);
     add(ClusterGrpc.getOkToStopMethod(), "node: 'n1'", OK, READ_CLUSTER);
     admin(AuthGrpc.getGetPolicyMethod(), "", OK);
     admin(AuthGrpc.getChangePolicyMethod(), "change { create_user { name: '$NEW' } }", OK);
@@ -300,6 +303,9 @@ final class AccessCases {
             "cluster",
             "cluster/elections",
             "cluster/activity",
+            "cluster/top",
+            "cluster/clients",
+            "cluster/watches",
             "backups",
             "replication",
             "nodes",

@@ -5,7 +5,9 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import java.net.InetAddress;
+import java.net.URLEncoder;
 import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -35,9 +37,12 @@ final class ChannelFactory {
   final ChannelSecurity security;
 
   private final ClientEventLoop loop;
+  private final String userAgent;
   private final Set<ManagedChannel> opened = ConcurrentHashMap.newKeySet();
 
-  ChannelFactory(ClientEventLoop loop, ChannelSecurity security) {
+  ChannelFactory(ClientEventLoop loop, ChannelSecurity security, String clientName) {
+    this.userAgent =
+        clientName.isEmpty() ? "java" : URLEncoder.encode(clientName, StandardCharsets.UTF_8);
     this.loop = loop;
     this.security = security;
   }
@@ -84,6 +89,7 @@ final class ChannelFactory {
         .eventLoopGroup(loop.group())
         .channelType(NioSocketChannel.class)
         .intercept(identity)
+        .userAgent(userAgent)
         .directExecutor()
         .offloadExecutor(loop.dnsExecutor())
         .proxyDetector(target -> null)

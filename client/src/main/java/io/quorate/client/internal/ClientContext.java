@@ -68,7 +68,7 @@ final class ClientContext {
     this.tracer = tracer;
     this.settings = settings;
     loop = new ClientEventLoop(callbacks);
-    channels = new ChannelFactory(loop, security);
+    channels = new ChannelFactory(loop, security, settings.clientName());
     calls =
         new CallDispatcher(
             settings, loop, channels, token, () -> renewers.forEach(LeaseRenewer::renewNow));

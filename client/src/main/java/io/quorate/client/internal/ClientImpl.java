@@ -1,6 +1,7 @@
 package io.quorate.client.internal;
 
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import io.opentelemetry.api.OpenTelemetry;
 import io.quorate.client.Admin;
 import io.quorate.client.ClientSettings;
@@ -80,6 +81,18 @@ public final class ClientImpl implements QuorateClient {
   public ManagedChannel openChannel(String address) {
     context.channels.security.refresh();
     return context.channels.open(address, context.settings.timeout().toMillis());
+  }
+
+  /**
+   * Sends an idempotent administrative request, for Quorate's own tools.
+   *
+   * @param address the node to ask, or null for any node
+   */
+  public <Q, A> A query(@Nullable String address, MethodDescriptor<Q, A> method, Q request) {
+    var timeout = context.settings.timeout();
+    return address == null
+        ? unary.query(method, request, timeout)
+        : unary.queryNode(address, method, request, timeout);
   }
 
   /**

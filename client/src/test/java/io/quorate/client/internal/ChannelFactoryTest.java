@@ -18,7 +18,7 @@ class ChannelFactoryTest {
   @Test
   void opensChannelsConcurrently() {
     var loop = new ClientEventLoop(null);
-    var channels = new ChannelFactory(loop, ChannelSecurity.PLAINTEXT);
+    var channels = new ChannelFactory(loop, ChannelSecurity.PLAINTEXT, "test");
     var threads = Executors.newFixedThreadPool(THREADS);
     try {
       var done = new ArrayList<CompletableFuture<Void>>();

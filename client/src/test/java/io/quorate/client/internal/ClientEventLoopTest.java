@@ -99,7 +99,7 @@ class ClientEventLoopTest {
 
   @Test
   void reportsWhenAllChannelsHaveTerminated() throws Exception {
-    var channels = new ChannelFactory(loop, ChannelSecurity.PLAINTEXT);
+    var channels = new ChannelFactory(loop, ChannelSecurity.PLAINTEXT, "test");
     assertTrue(channels.allTerminated());
     var channel = channels.open("127.0.0.1:1", 1_000);
     assertFalse(channels.allTerminated());

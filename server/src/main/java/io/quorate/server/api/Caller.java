@@ -1,6 +1,13 @@
 package io.quorate.server.api;
 
+import com.google.common.base.Ascii;
+import com.google.common.collect.Interner;
+import com.google.common.collect.Interners;
 import io.quorate.proto.internal.v1.DelegatedCaller;
+import io.quorate.proto.v1.ClientId;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Identifies the sender of a request.
@@ -10,8 +17,24 @@ import io.quorate.proto.internal.v1.DelegatedCaller;
  *     forwarding node
  * @param credentials the proof of identity that the transport received
  * @param principal the verified identity, once the request has been authorized
+ * @param clientName the unverified name under which the client's load is reported, or empty
  */
-public record Caller(Origin origin, String name, Credentials credentials, Principal principal) {
+public record Caller(
+    Origin origin, String name, Credentials credentials, Principal principal, String clientName) {
+  private static final int MAX_CLIENT_NAME_LENGTH = 64;
+  private static final Interner<ClientId> IDS = Interners.newWeakInterner();
+
+  public Caller(Origin origin, String name, Credentials credentials, Principal principal) {
+    this(
+        origin,
+        name,
+        credentials,
+        principal,
+        credentials instanceof Credentials.Delegated(DelegatedCaller client)
+            ? client.getClientName()
+            : "");
+  }
+
   /** Creates a caller that has not been authorized yet. */
   public Caller(Origin origin, String name, Credentials credentials) {
     this(origin, name, credentials, Principal.NONE);
@@ -65,8 +88,44 @@ public record Caller(Origin origin, String name, Credentials credentials, Princi
 
   /** Returns {@code host ADDRESS}, the owner of the caller's connection. */
   public String hostKey() {
-    int port = name.lastIndexOf(':');
-    return "host " + (port < 0 ? name : name.substring(0, port));
+    return "host " + host(name);
+  }
+
+  private static String host(String address) {
+    int port = address.lastIndexOf(':');
+    return port < 0 ? address : address.substring(0, port);
+  }
+
+  /**
+   * Returns the interned identity under which the load of all of the client's connections is
+   * reported.
+   */
+  public ClientId id() {
+    return IDS.intern(
+        ClientId.newBuilder()
+            .setName(clientName)
+            .setUser(principal.name())
+            .setHost(host(clientAddress()))
+            .build());
+  }
+
+  /** Returns this caller, named after the first word of its User-Agent header. */
+  public Caller withUserAgent(@Nullable String header) {
+    if (header == null) {
+      return this;
+    }
+    int space = header.indexOf(' ');
+    String word = urlDecode(space < 0 ? header : header.substring(0, space));
+    return new Caller(
+        origin, name, credentials, principal, Ascii.truncate(word, MAX_CLIENT_NAME_LENGTH, "..."));
+  }
+
+  private static String urlDecode(String text) {
+    try {
+      return URLDecoder.decode(text, StandardCharsets.UTF_8);
+    } catch (IllegalArgumentException notEncoded) {
+      return text;
+    }
   }
 
   /** Returns the verified identity in the form in which it is forwarded to another node. */
@@ -76,6 +135,7 @@ public record Caller(Origin origin, String name, Credentials credentials, Princi
         .setTokenId(principal.tokenId())
         .setNode(principal.node())
         .setAddress(clientAddress())
+        .setClientName(clientName)
         .build();
   }
 
@@ -88,6 +148,6 @@ public record Caller(Origin origin, String name, Credentials credentials, Princi
 
   /** Returns this caller with its verified identity. */
   public Caller authorizedAs(Principal verified) {
-    return new Caller(origin, name, credentials, verified);
+    return new Caller(origin, name, credentials, verified, clientName);
   }
 }

@@ -58,6 +58,8 @@ public interface ClusterApi {
   /** Returns the throughput and latency of the requests that completed within the window. */
   CompletableFuture<ClusterActivity> activity(Duration window, RequestContext context);
 
+  LoadApi load();
+
   /** Asks another member, given by name or ID, for its own status on behalf of the caller. */
   CompletableFuture<NodeStatus> memberStatus(String member, RequestContext context);
 

@@ -4,6 +4,7 @@ import io.quorate.proto.v1.TraceContext;
 import io.quorate.proto.v1.WriteRequest;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param linger how long the leader may delay the request's writes, so that they share a log entry
  *     with the next write. It does not change the order of writes, and is not forwarded
  * @param traceParent the trace context from the headers of an HTTP request, or null if it has none
- * @param trace the recorder of the request's phases, or null if the request is not being traced
+ * @param trace the recorder of the request's phases, or null for an internal request
  * @param canceled returns whether the client has stopped waiting, which ends a read early
  */
 public record RequestContext(
@@ -63,6 +64,11 @@ public record RequestContext(
 
   public RequestContext withCancellation(BooleanSupplier other) {
     return new RequestContext(deadline, caller, memory, linger, traceParent, trace, other);
+  }
+
+  /** Runs a phase of the request on the calling thread. */
+  public <T> T inPhase(RequestTrace.Phase phase, Supplier<T> work) {
+    return trace == null ? work.get() : trace.run(phase, work);
   }
 
   /** Returns the trace of one write of the batch, or null if that write is not being traced. */

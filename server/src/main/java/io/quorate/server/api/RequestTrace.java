@@ -7,7 +7,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the phases of a batch of requests in the traces of those requests that are sampled. This
+ * Records the phases of a batch of requests, for slow requests and for sampled traces. This
  * interface keeps the request path independent of OpenTelemetry. Attributes must never contain
  * keys, values or credentials. Thread-safe; never blocks.
  */
@@ -21,10 +21,12 @@ public interface RequestTrace {
     APPLY,
     WRITE_CONCERN,
     READ_BARRIER,
+    /** The waits for other reads, which have no span; see {@link RequestTrace#onScheduledRead}. */
+    READ_QUEUE,
     EXECUTE
   }
 
-  /** Returns the trace of one write of the batch, or null if that write is not sampled. */
+  /** Returns the trace of one write of the batch, or null if that write is not traced. */
   @Nullable RequestTrace of(WriteRequest write);
 
   /** Starts a phase at a {@link System#nanoTime}, which may be in the past. */
@@ -33,6 +35,18 @@ public interface RequestTrace {
   default PhaseSpan start(Phase phase) {
     return start(phase, System.nanoTime());
   }
+
+  /** Notes how many commands shared the {@link Phase#APPLY} of a write. */
+  default void onApplied(int entryCommands) {}
+
+  /**
+   * Notes the work of a scan, query or search.
+   *
+   * @param queued the nanoseconds for which it waited to start
+   * @param paused the nanoseconds within {@link Phase#EXECUTE} for which it let other reads run
+   * @param units the records that it examined, plus one for each 4 KiB of a large record
+   */
+  default void onScheduledRead(long queued, long paused, long units) {}
 
   /** Runs a phase on the calling thread. */
   default <T> T run(Phase phase, Supplier<T> work) {
@@ -51,10 +65,13 @@ public interface RequestTrace {
   interface PhaseSpan {
     PhaseSpan set(String attribute, long value);
 
-    PhaseSpan set(String attribute, String value);
+    PhaseSpan set(String attribute, Enum<?> value);
 
-    /** Returns the context that makes another node's spans children of this phase of one write. */
-    TraceContext context();
+    /**
+     * Returns the context that makes another node's spans children of this phase of one write, or
+     * null if the write is not sampled.
+     */
+    @Nullable TraceContext context();
 
     /** Ends the phase at a {@link System#nanoTime}, which may be in the past. */
     void end(long endNanos, @Nullable Throwable failure);

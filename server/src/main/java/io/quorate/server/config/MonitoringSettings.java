@@ -2,6 +2,8 @@ package io.quorate.server.config;
 
 import static io.quorate.server.config.SettingTypes.oneOf;
 
+import java.time.Duration;
+
 /** The settings of the console, the log, recall measurement and tracing. */
 public final class MonitoringSettings {
   static final SettingGroup GROUP = new SettingGroup();
@@ -31,6 +33,13 @@ public final class MonitoringSettings {
           "The lowest severity that the server logs. Libraries log only warnings and errors, even"
               + " at debug. A change applies without a restart. An embedded node ignores this"
               + " setting.");
+
+  public static final Setting<Duration> SLOW_REQUEST_THRESHOLD =
+      GROUP.constant(
+          "log.slow_request_threshold",
+          SettingTypes.duration(Duration.ofMillis(1), Duration.ofHours(24)),
+          Duration.ofMillis(100),
+          "How long a read or write must take to be logged as slow and listed by quorate top.");
 
   public static final Setting<Boolean> MEASURE_RECALL =
       GROUP.constant(

@@ -79,6 +79,9 @@ record AuthorizationInterceptor(
                   ClusterGrpc.getMeasureDiskMethod(),
                   ClusterGrpc.getLocalStatusMethod(),
                   ClusterGrpc.getElectionsMethod(),
+                  ClusterGrpc.getTopMethod(),
+                  ClusterGrpc.getClientsMethod(),
+                  ClusterGrpc.getWatchesMethod(),
                   ClusterGrpc.getOkToStopMethod()))
           .putAll(
               rule(

@@ -2,6 +2,8 @@ package io.quorate.server.grpc;
 
 import io.grpc.stub.StreamObserver;
 import io.quorate.proto.v1.AddNodeRequest;
+import io.quorate.proto.v1.ClientList;
+import io.quorate.proto.v1.ClientsRequest;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.DirectoryUsage;
@@ -29,7 +31,10 @@ import io.quorate.proto.v1.ScrubReport;
 import io.quorate.proto.v1.ScrubRequest;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.StepDownRequest;
+import io.quorate.proto.v1.TopReport;
+import io.quorate.proto.v1.TopRequest;
 import io.quorate.proto.v1.TransferRequest;
+import io.quorate.proto.v1.WatchList;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.Deadline;
@@ -101,6 +106,21 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   @Override
   public void elections(ElectionsRequest request, StreamObserver<ElectionList> reply) {
     replies.send(reply, () -> clusterApi.get().elections(request, requestContext(0)));
+  }
+
+  @Override
+  public void top(TopRequest request, StreamObserver<TopReport> reply) {
+    replies.send(reply, () -> clusterApi.get().load().top(request, requestContext(0)));
+  }
+
+  @Override
+  public void clients(ClientsRequest request, StreamObserver<ClientList> reply) {
+    replies.send(reply, () -> clusterApi.get().load().clients(request, requestContext(0)));
+  }
+
+  @Override
+  public void watches(ClientsRequest request, StreamObserver<WatchList> reply) {
+    replies.send(reply, () -> clusterApi.get().load().watches(request, requestContext(0)));
   }
 
   @Override

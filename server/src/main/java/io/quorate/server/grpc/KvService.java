@@ -15,6 +15,7 @@ import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.ServerFrame;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
@@ -102,6 +103,11 @@ public final class KvService implements NonBlockingService, AutoCloseable {
       stream.drain();
     }
     return stream;
+  }
+
+  /** Returns the caller of each open stream. */
+  public List<Caller> callers() {
+    return streams.stream().map(stream -> stream.caller).toList();
   }
 
   private void write(ByteString encoded, SingleRequestCall<WriteReply> exchange) {

@@ -104,7 +104,7 @@ final class KvStream implements StreamObserver<ByteString> {
   private record Admitted(Request request, RequestMemoryLimiter.Reservation memory) {}
 
   private final ServerCallStreamObserver<ServerFrame> frames;
-  private final Caller caller;
+  final Caller caller;
   private final WriteApi writes;
   private final ReadApi reads;
   private final TopologySource topology;

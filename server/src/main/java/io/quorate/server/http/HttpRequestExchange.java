@@ -304,11 +304,12 @@ final class HttpRequestExchange {
   /** Returns the client, with the credentials of its Authorization header or its connection. */
   private Caller caller() {
     return new Caller(
-        Caller.Origin.CLIENT,
-        Request.getRemoteAddr(request) + ":" + Request.getRemotePort(request),
-        Credentials.of(
-            config.security().identify(tlsSession()),
-            request.getHeaders().get(HttpHeader.AUTHORIZATION)));
+            Caller.Origin.CLIENT,
+            Request.getRemoteAddr(request) + ":" + Request.getRemotePort(request),
+            Credentials.of(
+                config.security().identify(tlsSession()),
+                request.getHeaders().get(HttpHeader.AUTHORIZATION)))
+        .withUserAgent(request.getHeaders().get(HttpHeader.USER_AGENT));
   }
 
   /** Returns the connection's TLS session, or null for a plaintext connection. */

@@ -25,6 +25,7 @@ import io.quorate.server.http.v1.DocumentReadRoutes;
 import io.quorate.server.http.v1.DocumentWriteRoutes;
 import io.quorate.server.http.v1.KeyRoutes;
 import io.quorate.server.http.v1.LeaseRoutes;
+import io.quorate.server.http.v1.LoadRoutes;
 import io.quorate.server.http.v1.LockRoutes;
 import io.quorate.server.http.v1.MemberRoutes;
 import io.quorate.server.http.v1.NodeRoutes;
@@ -142,6 +143,7 @@ public final class HttpServer implements AutoCloseable {
     routes.addAll(DocumentReadRoutes.all());
     AdminCalls admin = new AdminCalls(group::cluster, handlers, status);
     routes.addAll(new ClusterRoutes(admin).all());
+    routes.addAll(new LoadRoutes(admin).all());
     routes.addAll(new MemberRoutes(admin).all());
     routes.addAll(new NodeRoutes(admin).all());
     routes.addAll(new BackupRoutes(() -> backups, config.access().authorizer()).all());

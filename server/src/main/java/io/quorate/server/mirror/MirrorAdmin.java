@@ -34,14 +34,18 @@ import io.quorate.server.api.Caller;
 import io.quorate.server.api.ClusterActivity;
 import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.ExceptionCauses;
+import io.quorate.server.api.LoadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.StateMachineClusterRegistry;
 import io.quorate.server.cluster.admin.ActivityService;
 import io.quorate.server.cluster.admin.AuthAdmin;
+import io.quorate.server.cluster.admin.LoadService;
+import io.quorate.server.cluster.admin.MemberResponses;
 import io.quorate.server.cluster.election.ElectionRecorder;
 import io.quorate.server.config.ReplicationSettingsStore;
 import io.quorate.server.metrics.ActivityHistory;
+import io.quorate.server.request.load.LoadTracker;
 import io.quorate.server.rpc.NodeHandlers;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.CommandText;
@@ -63,6 +67,7 @@ final class MirrorAdmin implements ClusterApi, AuthApi, NodeHandlers {
   private final MirrorPromoter promoter;
   private final ActivityHistory activity;
   private final DirectoryMeter disk;
+  private final LoadApi load;
   private final Authorizer authorizer;
 
   MirrorAdmin(
@@ -71,6 +76,7 @@ final class MirrorAdmin implements ClusterApi, AuthApi, NodeHandlers {
       MirrorReads reads,
       MirrorPromoter promoter,
       ActivityHistory activity,
+      LoadTracker tracker,
       Authorizer authorizer) {
     this.mirror = mirror;
     this.reporter = mirror.reporter();
@@ -83,6 +89,12 @@ final class MirrorAdmin implements ClusterApi, AuthApi, NodeHandlers {
             mirror.config().nodeName(),
             mirror.config().dataDir(),
             mirror.directory().nativeLibrary());
+    this.load =
+        new LoadService(
+            tracker,
+            (_, _) -> CompletableFuture.completedFuture(MemberResponses.NONE),
+            reporter::current,
+            authorizer);
     this.authorizer = authorizer;
   }
 
@@ -110,6 +122,11 @@ final class MirrorAdmin implements ClusterApi, AuthApi, NodeHandlers {
       ElectionsRequest request, RequestContext context) {
     var registry = new StateMachineClusterRegistry(mirror.state().local()::view);
     return CompletableFuture.completedFuture(ElectionRecorder.list(registry, request.getLimit()));
+  }
+
+  @Override
+  public LoadApi load() {
+    return load;
   }
 
   @Override

@@ -118,7 +118,7 @@ public final class MirrorNode extends AbstractNode {
       this.reads = new MirrorReads(state, pipeline.reader());
       this.watches = pipeline.watches();
       this.activity = metrics.newActivityHistory();
-      this.admin = new MirrorAdmin(context, source, reads, promoter, activity, authorizer);
+      this.admin = new MirrorAdmin(context, source, reads, promoter, activity, load, authorizer);
       SnapshotServer snapshots =
           resources.add(new SnapshotServer(dataDir, state::snapshots, TransferConfig.of(config)));
       this.servers = new NodeServers(this, authorizer, reporter, admin);

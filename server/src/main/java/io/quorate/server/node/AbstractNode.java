@@ -9,10 +9,12 @@ import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.FatalErrorHandler;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.concurrent.Ticker;
+import io.quorate.server.config.MonitoringSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.metrics.NodeMetrics;
 import io.quorate.server.metrics.TlsMetrics;
+import io.quorate.server.request.load.LoadTracker;
 import io.quorate.server.security.AuditFile;
 import io.quorate.server.security.AuditLog;
 import io.quorate.server.security.Authorizer;
@@ -43,6 +45,7 @@ public abstract class AbstractNode implements ServerNode, PolicyConfirmation.Api
   protected final FatalErrorHandler fatalErrors;
   protected final TransportSecurity security;
   protected final Tracing tracing;
+  protected final LoadTracker load;
   protected final DataDirectory directory;
   protected final Ticker ticker;
 
@@ -61,6 +64,11 @@ public abstract class AbstractNode implements ServerNode, PolicyConfirmation.Api
   protected AbstractNode(NodeConfig config) {
     config.warnings().forEach(LOG::warn);
     this.config = config;
+    this.load =
+        new LoadTracker(
+            config.nodeName(),
+            config.get(MonitoringSettings.SLOW_REQUEST_THRESHOLD),
+            System::nanoTime);
     this.fatalErrors = new FatalErrorHandler(this::halt);
     try (var _ = fatalErrors.enter()) {
       this.security = loadCertificates(config);

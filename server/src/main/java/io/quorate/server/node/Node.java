@@ -271,6 +271,7 @@ public final class Node extends AbstractNode {
             security,
             authorizer,
             tracing,
+            load,
             profile,
             directory,
             policies,

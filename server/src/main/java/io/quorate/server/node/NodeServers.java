@@ -105,7 +105,7 @@ public final class NodeServers {
   }
 
   /**
-   * Serves client requests on both ports, with tracing and authorization.
+   * Serves client requests on both ports, with load accounting, tracing and authorization.
    *
    * @param epochOfRevision returns the epoch in which a revision was assigned, or 0 if it is
    *     unknown
@@ -120,13 +120,14 @@ public final class NodeServers {
     for (var interceptor : config.interceptors(KvApi.Interceptor.class)) {
       intercepted = interceptor.intercept(intercepted);
     }
-    KvApi api = node.tracing.decorate(intercepted);
+    KvApi api = node.tracing.decorate(node.load.decorate(intercepted));
     var overGrpc = new AuthorizedKv(authorizer, api, true);
     var overHttp = new AuthorizedKv(authorizer, api, false);
     var httpApi = new KvApi(overHttp, overHttp, overHttp);
     var service = new KvService(overGrpc, overGrpc, topology, errors);
     var locks = new LockService(httpApi, api.watches(), config.lockWaitLimits(), epochOfRevision);
     clients = new ClientServices(service, locks);
+    node.load.setStreams(service::callers);
     grpc.add(service);
     // The interceptor counts a watch toward the rate limit, like any other call.
     grpc.add(new WatchService(overHttp, errors));

@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 public final class CallerInterceptor implements ServerInterceptor {
   private static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+  private static final Metadata.Key<String> USER_AGENT =
+      Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER);
   private static final Metadata.Key<DelegatedCaller> DELEGATED =
       Metadata.Key.of(
           "quorate-caller-bin",
@@ -90,9 +92,10 @@ public final class CallerInterceptor implements ServerInterceptor {
     var caller =
         client == null
             ? new Caller(
-                Caller.Origin.CLIENT,
-                address,
-                Credentials.of(connection, headers.get(AUTHORIZATION)))
+                    Caller.Origin.CLIENT,
+                    address,
+                    Credentials.of(connection, headers.get(AUTHORIZATION)))
+                .withUserAgent(headers.get(USER_AGENT))
             : new Caller(
                 Caller.Origin.NODE,
                 connection instanceof Credentials.NodeCertificate node ? node.name() : address,

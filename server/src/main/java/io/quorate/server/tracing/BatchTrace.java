@@ -43,8 +43,8 @@ record BatchTrace(Tracer tracer, Map<TraceContext, RequestSpan> requests) implem
     }
 
     @Override
-    public PhaseSpan set(String attribute, String value) {
-      spans.forEach(child -> child.span().setAttribute(attribute, value));
+    public PhaseSpan set(String attribute, Enum<?> value) {
+      spans.forEach(child -> child.span().setAttribute(attribute, RequestSpan.label(value)));
       return this;
     }
 

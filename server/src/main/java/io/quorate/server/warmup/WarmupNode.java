@@ -12,6 +12,7 @@ import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.Reply;
 import io.quorate.proto.v1.ServerFrame;
 import io.quorate.proto.v1.Topology;
+import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.TopologySource;
@@ -27,6 +28,7 @@ import io.quorate.server.peer.PeerRequestDispatcher;
 import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.raft.SuccessorRank;
 import io.quorate.server.ratis.WarmupMember;
+import io.quorate.server.request.load.LoadTracker;
 import io.quorate.server.request.write.EarlyAckPolicy;
 import io.quorate.server.request.write.Proposer;
 import io.quorate.server.request.write.ReplicaPacer;
@@ -119,7 +121,14 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
           }
         },
         verifier);
-    var kv = new KvService(writeService(member, ticker), NO_READS, new NoTopology(), errors);
+    // Real writes are timed, so the code must be compiled for that case.
+    var api =
+        new KvApi(
+            writeService(member, ticker),
+            NO_READS,
+            (_, _) -> CompletableFuture.failedFuture(new UnsupportedOperationException()));
+    KvApi tracked = new LoadTracker("warm-up", Duration.ofDays(1), System::nanoTime).decorate(api);
+    var kv = new KvService(tracked.writes(), NO_READS, new NoTopology(), errors);
     server.addForPeers(resources.add(kv), verifier);
     resources.add(() -> server.stop(Duration.ZERO));
     server.start();

@@ -40,6 +40,7 @@ import io.quorate.proto.v1.StepDownRequest;
 import io.quorate.proto.v1.TransferRequest;
 import io.quorate.server.api.ClusterActivity;
 import io.quorate.server.api.ClusterApi;
+import io.quorate.server.api.LoadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.StartupException;
@@ -263,6 +264,11 @@ class GrpcServerTest {
   }
 
   private static final class FakeCluster implements ClusterApi {
+    @Override
+    public LoadApi load() {
+      throw new UnsupportedOperationException();
+    }
+
     @Override
     public CompletableFuture<ClusterActivity> activity(Duration window, RequestContext context) {
       throw new UnsupportedOperationException();

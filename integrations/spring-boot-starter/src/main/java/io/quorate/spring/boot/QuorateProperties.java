@@ -11,7 +11,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *
  * @param endpoints The gRPC addresses of one or more nodes, each as host:port.
  * @param timeout The time limit for each call, including retries.
- * @param clientName The name in the server's list of sessions.
+ * @param clientName The name in the server's list of clients.
  * @param consistency The consistency level of reads, such as linearizable or eventual.
  * @param readPreference The nodes that serve reads, such as primary or nearest.
  * @param writeConcern The write concern, such as majority or all.

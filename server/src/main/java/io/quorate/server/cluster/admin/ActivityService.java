@@ -11,17 +11,14 @@ import io.quorate.server.api.ClusterActivity;
 import io.quorate.server.api.ClusterActivity.ActivitySample;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.peer.PeerTransport;
-import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.Replicator;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -33,13 +30,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record ActivityService(
     Replicator replicator, PeerTransport peers, Function<Duration, NodeActivity> local) {
-  /** How long a member has to respond before it is reported as missing. */
-  private static final Duration TIMEOUT = Duration.ofSeconds(1);
-
   /** Returns the cluster's samples that ended within the window. Does not need a leader. */
   public CompletableFuture<ClusterActivity> cluster(Duration window, Deadline deadline) {
-    Deadline limit =
-        Deadline.after(Collections.min(List.of(TIMEOUT, deadline.remaining().dividedBy(2))));
     // Each node applies the window at a slightly different time. The extra interval ensures that
     // all of them return the oldest sample of the result.
     Duration requested = window.plus(INTERVAL);
@@ -47,20 +39,10 @@ public record ActivityService(
         PeerFrame.newBuilder()
             .setActivityRequest(ActivityRequest.newBuilder().setWindowMs(requested.toMillis()))
             .build();
-    List<NodeActivity> nodes = new CopyOnWriteArrayList<>(List.of(local.apply(requested)));
-    List<String> missing = new CopyOnWriteArrayList<>();
-    List<CompletableFuture<Boolean>> responses = new ArrayList<>();
-    for (PeerAddress peer : replicator.membership().peers()) {
-      if (!peer.id().equals(replicator.self())) {
-        responses.add(
-            peers
-                .request(peer.id(), request, limit)
-                .thenApply(frame -> nodes.add(frame.getActivity()))
-                .exceptionally(_ -> missing.add(peer.name())));
-      }
-    }
-    return CompletableFuture.allOf(responses.toArray(CompletableFuture<?>[]::new))
-        .thenApply(_ -> merge(nodes, missing, window));
+    NodeActivity own = local.apply(requested);
+    return MemberResponses.collect(replicator, peers, request, deadline)
+        .thenApply(
+            others -> merge(others.after(own, PeerFrame::getActivity), others.missing(), window));
   }
 
   /**

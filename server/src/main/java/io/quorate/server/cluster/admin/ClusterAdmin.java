@@ -21,6 +21,7 @@ import io.quorate.proto.v1.TransferRequest;
 import io.quorate.server.api.ClusterActivity;
 import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.Deadline;
+import io.quorate.server.api.LoadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.election.DrainState;
@@ -56,6 +57,7 @@ public final class ClusterAdmin implements ClusterApi {
   private final Replicator replicator;
   private final StatusService status;
   private final ActivityService activity;
+  private final LoadApi load;
   private final ElectionRecorder elections;
   private final LeadershipTransfer leadershipTransfer;
   private final LeaderIsolation isolation;
@@ -70,6 +72,7 @@ public final class ClusterAdmin implements ClusterApi {
       Replicator replicator,
       StatusService status,
       ActivityService activity,
+      LoadApi load,
       ElectionRecorder elections,
       LeadershipTransfer leadershipTransfer,
       LeaderIsolation isolation,
@@ -81,6 +84,7 @@ public final class ClusterAdmin implements ClusterApi {
     this.replicator = replicator;
     this.status = status;
     this.activity = activity;
+    this.load = load;
     this.elections = elections;
     this.leadershipTransfer = leadershipTransfer;
     this.isolation = isolation;
@@ -100,6 +104,11 @@ public final class ClusterAdmin implements ClusterApi {
   @Override
   public CompletableFuture<NodeStatus> localStatus(StatusRequest request, RequestContext call) {
     return completed(status.local());
+  }
+
+  @Override
+  public LoadApi load() {
+    return load;
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.quorate.proto.internal.v1.FormerLeader;
 import io.quorate.proto.internal.v1.Identity;
 import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PeerFrame.KindCase;
+import io.quorate.proto.v1.Topology;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.cluster.ClusterRegistry;
@@ -14,6 +15,8 @@ import io.quorate.server.cluster.NodeProfile;
 import io.quorate.server.cluster.StateMachineClusterRegistry;
 import io.quorate.server.cluster.admin.ActivityService;
 import io.quorate.server.cluster.admin.ClusterAdmin;
+import io.quorate.server.cluster.admin.LoadService;
+import io.quorate.server.cluster.admin.MemberResponses;
 import io.quorate.server.cluster.election.DrainState;
 import io.quorate.server.cluster.election.ElectionRecorder;
 import io.quorate.server.cluster.election.LeaderIsolation;
@@ -41,6 +44,7 @@ import io.quorate.server.peer.GrpcPeerStatusClient;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.ratis.RatisGroup;
 import io.quorate.server.request.write.Proposer;
+import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.storage.disk.DiskWatchdog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -48,6 +52,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -77,7 +82,8 @@ final class ClusterManager implements AutoCloseable {
       GroupCoreComponents core,
       LeaderStepDownHandler leadership,
       RequestPipeline requests,
-      ConsistencyChecks checks) {
+      ConsistencyChecks checks,
+      Supplier<Topology> topology) {
     this.core = core;
     this.replicator = core.replicator;
     this.leadership = leadership;
@@ -141,6 +147,12 @@ final class ClusterManager implements AutoCloseable {
             replicator,
             statusService,
             new ActivityService(replicator, core.peerConnections, activity::recent),
+            new LoadService(
+                core.node.load(),
+                (request, deadline) ->
+                    MemberResponses.collect(replicator, core.peerConnections, request, deadline),
+                topology,
+                core.node.authorizer()),
             elections,
             leadership.transfer,
             new LeaderIsolation(
@@ -190,6 +202,12 @@ final class ClusterManager implements AutoCloseable {
           return CompletableFuture.completedFuture(
               PeerFrame.newBuilder().setActivity(activity.recent(window)));
         });
+    core.dispatcher.onRequest(
+        KindCase.LOAD_QUERY,
+        (_, frame) ->
+            CompletableFuture.supplyAsync(
+                () -> PeerFrame.newBuilder().setLoad(core.node.load().report(frame.getLoadQuery())),
+                AsyncCalls.VIRTUAL_THREADS));
     core.dispatcher.onRequest(
         KindCase.FAILURE_REPORT_REQUEST,
         (peer, frame) ->

@@ -85,7 +85,9 @@ public final class Group implements AutoCloseable {
     this.monitor = new ReplicationMonitor(core, checks);
     this.requests = new RequestPipeline(core, monitor.lagMonitor);
     this.storage = new GroupStorage(core, requests.indexes);
-    this.cluster = resources.add(new ClusterManager(core, leadership, requests, checks));
+    this.cluster =
+        resources.add(
+            new ClusterManager(core, leadership, requests, checks, () -> topology().current()));
     this.archive = new GroupArchiveSource(core, requests.reader);
     this.shipping = new GroupShipping(core, requests.reader, cluster.api, monitor.replicas);
     this.health = new MemberHealth(core, requests.reader, cluster.api);

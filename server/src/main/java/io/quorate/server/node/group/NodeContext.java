@@ -12,6 +12,7 @@ import io.quorate.server.ratis.RaftServerHost;
 import io.quorate.server.replication.rollback.RollbackStore;
 import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.replication.snapshot.TransferConfig;
+import io.quorate.server.request.load.LoadTracker;
 import io.quorate.server.rpc.GroupScopedChannels;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.TransportSecurity;
@@ -36,6 +37,7 @@ public record NodeContext(
     TransportSecurity security,
     Authorizer authorizer,
     Tracing tracing,
+    LoadTracker load,
     NodeProfile profile,
     DataDirectory directory,
     AuthPolicyStore policies,

@@ -109,7 +109,10 @@ final class RequestPipeline {
     core.onEmptyState(reader::blockReads);
 
     core.dispatcher.onForwardedWrites(
-        new AuthorizedKv(core.node.authorizer(), core.node.tracing().decorate(api()), false));
+        new AuthorizedKv(
+            core.node.authorizer(),
+            core.node.tracing().decorate(core.node.load().decorate(api())),
+            false));
     core.dispatcher.onRequest(
         KindCase.READ_INDEX_REQUEST,
         (_, frame) ->

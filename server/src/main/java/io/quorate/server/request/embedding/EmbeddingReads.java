@@ -10,7 +10,6 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.api.RequestTrace;
 import io.quorate.server.api.RequestTrace.Phase;
 import io.quorate.server.rpc.AsyncCalls;
 import java.util.List;
@@ -51,8 +50,7 @@ public record EmbeddingReads(ReadApi reads, Embedders embedders) implements Read
       Embedders embedders, Collection collection, List<String> texts, RequestContext context) {
     Supplier<List<float[]>> call =
         () -> embedders.embed(collection, texts, context.caller().client(), context.deadline());
-    RequestTrace trace = context.trace();
-    return trace == null ? call.get() : trace.run(Phase.EMBED, call);
+    return context.inPhase(Phase.EMBED, call);
   }
 
   /** Reads the definition of a collection, which must have an embedder. Blocks. */

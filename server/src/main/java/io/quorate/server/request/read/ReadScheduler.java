@@ -9,6 +9,7 @@ import io.quorate.server.api.FairLimit;
 import io.quorate.server.api.LimitExceededException;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestTrace;
 import io.quorate.server.concurrent.FairSemaphore;
 import io.quorate.server.concurrent.FairSemaphore.Permit;
 import io.quorate.server.concurrent.NodeThreads;
@@ -150,6 +151,9 @@ final class ReadScheduler implements AutoCloseable {
     private boolean active;
     private long unitsUntilCheck = SMALL_READ_UNITS;
     private long sliceStartNanos;
+    private final long submittedNanos = nanoTime.getAsLong();
+    private long pausedNanos;
+    private long totalUnits;
 
     Task(RequestContext call) {
       this.call = call;
@@ -163,14 +167,8 @@ final class ReadScheduler implements AutoCloseable {
 
     <T> void run(Function<UnaryOperator<StateView>, T> read, CompletableFuture<T> result) {
       try {
-        checkWanted();
         // Completing the future may encode a large response, which counts as part of the read.
-        result.complete(
-            read.apply(
-                opened -> {
-                  view = opened;
-                  return opened.metered(this);
-                }));
+        result.complete(measure(read));
       } catch (RuntimeException | Error e) {
         result.completeExceptionally(e);
       } finally {
@@ -182,6 +180,23 @@ final class ReadScheduler implements AutoCloseable {
       }
     }
 
+    private <T> T measure(Function<UnaryOperator<StateView>, T> read) {
+      long queuedNanos = nanoTime.getAsLong() - submittedNanos;
+      try {
+        checkWanted();
+        return read.apply(
+            opened -> {
+              view = opened;
+              return opened.metered(this);
+            });
+      } finally {
+        RequestTrace trace = call.trace();
+        if (trace != null) {
+          trace.onScheduledRead(queuedNanos, pausedNanos, totalUnits);
+        }
+      }
+    }
+
     @Override
     public void reserve(long heapBytes) {
       call.memory().grow(heapBytes);
@@ -189,6 +204,7 @@ final class ReadScheduler implements AutoCloseable {
 
     @Override
     public void work(long units) {
+      totalUnits += units;
       unitsUntilCheck -= units;
       if (unitsUntilCheck < 0) {
         unitsUntilCheck = CHECK_INTERVAL_UNITS;
@@ -237,8 +253,13 @@ final class ReadScheduler implements AutoCloseable {
     private void await(Permit permit) {
       var granted = new CountDownLatch(1);
       NodeThreads.whenDone(permit.granted(), (_, _) -> granted.countDown());
-      while (!Uninterruptibles.awaitUninterruptibly(granted, POLL_INTERVAL)) {
-        checkWanted();
+      long start = nanoTime.getAsLong();
+      try {
+        while (!Uninterruptibles.awaitUninterruptibly(granted, POLL_INTERVAL)) {
+          checkWanted();
+        }
+      } finally {
+        pausedNanos += nanoTime.getAsLong() - start;
       }
     }
 

@@ -28,7 +28,6 @@ import io.quorate.server.storage.state.StateAccess;
 import io.quorate.store.CorruptStateException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -322,7 +321,10 @@ public final class ReadService implements ReadApi, AutoCloseable {
     ScanCursorTable.Pin pin = cursors.find(token);
     RequestContext charged = call.caller().equals(OTHER_MEMBERS) ? chargeToOwner(call, pin) : call;
     return pin.runSerially(
-        () -> scheduler.submit(charged, meter -> pinnedPage(range, token, pin, meter)));
+        () ->
+            scheduler.submit(
+                charged,
+                meter -> call.inPhase(Phase.EXECUTE, () -> pinnedPage(range, token, pin, meter))));
   }
 
   /** Charges a forwarded page, which does not name its client, to the one that started the scan. */
@@ -384,7 +386,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
     }
     return trace
         .start(Phase.READ_BARRIER)
-        .set("quorate.consistency", options.getConsistency().name().toLowerCase(Locale.ROOT))
+        .set("quorate.consistency", options.getConsistency())
         .endWhenDone(AsyncCalls.call(() -> barrier.await(options, deadline, strict)));
   }
 
@@ -407,11 +409,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
       B result;
       try {
         call.memory().beginAttempt();
-        RequestTrace trace = call.trace();
-        result =
-            trace == null
-                ? operation.read(handle)
-                : trace.run(Phase.EXECUTE, () -> operation.read(handle));
+        result = call.inPhase(Phase.EXECUTE, () -> operation.read(handle));
       } catch (RequestException refused) {
         // Release the memory reserved so far and start the read over. Reads that wait for more
         // memory while they hold some could deadlock.

@@ -8,8 +8,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows a sampled write through the {@link Proposer}. The proposer and apply threads only note
- * times, and the thread that completes the write creates the spans. Thread-safe.
+ * Follows a write through the {@link Proposer}. The proposer and apply threads only note times, and
+ * the thread that completes the write creates the spans. Thread-safe.
  */
 final class ProposalTrace {
   private final RequestTrace trace;
@@ -74,6 +74,7 @@ final class ProposalTrace {
         .set("quorate.entry.term", entry.position().term())
         .set("quorate.entry.index", entry.position().index())
         .end(entry.applyStartNanos(), null);
+    trace.onApplied(entryCommands);
     trace.start(Phase.APPLY, entry.applyStartNanos()).end(appliedNanos, null);
   }
 }

@@ -1,5 +1,6 @@
 package io.quorate.server.request.write;
 
+import io.quorate.proto.v1.TraceContext;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.RequestContext;
@@ -15,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Records the forwarding of sampled writes, and makes it the parent of the leader's spans. Other
- * writes keep their client's trace context. Thread-safe; never blocks.
+ * Records the forwarding of writes, and makes it the parent of the leader's spans. Unsampled writes
+ * keep their client's trace context. Thread-safe; never blocks.
  */
 public record TracedForwarder(WriteApi forwarder) implements WriteApi {
   @Override
@@ -26,17 +27,20 @@ public record TracedForwarder(WriteApi forwarder) implements WriteApi {
       return forwarder.writeAll(writes, context, replyExecutor);
     }
     List<WriteRequest> forwarded = new ArrayList<>(writes);
-    Map<Integer, PhaseSpan> sampled = new HashMap<>();
+    Map<Integer, PhaseSpan> spans = new HashMap<>();
     for (int i = 0; i < writes.size(); i++) {
       RequestTrace trace = context.traceOf(writes.get(i));
       if (trace != null) {
         PhaseSpan span = trace.start(Phase.FORWARD);
-        forwarded.set(i, writes.get(i).toBuilder().setTrace(span.context()).build());
-        sampled.put(i, span);
+        TraceContext parent = span.context();
+        if (parent != null) {
+          forwarded.set(i, writes.get(i).toBuilder().setTrace(parent).build());
+        }
+        spans.put(i, span);
       }
     }
     var replies = new ArrayList<>(forwarder.writeAll(forwarded, context, replyExecutor));
-    sampled.forEach((i, span) -> replies.set(i, span.endWhenDone(replies.get(i))));
+    spans.forEach((i, span) -> replies.set(i, span.endWhenDone(replies.get(i))));
     return replies;
   }
 }

@@ -30,7 +30,6 @@ import io.quorate.server.security.Authorizer;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -259,7 +258,7 @@ public final class WriteService implements WriteApi {
       holders =
           trace
               .start(Phase.WRITE_CONCERN)
-              .set("quorate.write_concern", concern.getKind().name().toLowerCase(Locale.ROOT))
+              .set("quorate.write_concern", concern.getKind())
               .endWhenDone(holders);
     }
     return holders.isDone() && !holders.isCompletedExceptionally()

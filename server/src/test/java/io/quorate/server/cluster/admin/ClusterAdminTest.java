@@ -21,6 +21,7 @@ import io.quorate.proto.v1.RollbackRequest;
 import io.quorate.proto.v1.ScrubReport;
 import io.quorate.proto.v1.ScrubRequest;
 import io.quorate.proto.v1.StepDownRequest;
+import io.quorate.proto.v1.Topology;
 import io.quorate.proto.v1.TransferRequest;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
@@ -49,6 +50,7 @@ import io.quorate.server.peer.PeerAdminClient;
 import io.quorate.server.peer.PeerStatusClient;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Role;
+import io.quorate.server.request.load.LoadTracker;
 import io.quorate.server.security.Authorizer;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -97,6 +99,11 @@ class ClusterAdminTest {
         raft,
         new StatusService("c", raft, NodeStatus::getDefaultInstance, probe),
         new ActivityService(raft, new FakePeerTransport(), _ -> NodeActivity.getDefaultInstance()),
+        new LoadService(
+            new LoadTracker("a", Duration.ofSeconds(1), System::nanoTime),
+            (_, _) -> CompletableFuture.completedFuture(MemberResponses.NONE),
+            Topology::getDefaultInstance,
+            Authorizer.DISABLED),
         new ElectionRecorder(
             raft,
             registry,

@@ -1,0 +1,5 @@
+/** The commands that show which clients cause a cluster's load. */
+@NullMarked
+package io.quorate.cli.load;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,9 @@
+/**
+ * Attributes a node's load to clients and data, for {@code quorate top}, {@code clients} and {@code
+ * watches}. {@code TrackedKv} measures each request after authorization, on the thread that
+ * completes it. See docs/design/monitoring.md.
+ */
+@NullMarked
+package io.quorate.server.request.load;
+
+import org.jspecify.annotations.NullMarked;
