@@ -10,6 +10,7 @@ from collections.abc import Coroutine, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum, auto
 from typing import Any
+from urllib.parse import quote
 
 import httpx
 
@@ -94,11 +95,13 @@ class Transport:
         token: Reloading[str] | None,
         tls: Reloading[ssl.SSLContext] | None,
         http_transport: httpx.AsyncBaseTransport | None,
+        client_name: str,
     ) -> None:
         self._endpoints = [_endpoint(text, tls is not None, bool(token)) for text in endpoints]
         if not self._endpoints:
             raise ValueError("at least one endpoint is required")
         self._token = token
+        self._user_agent = quote(client_name)
         # Reads stay on a replica although writes are redirected to the primary.
         self._preferred = dict.fromkeys(Kind, self._endpoints[0])
         if tls is None and any(endpoint.scheme == "https" for endpoint in self._endpoints):
@@ -258,6 +261,7 @@ class Transport:
             # Let the server time out first, because its error is more specific.
             query["timeout_ms"] = max(1, int(900 * min(request.timeout, limit - request.wait)))
         headers = {"Content-Type": "application/json"} if content is not None else {}
+        headers["User-Agent"] = self._user_agent
         if request.idempotency_key is not None:
             headers["Idempotency-Key"] = request.idempotency_key
         if self._token is not None:

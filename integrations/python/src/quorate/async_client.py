@@ -52,6 +52,7 @@ class AsyncClient(KeyMethods, DocumentMethods):
             or a staleness bound such as "bounded:500ms".
         concern: The write concern, such as "majority" or "all". The default is the quorum of the
             cluster's replication mode.
+        client_name: The name in `quorate top` and `quorate clients`. The default is "python-PID".
         transport: An httpx transport that replaces the network, for example in tests.
     """
 
@@ -68,6 +69,7 @@ class AsyncClient(KeyMethods, DocumentMethods):
         timeout: float = 10,
         consistency: str | None = None,
         concern: str | None = None,
+        client_name: str | None = None,
         transport: httpx.AsyncBaseTransport | None = None,
     ) -> None:
         if isinstance(endpoints, str):
@@ -80,7 +82,8 @@ class AsyncClient(KeyMethods, DocumentMethods):
                 cert = os.environ.get("QUORATE_CLIENT_CERT") or None
                 key = key or os.environ.get("QUORATE_CLIENT_KEY") or None
         tls = load_tls(ssl_context, ca_cert, cert, key)
-        connections = Transport(endpoints, load_token(token, token_file), tls, transport)
+        name = client_name or f"python-{os.getpid()}"
+        connections = Transport(endpoints, load_token(token, token_file), tls, transport, name)
         super().__init__(Calls(connections, timeout, consistency, concern))
 
     def with_options(

@@ -368,6 +368,7 @@ class Client(_Blocking[AsyncClient]):
         timeout: float = 10,
         consistency: str | None = None,
         concern: str | None = None,
+        client_name: str | None = None,
         transport: httpx.AsyncBaseTransport | None = None,
     ) -> None:
         client = AsyncClient(
@@ -381,6 +382,7 @@ class Client(_Blocking[AsyncClient]):
             timeout=timeout,
             consistency=consistency,
             concern=concern,
+            client_name=client_name,
             transport=transport,
         )
         loop = _EventLoopThread()
