@@ -14,6 +14,7 @@ import { Cluster } from "./cluster.js";
 const ROUTES = {
   overview: "#/?minutes=1",
   failovers: "#/failovers",
+  load: "#/load",
   keys: "#/keys",
   collections: "#/collections",
   actions: "#/actions",

@@ -17,6 +17,7 @@ import { TopBar } from "./shell/top-bar.js";
 const PAGES = [
   { path: "/", title: "Overview", icon: "overview", module: "./pages/overview.js" },
   { path: "/failovers", title: "Failovers", icon: "failover", module: "./pages/failovers.js" },
+  { path: "/load", title: "Load", icon: "load", module: "./pages/load.js" },
   { path: "/keys", title: "Keys", icon: "key", module: "./pages/keys.js" },
   {
     path: "/collections",

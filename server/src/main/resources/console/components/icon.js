@@ -11,6 +11,7 @@ const PATHS = {
   danger: `${RING}M9 9l6 6M15 9l-6 6`,
   overview: "M4 4h6v8H4zM14 4h6v4h-6zM14 12h6v8h-6zM4 16h6v4H4z",
   failover: "M4 8h15M15 4l4 4-4 4M20 16H5M9 12l-4 4 4 4",
+  load: "M3 12h4l3-8 4 16 3-8h4",
   key: `${circle(8, 16, 4)}M11 13l9-9M17 7l3 3M14 10l2 2`,
   collection: "M12 3l9 5-9 5-9-5zM3 12.5l9 5 9-5M3 17l9 5 9-5",
   action: "M13 2 4 14h7l-1 8 10-12h-7z",
