@@ -73,8 +73,7 @@ public record Election(
   /**
    * Measures a leader change. A duration is empty if it was not measured. Immutable.
    *
-   * @param detected the time from the last contact with the previous leader to the start of the
-   *     election
+   * @param detected the time from the start of the outage to the start of the election
    * @param elected the time from the start of the election until the new leader was elected
    * @param unavailable the time during which no write could be acknowledged
    */

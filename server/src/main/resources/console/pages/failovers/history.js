@@ -81,7 +81,7 @@ export function headline({ kind, trigger, from, to }) {
 
 /**
  * Returns the phases of a change as `{ name, description, startMs, ms }`. The duration `ms` is -1
- * if it was not measured, and `startMs` counts from the last contact with the previous leader.
+ * if it was not measured, and `startMs` counts from the start of the outage.
  */
 export function phasesOf(election) {
   const { detected_ms: detected, elected_ms: elected, unavailable_ms: total } = election;

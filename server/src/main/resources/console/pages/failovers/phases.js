@@ -63,10 +63,7 @@ export function PhaseChart({ election }) {
       }
     </div>
   `;
-  const origin =
-    election.detected_ms >= 0
-      ? `the last contact with ${election.from || "the previous leader"}`
-      : "the start of the election";
+  const origin = `the start of the ${election.detected_ms >= 0 ? "outage" : "election"}`;
   return html`
     <figure class="phases">
       <ol>

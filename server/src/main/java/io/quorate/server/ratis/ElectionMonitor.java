@@ -5,6 +5,7 @@ import io.quorate.server.concurrent.PauseMonitor.ProcessPause;
 import io.quorate.server.concurrent.TimeInterval;
 import io.quorate.server.raft.ElectionTimeout;
 import io.quorate.server.raft.ElectionTimeout.Reason;
+import io.quorate.server.raft.LeaderContacts;
 import io.quorate.server.raft.LeaderHistory;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Replicator;
@@ -44,6 +45,7 @@ public final class ElectionMonitor {
   private final boolean witness;
   private final RaftSettings settings;
   private final LeaderHistory history;
+  private final LeaderContacts contacts = new LeaderContacts();
   private final CheckQuorum checkQuorum;
   private final VoteRecorder votes = new VoteRecorder();
   private final AdaptiveElectionTimeout timeout;
@@ -117,6 +119,11 @@ public final class ElectionMonitor {
       return;
     }
     Leadership leadership = group.leadership();
+    if (leadership.ready()) {
+      checkQuorum
+          .sinceMajorityContact(leadership.term(), nowNanos)
+          .ifPresent(since -> contacts.onLeading(leadership.term(), nowNanos - since.toNanos()));
+    }
     defersToOthers = !leadership.isLeader() && (log.isReplaying() || witness);
     if (current.getInfo().isLeaderReady()) {
       grace.end();
@@ -134,9 +141,14 @@ public final class ElectionMonitor {
     timeout.onReplication(nowNanos);
     timeout.onHeartbeat(append.getLeaderTerm(), nowNanos);
     var previous = append.getPreviousLog();
-    if (previous.getTerm() == append.getLeaderTerm()
-        && previous.getIndex() <= append.getLeaderCommit()) {
+    long term = append.getLeaderTerm();
+    boolean committedInTerm =
+        previous.getTerm() == term && previous.getIndex() <= append.getLeaderCommit();
+    if (committedInTerm) {
       grace.end();
+    }
+    if (term >= division.currentTerm()) {
+      contacts.onAppend(term, append.getLeaderCommit(), committedInTerm, nowNanos);
     }
   }
 
@@ -238,6 +250,10 @@ public final class ElectionMonitor {
    */
   boolean isIsolated(long term) {
     return checkQuorum.isIsolatedIn(term);
+  }
+
+  public LeaderContacts contacts() {
+    return contacts;
   }
 
   /** Returns the history of leaders, including details of the last election that this node won. */

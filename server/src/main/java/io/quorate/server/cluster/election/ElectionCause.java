@@ -25,7 +25,7 @@ record ElectionCause(String trigger, String kind, String cause) {
   /**
    * The facts that are available when an election is recorded.
    *
-   * @param self the peer ID of this node, the new leader
+   * @param winner the peer ID of the new leader
    * @param first whether this is the group's first recorded election
    * @param former the previous leader and its term
    * @param announced the previous leader's announcement that it was giving up leadership, if any
@@ -36,7 +36,7 @@ record ElectionCause(String trigger, String kind, String cause) {
    *     itself
    */
   record Context(
-      String self,
+      String winner,
       boolean first,
       LeaderTerm former,
       Optional<LeadershipIntent> announced,
@@ -73,7 +73,7 @@ record ElectionCause(String trigger, String kind, String cause) {
 
   static ElectionCause of(Context context) {
     if (context.announced().isPresent()) {
-      return announced(context.announced().get(), context.self(), context.membership());
+      return announced(context.announced().get(), context.winner(), context.membership());
     }
     if (context.former().leader().isEmpty()) {
       return context.first()
@@ -82,7 +82,7 @@ record ElectionCause(String trigger, String kind, String cause) {
               "restart", "restarted", "the new leader had not seen any leader since it restarted");
     }
     String name = context.membership().nameOf(context.former().leader());
-    return context.former().leader().equals(context.self())
+    return context.former().leader().equals(context.winner())
         ? reelected(name, context)
         : leaderFailed(name, context);
   }
@@ -146,7 +146,7 @@ record ElectionCause(String trigger, String kind, String cause) {
   }
 
   private static ElectionCause announced(
-      LeadershipIntent intent, String self, Membership membership) {
+      LeadershipIntent intent, String winner, Membership membership) {
     String formerName = membership.nameOf(intent.getNodeId());
     String requestedBy =
         intent.getRequestedBy().isEmpty() ? "" : ", requested by " + intent.getRequestedBy();
@@ -176,7 +176,7 @@ record ElectionCause(String trigger, String kind, String cause) {
           case "disk_stalled" -> "the disk of " + formerName + " stalled: " + intent.getReason();
           default -> formerName + " gave up leadership (" + trigger + ")" + requestedBy;
         };
-    String reelectedSuffix = intent.getNodeId().equals(self) ? ", but was then re-elected" : "";
+    String reelectedSuffix = intent.getNodeId().equals(winner) ? ", but was then re-elected" : "";
     return new ElectionCause(
         trigger,
         trigger.equals("disk_stalled") ? "disk_stall" : "requested",

@@ -54,8 +54,12 @@ final class ElectionHistoryCorrections {
         election.term(),
         from,
         election.to(),
-        election.trigger(),
-        election.cause().replaceFirst("; in between .*", "")
+        election.trigger().equals("lost_quorum") ? "unknown" : election.trigger(),
+        election
+                .cause()
+                .replaceFirst("; in between .*", "")
+                .replace(", lost leadership, and was re-elected", " and lost leadership")
+                .replace(", but was then re-elected", "")
             + "; in between %s was the leader, which %s did not observe"
                 .formatted(from, election.to()),
         election.detectedMs(),

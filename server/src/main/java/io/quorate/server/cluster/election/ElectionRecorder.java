@@ -26,6 +26,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -228,24 +229,47 @@ public final class ElectionRecorder {
     boolean measured = won.term() == term;
     long lastContactNanos = measured ? won.lastContactNanos() : 0;
     long candidate = measured ? won.candidateSinceNanos() : 0;
-    // On an idle cluster, the announcement of a transfer is a later contact than the last
-    // heartbeat. It is ignored if it arrived after the election had started.
-    long announced = intents.transferAnnouncedNanos(former.term()).orElse(lastContactNanos);
-    if (lastContactNanos != 0 && announced - lastContactNanos > 0 && candidate - announced >= 0) {
-      lastContactNanos = announced;
+    long start = measured ? outageStartNanos(won, former, report) : 0;
+    LeaderTerm led = new LeaderTerm(term, replicator.self());
+    ElectionCause cause = cause(former, led, millis(lastContactNanos, candidate), report);
+    // A node that was cut off may have been a candidate long before the outage.
+    if (start != 0 && start - candidate > 0) {
+      candidate = start;
     }
-    long detectedMs = millis(lastContactNanos, candidate);
-    ElectionCause cause = cause(former, term, detectedMs, report);
     return record(
-        new LeaderTerm(term, replicator.self()),
+        led,
         former,
         cause,
         wallMs,
-        detectedMs,
+        millis(start, candidate),
         millis(candidate, measured ? won.electedNanos() : 0),
-        millis(lastContactNanos, measured ? won.readyNanos() : 0),
+        millis(start, measured ? won.readyNanos() : 0),
         report.votes(),
         measured ? won.inheritedEntries() : -1);
+  }
+
+  /** Returns when the outage that an election ended began, or 0 if that is unknown. */
+  private long outageStartNanos(WonElection won, LeaderTerm former, LeaderFailureReport report) {
+    long own = won.lastContactNanos();
+    OptionalLong announced = intents.transferAnnouncedNanos(former.term());
+    if (own != 0 && announced.isPresent()) {
+      // The leader holds writes from its announcement on, although its heartbeats continue. The
+      // announcement is ignored if it arrived after the election had started.
+      long nanos = announced.getAsLong();
+      return won.candidateSinceNanos() - nanos >= 0 ? nanos : own;
+    }
+    long lastWorkingTerm =
+        registry.elections(MAX_AMENDABLE).stream()
+            .filter(past -> past.term() < won.term() && past.electedMs() >= 0)
+            .mapToLong(RecordElection::term)
+            .max()
+            .orElse(0);
+    long start = report.outageStartNanos(lastWorkingTerm).orElse(own);
+    // Followers receive their last heartbeats at slightly different times. That must not make the
+    // detection look faster than the election timeout.
+    return own != 0 && start - own > 0 && start - own < (won.candidateSinceNanos() - own) / 10
+        ? own
+        : start;
   }
 
   /**
@@ -259,7 +283,7 @@ public final class ElectionRecorder {
             .map(RecordElection::wallMs)
             .orElse(electedAtMs == 0 ? wallClock.millis() : electedAtMs);
     LeaderTerm former = signals.leaderBefore(led.term());
-    ElectionCause cause = cause(former, led.term(), -1, failureReports.collect(former, led.term()));
+    ElectionCause cause = cause(former, led, -1, failureReports.collect(former, led.term()));
     String explanation =
         cause.cause()
             + "; "
@@ -278,7 +302,8 @@ public final class ElectionRecorder {
   }
 
   private ElectionCause cause(
-      LeaderTerm former, long term, long silenceMs, LeaderFailureReport report) {
+      LeaderTerm former, LeaderTerm led, long silenceMs, LeaderFailureReport report) {
+    long term = led.term();
     long epoch = TermHistory.epochOf(term);
     if (epoch > 1
         && registry.elections(MAX_LISTED).stream()
@@ -288,7 +313,7 @@ public final class ElectionRecorder {
     }
     return ElectionCause.of(
         new ElectionCause.Context(
-            replicator.self(),
+            led.leader(),
             registry.elections(MAX_LISTED).stream().allMatch(past -> past.term() >= term),
             former,
             intents.announcementBefore(former.term(), term),

@@ -1,8 +1,12 @@
 package io.quorate.server.cluster.election;
 
 import io.quorate.server.cluster.failover.ProbeResult;
+import io.quorate.server.raft.LeaderContacts.Contact;
 import io.quorate.server.raft.LeaderHistory.LeaderTerm;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -12,12 +16,30 @@ import java.util.stream.Stream;
  *     voters that did not respond are absent
  * @param votes the number of voters that report having voted for the new leader, including the new
  *     leader itself
+ * @param contacts each responding voter's last contact with a working leader
  */
-public record LeaderFailureReport(Map<String, ProbeResult> probeResults, int votes) {
-  public static final LeaderFailureReport NONE = new LeaderFailureReport(Map.of(), 0);
+public record LeaderFailureReport(
+    Map<String, ProbeResult> probeResults, int votes, List<Contact> contacts) {
+  public static final LeaderFailureReport NONE = new LeaderFailureReport(Map.of(), 0, List.of());
 
   public LeaderFailureReport {
     probeResults = Map.copyOf(probeResults);
+    contacts = List.copyOf(contacts);
+  }
+
+  /**
+   * Returns when the cluster could last commit a write, as a {@link System#nanoTime}, or empty if
+   * no voter knows. That is the last working leader's own report, or else its followers' last
+   * contact.
+   *
+   * @param minTerm a term in which the cluster is known to have worked
+   */
+  Optional<Long> outageStartNanos(long minTerm) {
+    long term = contacts.stream().mapToLong(Contact::term).reduce(minTerm, Math::max);
+    return contacts.stream()
+        .filter(contact -> contact.term() == term)
+        .max(Comparator.comparing(Contact::ownTerm).thenComparingLong(Contact::nanos))
+        .map(Contact::nanos);
   }
 
   /**

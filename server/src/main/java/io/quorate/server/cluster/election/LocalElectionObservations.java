@@ -2,6 +2,7 @@ package io.quorate.server.cluster.election;
 
 import io.quorate.server.cluster.stall.Stall;
 import io.quorate.server.cluster.stall.StallDiagnosis;
+import io.quorate.server.raft.LeaderContacts.Contact;
 import io.quorate.server.raft.LeaderHistory;
 import io.quorate.server.raft.LeaderHistory.LeaderTerm;
 import io.quorate.server.raft.LeaderHistory.WonElection;
@@ -9,6 +10,7 @@ import io.quorate.server.ratis.RatisGroup;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Supplies this node's observations for the election history: the leader changes that its Raft
@@ -16,9 +18,14 @@ import java.util.Optional;
  *
  * @param before the maximum time between the end of a stall and the loss of leadership for the
  *     stall to count as the cause
+ * @param minTimeout the configured minimum election timeout
  */
 public record LocalElectionObservations(
-    RatisGroup replicator, StallDiagnosis diagnosis, Duration before)
+    RatisGroup replicator,
+    StallDiagnosis diagnosis,
+    Duration before,
+    Duration minTimeout,
+    Predicate<String> isWitness)
     implements ElectionObservations {
   private LeaderHistory history() {
     return replicator.elections().history();
@@ -55,6 +62,25 @@ public record LocalElectionObservations(
         history().stallWindowStartNanos(term, before),
         System.nanoTime(),
         replicator.elections().quorumLoss(term));
+  }
+
+  /** Returns when this node last saw a leader that could commit writes, before the given term. */
+  Optional<Contact> lastContactBefore(long term) {
+    return replicator.elections().contacts().before(term).stream()
+        .filter(contact -> !isWitness.test(leaderBefore(contact.term() + 1).leader()))
+        .findFirst()
+        .map(this::withoutStalls);
+  }
+
+  private Contact withoutStalls(Contact contact) {
+    long nanos = contact.nanos();
+    if (contact.ownTerm()) {
+      var loss = replicator.elections().quorumLoss(contact.term());
+      nanos = diagnosis.beforeDiskStall(loss == null ? nanos : Math.min(nanos, loss.startNanos()));
+    }
+    long first = replicator.elections().contacts().firstNanos(contact);
+    return new Contact(
+        contact.term(), diagnosis.beforePause(first, nanos, minTimeout), contact.ownTerm());
   }
 
   @Override

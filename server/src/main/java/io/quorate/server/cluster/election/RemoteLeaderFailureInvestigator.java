@@ -8,10 +8,13 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.cluster.failover.FastFailover;
 import io.quorate.server.cluster.failover.ProbeResult;
 import io.quorate.server.peer.PeerTransport;
+import io.quorate.server.raft.LeaderContacts.Contact;
 import io.quorate.server.raft.LeaderHistory.LeaderTerm;
 import io.quorate.server.ratis.RatisGroup;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +26,11 @@ import java.util.concurrent.Executor;
  * the voters over the peer connections.
  */
 public record RemoteLeaderFailureInvestigator(
-    RatisGroup replicator, FastFailover failover, PeerTransport transport, Executor executor)
+    RatisGroup replicator,
+    LocalElectionObservations local,
+    FastFailover failover,
+    PeerTransport transport,
+    Executor executor)
     implements LeaderFailureReport.Collector {
   private static final Duration QUERY_TIMEOUT = Duration.ofMillis(500);
 
@@ -35,6 +42,8 @@ public record RemoteLeaderFailureInvestigator(
             .setFailureReportRequest(
                 FailureReportRequest.newBuilder().setFormer(former.leader()).setTerm(term))
             .build();
+    List<Contact> contacts = new ArrayList<>(local.lastContactBefore(term).stream().toList());
+    long sentNanos = System.nanoTime();
     Map<String, CompletableFuture<PeerFrame>> responses = new HashMap<>();
     replicator
         .membership()
@@ -52,6 +61,13 @@ public record RemoteLeaderFailureInvestigator(
     for (var answer : responses.entrySet()) {
       FailureReportReply response = responseOrDefault(answer.getValue());
       votes += response.getVoted() ? 1 : 0;
+      if (response.getContactTerm() > 0) {
+        contacts.add(
+            new Contact(
+                response.getContactTerm(),
+                sentNanos - response.getSinceContactMs() * 1_000_000,
+                response.getOwnTerm()));
+      }
       response
           .getTermLeadersList()
           .forEach(
@@ -68,7 +84,7 @@ public record RemoteLeaderFailureInvestigator(
     failover
         .exitObservers(former.leader(), former.term())
         .forEach(observer -> probes.put(observer, ProbeResult.EXITED));
-    return new LeaderFailureReport(probes, votes);
+    return new LeaderFailureReport(probes, votes, contacts);
   }
 
   private static void addProbe(
@@ -93,6 +109,7 @@ public record RemoteLeaderFailureInvestigator(
    */
   public CompletableFuture<FailureReportReply> handleQuery(
       String requester, FailureReportRequest query) {
+    long receivedNanos = System.nanoTime();
     return CompletableFuture.supplyAsync(
         () -> {
           boolean voted =
@@ -113,6 +130,14 @@ public record RemoteLeaderFailureInvestigator(
             answer.addTermLeaders(
                 TermLeader.newBuilder().setTerm(termLeader.term()).setNodeId(termLeader.leader()));
           }
+          local
+              .lastContactBefore(query.getTerm())
+              .ifPresent(
+                  contact ->
+                      answer
+                          .setContactTerm(contact.term())
+                          .setSinceContactMs((receivedNanos - contact.nanos()) / 1_000_000)
+                          .setOwnTerm(contact.ownTerm()));
           return answer.build();
         },
         executor);

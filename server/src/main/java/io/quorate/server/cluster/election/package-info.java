@@ -7,10 +7,10 @@
  * it from a failure. The announcement is best effort: if it is lost, the change is recorded as a
  * timeout, and nothing else is affected.
  *
- * <p>The new leader measures all durations with its own clock. {@code detected_ms} runs from its
- * last contact with the old leader until it becomes a candidate, {@code elected_ms} from then until
- * it wins the election, and {@code unavailable_ms} from the last contact until it is ready to
- * serve.
+ * <p>An outage begins at the last contact with a leader that could commit writes. Every voter
+ * reports how long ago that was, so no clocks are compared. {@code detected_ms} runs from then
+ * until the new leader becomes a candidate, {@code elected_ms} until it wins the election, and
+ * {@code unavailable_ms} from the start of the outage until it is ready to serve.
  *
  * <p>The cause of a failure is derived from measurements. The new leader ({@link
  * io.quorate.server.cluster.election.ElectionRecorder}) asks every voter to probe the old leader's

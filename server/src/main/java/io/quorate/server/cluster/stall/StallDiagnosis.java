@@ -3,6 +3,7 @@ package io.quorate.server.cluster.stall;
 import io.quorate.server.concurrent.PauseMonitor;
 import io.quorate.server.concurrent.PauseMonitor.ProcessPause;
 import io.quorate.server.concurrent.TimeInterval;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +45,30 @@ public record StallDiagnosis(PauseMonitor pauses, DiskStallHistory stalls) {
                 "connection_lost",
                 "kept running but had no contact with a majority of the voters for %d ms"
                     .formatted(ms(noQuorumNanos))));
+  }
+
+  /**
+   * Returns the start of a pause that ended just before a contact with another node, or else the
+   * time of that contact. A process that resumes first handles the messages that were sent long
+   * ago.
+   *
+   * @param sinceNanos the time before which pauses are unrelated
+   * @param timeout the length of the shortest pause that counts, and how long its effect lasts
+   */
+  public long beforePause(long sinceNanos, long contactNanos, Duration timeout) {
+    return pauses.pauses().stream()
+        .map(ProcessPause::interval)
+        .filter(pause -> pause.nanos() >= timeout.toNanos() && pause.startNanos() - sinceNanos > 0)
+        .filter(pause -> pause.overlapNanos(contactNanos - timeout.toNanos(), contactNanos) > 0)
+        .mapToLong(TimeInterval::startNanos)
+        .min()
+        .orElse(contactNanos);
+  }
+
+  /** Returns the start of the disk stall that was in progress at a time, or else that time. */
+  public long beforeDiskStall(long nanos) {
+    TimeInterval stall = stalls.between(nanos - 1, nanos);
+    return stall == null ? nanos : stall.startNanos();
   }
 
   private long nanosRunning(TimeInterval period) {

@@ -37,6 +37,7 @@ import io.quorate.server.cluster.stall.StallDiagnosis;
 import io.quorate.server.cluster.status.LocalNodeStatusSupplier;
 import io.quorate.server.cluster.status.StatusService;
 import io.quorate.server.concurrent.VirtualThreadExecutor;
+import io.quorate.server.config.ElectionSettings;
 import io.quorate.server.config.StorageSettings;
 import io.quorate.server.metrics.ActivityHistory;
 import io.quorate.server.peer.GrpcPeerAdminClient;
@@ -91,10 +92,13 @@ final class ClusterManager implements AutoCloseable {
         new LocalElectionObservations(
             replicator,
             new StallDiagnosis(replicator.elections().pauses(), stalls),
-            core.config.electionTimeoutLimit().multipliedBy(2));
+            core.config.electionTimeoutLimit().multipliedBy(2),
+            core.config.get(ElectionSettings.TIMEOUT_MIN),
+            core.memberCache::isWitness);
     RemoteLeaderFailureInvestigator failureReports =
         new RemoteLeaderFailureInvestigator(
             replicator,
+            signals,
             core.failover,
             core.peerConnections,
             core.resources.add(new VirtualThreadExecutor("quorate-election-")));

@@ -2,6 +2,7 @@ package io.quorate.server.cluster.election;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -19,6 +20,7 @@ import io.quorate.server.cluster.FakeRegistry;
 import io.quorate.server.cluster.FakeReplicator;
 import io.quorate.server.cluster.failover.ProbeResult;
 import io.quorate.server.cluster.stall.Stall;
+import io.quorate.server.raft.LeaderContacts.Contact;
 import io.quorate.server.raft.LeaderHistory.WonElection;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Role;
@@ -33,6 +35,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the election records written by b, the new leader of {a, b, c}, after a was the leader in
@@ -86,12 +90,12 @@ class ElectionTest {
   }
 
   private static void setProbeResults(ElectionTest test, ProbeResult a, ProbeResult b) {
-    test.failureReport = new LeaderFailureReport(Map.of("b", a, "c", b), 2);
+    test.failureReport = new LeaderFailureReport(Map.of("b", a, "c", b), 2, List.of());
   }
 
   @Test
   void recordsATimeoutWithDurationsIfThereAreNoProbeResults() {
-    failureReport = new LeaderFailureReport(Map.of(), 2);
+    failureReport = new LeaderFailureReport(Map.of(), 2, List.of());
     assertEquals(
         new RecordElection(
             7777,
@@ -105,6 +109,28 @@ class ElectionTest {
             370,
             new ElectionDetails("unknown", 2, 4, -1, false)),
         recordOf(6));
+  }
+
+  @Test
+  void anOutageBeginsWhenTheLeaderLostItsMajority() {
+    assertEquals(List.of(910L, 20L, 970L), timing(contact(5, 1000, false), contact(5, 400, true)));
+  }
+
+  @Test
+  void anOutageDoesNotBeginWhileOnlyTheWinnerIsCutOff() {
+    assertEquals(
+        List.of(0L, 10L, 50L),
+        timing(contact(5, 1000, false), contact(5, 1320, false), contact(4, 100, true)));
+  }
+
+  private static Contact contact(long term, long ms, boolean ownTerm) {
+    return new Contact(term, ms * 1_000_000, ownTerm);
+  }
+
+  private List<Long> timing(Contact... contacts) {
+    failureReport = new LeaderFailureReport(Map.of(), 2, List.of(contacts));
+    RecordElection record = recordOf(6);
+    return List.of(record.detectedMs(), record.electedMs(), record.unavailableMs());
   }
 
   @Test
@@ -155,7 +181,7 @@ class ElectionTest {
                   signals.leaderBefore(6),
                   Optional.of(intent("a", 5, trigger)),
                   -1,
-                  new LeaderFailureReport(Map.of("b", ProbeResult.EXITED), 2),
+                  new LeaderFailureReport(Map.of("b", ProbeResult.EXITED), 2, List.of()),
                   Optional.empty(),
                   raft.membership()));
       assertEquals(trigger, cause.trigger());
@@ -167,8 +193,9 @@ class ElectionTest {
     }
   }
 
-  @Test
-  void measuresATransferFromItsAnnouncementRatherThanFromTheLastHeartbeat() {
+  @ParameterizedTest
+  @ValueSource(longs = {-200, 4})
+  void measuresATransferFromItsAnnouncementRatherThanFromTheLastHeartbeat(long heartbeatMs) {
     intents.add(intent("a", 5, "step_down"));
     long announced = intents.transferAnnouncedNanos(5).orElseThrow();
     long ms = 1_000_000;
@@ -176,7 +203,7 @@ class ElectionTest {
         new WonElection(
             6,
             signals.leaderBefore(6),
-            announced - 200 * ms,
+            announced + heartbeatMs * ms,
             announced + 5 * ms,
             announced + 25 * ms,
             announced + 30 * ms,
@@ -289,6 +316,23 @@ class ElectionTest {
   }
 
   @Test
+  void aLeaderThatWasReplacedInBetweenIsNotReelected() {
+    signals.withLeader(5, "b").withLeader(6, "c");
+    recordOf(7);
+    await().until(() -> registry.elections(10).size() == 3);
+    String cause = registry.elections(2).getLast().cause();
+    assertFalse(cause.contains("re-elected"), cause);
+  }
+
+  @Test
+  void aReelectionIsCorrectedOnceALeaderInBetweenIsKnown() {
+    signals.withLeader(5, "b");
+    RecordElection corrected = ElectionHistoryCorrections.withPreviousLeader(recordOf(7), "c");
+    assertFalse(corrected.cause().contains("re-elected"), corrected.cause());
+    assertEquals("unknown", corrected.trigger());
+  }
+
+  @Test
   void recordsAPredecessorThatFailedBeforeItWasReady() {
     signals.withLeader(6, "c");
     intents.add(intent("a", 5, "transfer"));
@@ -320,7 +364,9 @@ class ElectionTest {
             (former, term) -> {
               signals.withLeader(6, "c");
               return new LeaderFailureReport(
-                  former.leader().equals("c") ? Map.of("a", ProbeResult.EXITED) : Map.of(), 2);
+                  former.leader().equals("c") ? Map.of("a", ProbeResult.EXITED) : Map.of(),
+                  2,
+                  List.of());
             },
             InstantSource.fixed(Instant.ofEpochMilli(7777)),
             Thread::startVirtualThread);
