@@ -7,8 +7,8 @@ import java.util.OptionalLong;
 /**
  * Reports replication traffic and backlog. Immutable.
  *
- * @param bytesSent the number of log bytes that the primary has sent to all replicas since it
- *     started, after compression
+ * @param bytesSent the number of log and snapshot bytes that the primary has sent to all replicas
+ *     since it started, after compression
  * @param bytesReceived the number of log and snapshot bytes that the reachable replicas have
  *     received since each of them started
  * @param lastContact the time of the primary's most recent contact with any replica; empty if there

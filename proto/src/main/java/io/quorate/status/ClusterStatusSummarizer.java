@@ -42,7 +42,6 @@ public final class ClusterStatusSummarizer {
     ReplicationSummary.Builder summary =
         ReplicationSummary.newBuilder()
             .addAllReplicaIds(replicas.stream().map(NodeStatus::getNodeId).toList())
-            .setBytesSent(replicas.stream().mapToLong(NodeStatus::getLogBytesSent).sum())
             .setBytesReceived(
                 replicas.stream()
                     .mapToLong(node -> node.getLogBytesReceived() + node.getBytesReceived())
@@ -54,6 +53,7 @@ public final class ClusterStatusSummarizer {
             leader ->
                 summary
                     .setPrimaryId(leader.getNodeId())
+                    .setBytesSent(leader.getBytesSent())
                     .setConnectedReplicas(
                         (int) replicas.stream().filter(node -> state(node).isConnected()).count())
                     .setUpToDate(replicas.stream().allMatch(ClusterStatusSummarizer::isUpToDate)));

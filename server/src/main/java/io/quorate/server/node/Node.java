@@ -36,6 +36,7 @@ import io.quorate.server.ratis.RaftServerHost;
 import io.quorate.server.ratis.RaftSettings;
 import io.quorate.server.replication.promotion.EpochWatcher;
 import io.quorate.server.replication.promotion.PromotionAcceptor;
+import io.quorate.server.replication.snapshot.SnapshotFetcher;
 import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.rpc.Dialer;
@@ -287,6 +288,7 @@ public final class Node extends AbstractNode {
             backups,
             archiver,
             new LongAdder(),
+            new SnapshotFetcher.Totals(),
             this::isWarmingUp,
             this::retire);
     GroupLifecycle lifecycle = new GroupLifecycle(context, groups, servers, nodes);

@@ -278,12 +278,12 @@ final class ResyncTask implements AutoCloseable {
   private ResyncReply withProgress(ResyncReply running) {
     return serving
         .member()
-        .map(Group::status)
+        .flatMap(Group::download)
         .map(
             now ->
                 running.toBuilder()
-                    .setBytesReceived(now.getBytesReceived())
-                    .setBytesTotal(now.getSnapshotBytes())
+                    .setBytesReceived(now.bytesReceived())
+                    .setBytesTotal(now.bytesTotal())
                     .build())
         .orElse(running);
   }

@@ -25,7 +25,12 @@ import org.junit.jupiter.api.Test;
 
 class ReplicationRoutesTest {
   private static final NodeStatus MASTER =
-      node("n1").setRole("leader").setOperations(15_234).setTimeMs(1_729_612_800_123L).build();
+      node("n1")
+          .setRole("leader")
+          .setBytesSent(1900)
+          .setOperations(15_234)
+          .setTimeMs(1_729_612_800_123L)
+          .build();
   private static final NodeStatus CAUGHT_UP =
       node("n2")
           .setRole("learner")

@@ -51,7 +51,8 @@ public record ReplicationRoutes(AdminCalls admin, String bindAddress, long logSi
   record Stats(
       String role,
       @JsonPropertyDescription(
-              "the log bytes sent to all replicas since this node started, after compression")
+              "the log and snapshot bytes sent to replicas since this node started, after"
+                  + " compression")
           long bytesSent,
       @JsonPropertyDescription("the log and snapshot bytes received since this node started")
           long bytesReceived,
@@ -262,8 +263,8 @@ public record ReplicationRoutes(AdminCalls admin, String bindAddress, long logSi
     Long maxLag = summary.hasMaxLagOperations() ? summary.getMaxLagOperations() : null;
     return new Stats(
         leader ? "master" : "replica",
-        leader ? summary.getBytesSent() : 0,
-        self.getBytesReceived() + (leader ? 0 : self.getLogBytesReceived()),
+        self.getBytesSent(),
+        self.getBytesReceived() + self.getLogBytesReceived(),
         self.getTimeMs() == 0 ? null : self.getTimeMs() / 1000,
         leader ? maxLag : lagOperations(self),
         leader ? summary.getMaxSnapshotBytes() : self.getSnapshotBytes(),

@@ -261,7 +261,7 @@ public final class EpochMigration {
                 new SnapshotClient(
                     node.members(), SnapshotRequester.member(node.directory().nodeId(), witness)),
                 node.transfer(),
-                node.snapshotBytesReceived()));
+                node.snapshotsReceived()));
     List<String> others =
         next.peers().stream()
             .filter(peer -> !peer.id().equals(node.directory().nodeId()))

@@ -31,6 +31,7 @@ import io.quorate.server.peer.PeerRequestDispatcher;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.ratis.RatisGroup;
+import io.quorate.server.replication.snapshot.SnapshotFetcher;
 import io.quorate.server.request.write.ExpiryProposer;
 import io.quorate.server.request.write.KeyExpiryProposer;
 import io.quorate.server.request.write.NoOpProposer;
@@ -346,6 +347,11 @@ public final class Group implements AutoCloseable {
    */
   public void copyFrom(String source) throws IOException, InterruptedException {
     storage.copyFrom(source);
+  }
+
+  /** Returns the progress of the snapshot download, or empty if none is running. */
+  public Optional<SnapshotFetcher.TransferStats> download() {
+    return Optional.of(core.fetcher.stats()).filter(_ -> core.fetcher.isFetching());
   }
 
   /** Permanently stops serving this node's data. Later requests fail with the given reason. */

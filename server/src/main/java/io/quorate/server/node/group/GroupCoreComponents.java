@@ -140,7 +140,7 @@ final class GroupCoreComponents implements Proposer.Source {
     this.fetcher =
         resources.add(
             new SnapshotFetcher(
-                directory.root(), client, node.transfer(), node.snapshotBytesReceived()));
+                directory.root(), client, node.transfer(), node.snapshotsReceived()));
     this.tracker = new ReplicationTracker(newSingleThreadExecutor("quorate-write-concern"));
     this.registry =
         new PeerAddressRegistry(group.peers().stream().map(GroupSpec.Member::address).toList());

@@ -188,7 +188,7 @@ final class GroupStorage {
         .setReplicationLogSize(core.config.get(ReplicationSettings.LOG_SIZE))
         .setLogStartIndex(Math.max(0, core.replicator.log().startIndex()))
         .setLogBytes(logBytes())
-        .setLogBytesReceived(core.replicator.log().bytesReceived())
+        .setBytesSent(core.node.ratis().bytesSent() + core.node.snapshots().memberBytesSent())
         .setBytesReceived(core.fetcher.downloadedBytes())
         .setFullSyncs(transfers.fullSyncs());
   }

@@ -10,6 +10,7 @@ import io.quorate.server.config.NodeConfig;
 import io.quorate.server.peer.GrpcHelloClient;
 import io.quorate.server.ratis.RaftServerHost;
 import io.quorate.server.replication.rollback.RollbackStore;
+import io.quorate.server.replication.snapshot.SnapshotFetcher;
 import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.replication.snapshot.TransferConfig;
 import io.quorate.server.request.load.LoadTracker;
@@ -28,8 +29,9 @@ import java.util.function.Supplier;
  * The node-wide components that all groups of a node share.
  *
  * @param members the channels to the members of the node's cluster, by address
- * @param snapshotBytesReceived the number of snapshot bytes received since the node started; kept
- *     here because a resync reopens the group
+ * @param logBytesReceived the number of log bytes that groups which are now closed received
+ * @param snapshotsReceived the snapshots received since the node started; kept here because a
+ *     resync reopens the group
  */
 public record NodeContext(
     NodeConfig config,
@@ -52,7 +54,8 @@ public record NodeContext(
     SnapshotServer snapshots,
     BackupScheduler backups,
     Archiver archiver,
-    LongAdder snapshotBytesReceived,
+    LongAdder logBytesReceived,
+    SnapshotFetcher.Totals snapshotsReceived,
     BooleanSupplier isWarmingUp,
     RemovalListener removalListener) {
   /** Is notified once when the cluster reports that it has removed this node. */

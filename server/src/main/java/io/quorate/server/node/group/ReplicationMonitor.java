@@ -17,6 +17,7 @@ import io.quorate.server.replication.monitor.ReplicaClassifier;
 import io.quorate.server.replication.monitor.ReplicaLagMonitor;
 import io.quorate.server.replication.monitor.ReplicaStatusPublisher;
 import java.util.OptionalLong;
+import java.util.function.LongSupplier;
 
 /**
  * Measures replication lag. Each replica reports its progress to the leader, which broadcasts the
@@ -80,13 +81,15 @@ final class ReplicationMonitor implements ProgressReporter.Source {
           promptReport.wake();
         });
     core.statusFields.add(this::addStatus);
+    long receivedEarlier = core.node.logBytesReceived().sum();
+    LongSupplier received = () -> receivedEarlier + core.replicator.log().bytesReceived();
+    core.resources.add(
+        (AutoCloseable)
+            () -> core.node.logBytesReceived().add(core.replicator.log().bytesReceived()));
+    core.statusFields.add(status -> status.setLogBytesReceived(received.getAsLong()));
     core.metrics
         .replication()
-        .replicas(
-            replicas::measured,
-            core::operations,
-            core.node.ratis()::bytesSent,
-            core.replicator.log()::bytesReceived);
+        .replicas(replicas::measured, core::operations, core.node.ratis()::bytesSent, received);
     core.metrics.replication().heartbeats(progress::heartbeats);
     core.metrics.replication().unreplicatedWrites(replicas::unreplicated);
   }

@@ -58,10 +58,9 @@ public final class SnapshotFetcher implements AutoCloseable {
   private final UsableSpace usableSpace;
   private final Backoff backoff;
 
-  private final LongAdder downloadedBytes;
+  private final Totals totals;
   private final AtomicLong bytesReceived = new AtomicLong();
-  private final AtomicLong bytesTotal = new AtomicLong();
-  private final AtomicLong fullSyncs = new AtomicLong();
+
   private final AtomicLong retries = new AtomicLong();
   private volatile Optional<String> lastError = Optional.empty();
   private volatile boolean closed;
@@ -102,6 +101,13 @@ public final class SnapshotFetcher implements AutoCloseable {
       long retries,
       Optional<String> lastError) {}
 
+  /** The counters that a node's fetchers share, so that they outlast a reopening of its group. */
+  public record Totals(LongAdder bytes, AtomicLong lastSizeBytes, AtomicLong fullSyncs) {
+    public Totals() {
+      this(new LongAdder(), new AtomicLong(), new AtomicLong());
+    }
+  }
+
   /** Supplies local copies of snapshot files, so that those files need not be downloaded. */
   @FunctionalInterface
   public interface LocalFiles {
@@ -121,14 +127,11 @@ public final class SnapshotFetcher implements AutoCloseable {
   public record Requirement(Predicate<TermIndex> accepts, String description) {}
 
   /**
-   * Creates a fetcher that adds every byte it downloads to {@code downloadedBytes}. Creates the
-   * {@code transfer} subdirectory if it does not exist.
+   * Creates a fetcher that counts its downloads in {@code totals}. Creates the {@code transfer}
+   * subdirectory if it does not exist.
    */
   public SnapshotFetcher(
-      Path directory,
-      SnapshotDownloadClient source,
-      TransferConfig config,
-      LongAdder downloadedBytes)
+      Path directory, SnapshotDownloadClient source, TransferConfig config, Totals totals)
       throws IOException {
     this(
         directory,
@@ -137,7 +140,7 @@ public final class SnapshotFetcher implements AutoCloseable {
         (file, target) -> {},
         Throttle.NONE,
         UsableSpace.of(Files.createDirectories(directory)),
-        downloadedBytes);
+        totals);
   }
 
   /** Creates a fetcher for a backup, which has some of the files already. */
@@ -155,7 +158,7 @@ public final class SnapshotFetcher implements AutoCloseable {
         localFiles,
         throttle,
         UsableSpace.of(Files.createDirectories(groupDirectory)),
-        new LongAdder());
+        new Totals());
   }
 
   SnapshotFetcher(
@@ -165,9 +168,9 @@ public final class SnapshotFetcher implements AutoCloseable {
       LocalFiles localFiles,
       Throttle throttle,
       UsableSpace usableSpace,
-      LongAdder downloadedBytes)
+      Totals totals)
       throws IOException {
-    this.downloadedBytes = downloadedBytes;
+    this.totals = totals;
     this.root = groupDirectory.resolve("transfer");
     this.source = source;
     this.config = config;
@@ -281,7 +284,7 @@ public final class SnapshotFetcher implements AutoCloseable {
       long before = bytesFromNetwork;
       try {
         StagedSnapshot staged = fetchFrom(address, groupId, requirement);
-        fullSyncs.incrementAndGet();
+        totals.fullSyncs().incrementAndGet();
         lastError = Optional.empty();
         return staged;
       } catch (NoSpaceException e) {
@@ -335,7 +338,7 @@ public final class SnapshotFetcher implements AutoCloseable {
     staging = fitToDisk(staging);
     Manifest manifest = staging.manifest();
     long present = staging.presentBytes();
-    bytesTotal.set(manifest.totalBytes());
+    totals.lastSizeBytes().set(manifest.totalBytes());
     bytesReceived.set(present);
     LOG.info(
         "fetching snapshot {} at {} from {}: {} of {} bytes are already present",
@@ -388,7 +391,7 @@ public final class SnapshotFetcher implements AutoCloseable {
 
   private void onReceived(int bytes) {
     bytesFromNetwork += bytes;
-    downloadedBytes.add(bytes);
+    totals.bytes().add(bytes);
     bytesReceived.addAndGet(bytes);
     throttle.acquire(bytes);
   }
@@ -496,7 +499,7 @@ public final class SnapshotFetcher implements AutoCloseable {
    * fetchers, and never decreases.
    */
   public long downloadedBytes() {
-    return downloadedBytes.sum();
+    return totals.bytes().sum();
   }
 
   /** Appends the last download error, if there is one, to the reason why this node is behind. */
@@ -507,7 +510,11 @@ public final class SnapshotFetcher implements AutoCloseable {
 
   public TransferStats stats() {
     return new TransferStats(
-        bytesReceived.get(), bytesTotal.get(), fullSyncs.get(), retries.get(), lastError);
+        bytesReceived.get(),
+        totals.lastSizeBytes().get(),
+        totals.fullSyncs().get(),
+        retries.get(),
+        lastError);
   }
 
   /**

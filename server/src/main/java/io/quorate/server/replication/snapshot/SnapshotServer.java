@@ -74,6 +74,7 @@ public final class SnapshotServer implements AutoCloseable {
   private final Slots backups = new Slots(MAX_SINGLE_READER_STREAMS);
   private final Slots mirrors = new Slots(MAX_SINGLE_READER_STREAMS);
   private final AtomicLong bytesSent = new AtomicLong();
+  private final AtomicLong memberBytesSent = new AtomicLong();
 
   /**
    * The snapshots that are kept on disk for download, keyed by ID. Only {@link #open} adds entries,
@@ -302,6 +303,7 @@ public final class SnapshotServer implements AutoCloseable {
             snapshot.markUsed(nanoTime.getAsLong());
             if (slots.equals(members)) {
               snapshot.retainLog();
+              memberBytesSent.addAndGet(sent);
             }
             bytesSent.addAndGet(sent);
           },
@@ -350,6 +352,11 @@ public final class SnapshotServer implements AutoCloseable {
   /** Returns the number of snapshot bytes sent since this server was created. */
   public long bytesSent() {
     return bytesSent.get();
+  }
+
+  /** Returns the part of {@link #bytesSent} that went to members, not to mirrors or backups. */
+  public long memberBytesSent() {
+    return memberBytesSent.get();
   }
 
   /** Waits for snapshots that are being created, and then deletes all snapshots. */

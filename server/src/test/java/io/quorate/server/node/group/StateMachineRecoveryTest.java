@@ -28,7 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -110,7 +109,10 @@ class StateMachineRecoveryTest {
                 TransferConfig.DEFAULT);
         var fetcher =
             new SnapshotFetcher(
-                files.root(), sender.client("b"), TransferConfig.DEFAULT, new LongAdder());
+                files.root(),
+                sender.client("b"),
+                TransferConfig.DEFAULT,
+                new SnapshotFetcher.Totals());
         var recovery =
             StateMachineRecovery.prepare(TestConfigs.of(Map.of()), directory, group, fetcher)) {
       source.advance(1, 5);

@@ -27,7 +27,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -70,7 +69,10 @@ class SnapshotInstallerTest {
     createStore(state, "old", OLD).close();
     fetcher =
         new SnapshotFetcher(
-            temp.resolve("receiver"), sender.client("b"), TransferConfig.DEFAULT, new LongAdder());
+            temp.resolve("receiver"),
+            sender.client("b"),
+            TransferConfig.DEFAULT,
+            new SnapshotFetcher.Totals());
     staged =
         fetcher
             .fetch(List.of(sender.address()), SendingNode.GROUP, 400)

@@ -30,7 +30,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -77,7 +76,7 @@ class SnapshotTransferTest {
 
   private SnapshotFetcher fetcher() throws IOException {
     SnapshotFetcher fetcher =
-        new SnapshotFetcher(temp.resolve("receiver"), source, CONFIG, new LongAdder());
+        new SnapshotFetcher(temp.resolve("receiver"), source, CONFIG, new SnapshotFetcher.Totals());
     fetchers.add(fetcher);
     return fetcher;
   }
@@ -352,7 +351,7 @@ class SnapshotTransferTest {
             (file, target) -> {},
             Throttle.NONE,
             () -> 3_100_000,
-            new LongAdder());
+            new SnapshotFetcher.Totals());
     fetchers.add(fetcher);
     RequestException e = failure(fetch(fetcher));
     assertEquals(ErrorCode.DISK_FULL, e.error().getCode());
@@ -377,7 +376,7 @@ class SnapshotTransferTest {
             (file, target) -> {},
             Throttle.NONE,
             () -> 3_200_000 - source.bytes(),
-            new LongAdder());
+            new SnapshotFetcher.Totals());
     fetchers.add(fetcher);
     StagedSnapshot staged = fetched(fetcher);
     assertComplete(staged);
