@@ -36,6 +36,7 @@ final class LeaseRenewer implements LeaseKeepAlive {
   private final LeaseCalls leases;
   private final CallOptions callOptions;
   private final CallOptions revokeOptions;
+  private final boolean needsMajority;
 
   /** Completes {@link #ended}, and therefore runs the actions that depend on it. */
   private final Executor callbacks;
@@ -63,6 +64,7 @@ final class LeaseRenewer implements LeaseKeepAlive {
     this.leases = leases;
     this.lease = lease;
     this.revokeOptions = callOptions;
+    this.needsMajority = renewalConcern.equals(WriteConcern.MAJORITY);
     this.callOptions = callOptions.with(renewalConcern);
   }
 
@@ -110,7 +112,13 @@ final class LeaseRenewer implements LeaseKeepAlive {
       return;
     }
     var call = inProgress.isEmpty() ? null : inProgress.getFirst().current();
-    if (call != null) {
+    if (call != null && needsMajority && !call.pendingAttempts.isEmpty()) {
+      // The leader may be healthy and waiting for its replicas, whatever those have replied.
+      var down = context.calls.members().downReasons();
+      lastError =
+          ": a majority of the members has not confirmed the renewal"
+              + (down.isEmpty() ? "" : " (" + String.join("; ", down) + ")");
+    } else if (call != null) {
       var attempts =
           call.history().isEmpty() ? context.calls.members().downReasons() : call.history();
       lastError = attempts.isEmpty() ? lastError : ": " + attempts.get(attempts.size() - 1);
