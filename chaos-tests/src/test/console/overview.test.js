@@ -58,6 +58,7 @@ test("the overview shows regions and mirror chains, and HTML in names as text", 
   });
   status.mirrors = [mirror("m2", "m1", 40), mirror("m1", follower.node_id, 0)];
 
+  status.mirrors.push({ ...mirror("m3", "m1", 3), lag_ms: 0 });
   Object.assign(status.summary, { connected_replicas: 0, max_lag_ms: 0 });
 
   const page = await open(cluster, leader, { failures: [503] });
@@ -65,9 +66,18 @@ test("the overview shows regions and mirror chains, and HTML in names as text", 
   await node(page, markup).getByText(markup).first().waitFor();
   await node(page, "m1").getByText(`Replication from ${markup}: in sync`).waitFor();
   await node(page, "m2").getByText("Replication from m1: 40 ms behind").waitFor();
+  await node(page, "m3").getByText("Replication from m1: < 0.5 s behind").waitFor();
   await page.getByRole("region", { name: "Topology" }).getByText("eu-west").first().waitFor();
   assert.equal(await page.locator("i").count(), 0);
   await stat(page, "Replication lag").getByText("Unknown").waitFor();
+
+  const lost = { writes_per_second: 0, reads_per_second: 7, partial: true };
+  const samples = [{ ...lost, time_ms: Date.now() + 60_000 }];
+  await page.route("**/v1/cluster/activity*", (route) =>
+    route.fulfill({ json: { interval_ms: 2000, missing: [], samples } }),
+  );
+  await page.getByText("≥ 7/s").waitFor();
+  assert.doesNotMatch(await page.locator(".chart-legend dd").first().textContent(), /0/);
 
   // A halted node reports only itself, and does not know its role.
   const halted = { id: leader, state: "halted", role: "none", voter: false, reason: "bad disk" };

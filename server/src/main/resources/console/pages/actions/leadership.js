@@ -49,7 +49,8 @@ async function findElection(matches) {
 function pauseFact(election) {
   if (!election) return ["Write pause", "Not recorded yet"];
   const { from, to, unavailable_ms: ms } = election;
-  const note = ms >= 0 && `From when ${from} could last commit a write until ${to} accepted writes.`;
+  const note =
+    ms >= 0 && `From when ${from} could last commit a write until ${to} accepted writes.`;
   return [
     "Write pause",
     html`<strong>${formatMeasured(ms)}</strong>

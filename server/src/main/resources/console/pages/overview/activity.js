@@ -49,6 +49,10 @@ async function fetchActivity(signal) {
   return { endMs, intervalMs: reply.interval_ms, missing: reply.missing };
 }
 
+function formatRate(rate, { partial }) {
+  return rate == null ? UNKNOWN : `${partial ? "≥ " : ""}${formatNumber(rate)}/s`;
+}
+
 /** Shows the requests of all members, with a marker at each of the `elections`. */
 export function Activity({ status, elections, params }) {
   const [{ endMs = Date.now(), intervalMs = 2000, missing = [], error }, setState] = useState({});
@@ -89,7 +93,7 @@ export function Activity({ status, elections, params }) {
           series=${THROUGHPUT}
           samples=${samples}
           markers=${markers}
-          format=${(rate) => (rate == null ? UNKNOWN : `${formatNumber(rate)}/s`)}
+          format=${formatRate}
         />
         <${Chart}
           title="Latency"

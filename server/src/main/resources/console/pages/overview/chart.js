@@ -28,7 +28,7 @@ export function Chart({ title, unit, series, samples, markers, format }) {
   const latestMarkers = useRef();
   latestMarkers.current = markers;
   const data = [{ field: "time_ms" }, ...series].map(({ field, hideIfZero }) => {
-    const values = samples.map((sample) => sample[field] ?? null);
+    const values = samples.map((sample) => valueOf(sample, field));
     return hideIfZero && !values.some(Boolean) ? values.fill(null) : values;
   });
 
@@ -52,7 +52,7 @@ export function Chart({ title, unit, series, samples, markers, format }) {
           style=${{ color: `var(--${color})` }}
         />${label}
       </dt>
-      <dd>${format(shown[field])}</dd>
+      <dd>${format(valueOf(shown, field), shown)}</dd>
     </div>
   `;
   return html`
@@ -69,6 +69,11 @@ export function Chart({ title, unit, series, samples, markers, format }) {
       <dl class="chart-legend">${series.map(entry)}</dl>
     </figure>
   `;
+}
+
+/** In a partial sample, zero is not a measurement: the requests may have gone to another node. */
+function valueOf(sample, field) {
+  return sample.partial && sample[field] === 0 ? null : (sample[field] ?? null);
 }
 
 function useDarkTheme() {

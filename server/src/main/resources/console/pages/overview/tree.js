@@ -1,12 +1,12 @@
 // Arranges the members and mirrors as a tree, in which each node replicates from its parent.
 
 import { leaderTitle, roleOf } from "../../lib/cluster.js";
-import { formatDuration, plural } from "../../lib/format.js";
+import { formatDuration } from "../../lib/format.js";
 
 /** The last status that each member reported. An unreachable one has no region or role. */
 const lastReported = new Map();
 
-const DISCONNECTED = ["unreachable", "isolated", "disconnected", "diverged", "halted", "stopped"];
+const DISCONNECTED = ["unreachable", "isolated", "disconnected", "diverged", "stopped"];
 
 /**
  * Returns the rows of the tree in depth-first order. Each has `key`, `name`, `role`, `state`,
@@ -72,14 +72,14 @@ function mirrorRow(status, mirror) {
 }
 
 function link({ state, source }, hasSource) {
+  if (state === "halted") return { tone: "danger", text: "not replicating" };
   if (DISCONNECTED.includes(state)) return { tone: "danger", text: "no contact" };
   if (!hasSource) return { tone: "neutral", text: "waiting", idle: true };
   const tone = ["running", "following", "draining"].includes(state) ? "neutral" : "warning";
   if (source.lag_entries === undefined) return { tone, text: "lag unknown" };
   if (source.lag_entries === 0) return { tone, text: "in sync" };
-  const lag =
-    source.lag_ms > 0
-      ? formatDuration(source.lag_ms)
-      : plural(source.lag_entries, "entry", "entries");
+  if (!(source.lag_ms >= 0)) return { tone, text: "lag unknown" };
+  // The leader samples its commit times, so it reports a shorter lag as 0.
+  const lag = source.lag_ms === 0 ? "< 0.5 s" : formatDuration(source.lag_ms);
   return { tone, text: `${lag} behind` };
 }

@@ -30,5 +30,8 @@ public record ClusterActivity(
       @JsonPropertyDescription(LATENCY) @Nullable Double writeP50Ms,
       @JsonPropertyDescription(LATENCY) @Nullable Double writeP99Ms,
       @JsonPropertyDescription(LATENCY) @Nullable Double readP50Ms,
-      @JsonPropertyDescription(LATENCY) @Nullable Double readP99Ms) {}
+      @JsonPropertyDescription(LATENCY) @Nullable Double readP99Ms,
+      @JsonPropertyDescription(
+              "whether the rates may be too low, because a member has no sample for the interval")
+          boolean partial) {}
 }

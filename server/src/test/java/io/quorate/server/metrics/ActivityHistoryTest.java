@@ -69,8 +69,8 @@ class ActivityHistoryTest {
     first.advance(INTERVAL);
     assertEquals(
         List.of(
-            new ActivitySample(START_MS + 2_000, 50, 0, 2, 5.556, 91.0, null, null),
-            new ActivitySample(START_MS + 4_000, 0, 1, 0, null, null, 100.0, 100.0)),
+            new ActivitySample(START_MS + 2_000, 50, 0, 2, 5.556, 91.0, null, null, false),
+            new ActivitySample(START_MS + 4_000, 0, 1, 0, null, null, 100.0, 100.0, false)),
         merge(RETENTION, first));
   }
 
@@ -82,7 +82,7 @@ class ActivityHistoryTest {
     first.advance(INTERVAL);
     second.advance(INTERVAL);
     assertEquals(
-        List.of(new ActivitySample(START_MS + 2_000, 100, 0, 0, 40.0, 98.8, null, null)),
+        List.of(new ActivitySample(START_MS + 2_000, 100, 0, 0, 40.0, 98.8, null, null, false)),
         merge(RETENTION, first, second));
   }
 
@@ -97,6 +97,18 @@ class ActivityHistoryTest {
     second.history.poll();
     assertEquals(2, merge(RETENTION, first, second).size());
     assertEquals(1, merge(INTERVAL, first, second).size());
+  }
+
+  @Test
+  void intervalsWhoseSamplesARestartedNodeHasLostArePartial() {
+    first.advance(INTERVAL);
+    var restarted = new TestNode(START_MS + INTERVAL.toMillis());
+    first.advance(INTERVAL);
+    restarted.advance(INTERVAL);
+
+    assertEquals(
+        List.of(true, false),
+        merge(RETENTION, first, restarted).stream().map(ActivitySample::partial).toList());
   }
 
   @Test

@@ -72,11 +72,14 @@ public record ActivityService(
         missing.stream().sorted().toList(),
         byTime.headMap(complete, true).entrySet().stream()
             .filter(interval -> now - interval.getKey() < window.toMillis())
-            .map(interval -> summarize(interval.getKey(), interval.getValue()))
+            .map(
+                interval ->
+                    summarize(
+                        interval.getKey(), interval.getValue(), nodes.size() + missing.size()))
             .toList());
   }
 
-  private static ActivitySample summarize(long timeMs, List<RequestSample> samples) {
+  private static ActivitySample summarize(long timeMs, List<RequestSample> samples, int members) {
     List<LatencyBucket> writes = buckets(samples, RequestSample::getWritesList);
     List<LatencyBucket> reads = buckets(samples, RequestSample::getReadsList);
     return new ActivitySample(
@@ -87,7 +90,8 @@ public record ActivityService(
         quantileMs(writes, 0.5),
         quantileMs(writes, 0.99),
         quantileMs(reads, 0.5),
-        quantileMs(reads, 0.99));
+        quantileMs(reads, 0.99),
+        samples.size() < members);
   }
 
   private static double perSecond(
