@@ -18,6 +18,8 @@ public enum ReplicaState {
    * replication.replica_timeout}.
    */
   DISCONNECTED,
+  /** The replica has stopped replicating and serving until it is repaired. Its lag is unknown. */
+  HALTED,
   /** No primary has reported a state, or this client does not recognize the reported state. */
   UNKNOWN;
 

@@ -8,6 +8,7 @@ public enum ReplicaState {
   SYNCING,
   LAGGING,
   DISCONNECTED,
+  HALTED,
   /**
    * No leader has reported the replica's state, or the state is one that only a newer release
    * knows.

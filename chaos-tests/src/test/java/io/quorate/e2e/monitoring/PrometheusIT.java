@@ -252,9 +252,9 @@ class PrometheusIT {
           "alertname");
     }
     poll(
-        "the survivor reports no lag",
+        "the survivor reports how stale it may be",
         TIMEOUT,
-        () -> prometheus.query("quorate_replication_lag_seconds").isEmpty(),
+        () -> !prometheus.query("quorate_replication_lag_seconds > 1").isEmpty(),
         prometheus::describe);
     awaitAlert(prometheus, "QuorateAllNodesDown", "cluster");
 

@@ -5,6 +5,7 @@ import static io.quorate.e2e.replication.Replicas.addReplica;
 import static io.quorate.e2e.replication.Replicas.awaitInSync;
 import static io.quorate.e2e.replication.Replicas.startPrimaryAnd;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -16,17 +17,24 @@ import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.Consistency;
+import io.quorate.client.LockLoss;
+import io.quorate.client.NodeStatus;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReplicaState;
+import io.quorate.client.ResyncStatus;
 import io.quorate.client.WriteConcern;
+import io.quorate.store.StateDirectory;
+import io.quorate.testing.TestSeed;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -268,6 +276,90 @@ class ReplicationModeIT {
 
     cluster.start("n2");
     await().until(() -> client.replication().status().connectedReplicas() == 1);
+  }
+
+  @Test
+  void haltedReplicaIsReportedByEveryApiAndItsResyncCountsAsSent() throws Exception {
+    var reason = "halted by a test";
+    start("async", "n2");
+    var value = new byte[500_000];
+    TestSeed.random("incompressible").nextBytes(value);
+    client.kv().put("k", value);
+    cluster.awaitEqualDigests();
+    cluster.stop("n2");
+    cluster.allowErrors(reason);
+    new StateDirectory(n2.group().resolve("state")).markUnusable(reason);
+    n2.start();
+    n2.awaitState(NodeStatus.State.HALTED);
+    var replica =
+        await().until(() -> client.replication().replicas().getFirst(), NodeStatus::reachable);
+
+    assertAll(
+        () -> assertResponse(503, reason, get(n2, "/kv/get/k")),
+        () -> assertResponse(503, reason, post(n2, "/kv/set", PUT)),
+        () -> assertEquals("halted", replica.progress().state().toString()),
+        () -> assertEquals("halted", n2.server().status().getReplicaState()),
+        () -> assertEquals(Optional.empty(), replica.progress().catchUp()),
+        () -> assertEquals(Optional.empty(), replica.progress().lag().time()),
+        () -> assertFalse(replica.receivesReads()),
+        () -> assertResponse(200, "\"connected_replicas\":0", get(n1, "/replication/status")),
+        () -> assertContains(get(n1, "/replication/replicas").body(), "Disconnected", reason),
+        () -> assertContains(get(n1, "/admin/replication/status").body(), "disconnected", reason),
+        () -> assertEquals(0, metric(n2, "connected")),
+        () ->
+            await()
+                .until(
+                    () -> n1.server().status().getReplicas(0).getReplicaState(), "halted"::equals),
+        () -> assertEquals(0, metric(n1, "connected")),
+        this::assertResyncCountsAsSent);
+  }
+
+  private void assertResyncCountsAsSent() {
+    var before = client.replication().stats().bytesSent();
+    var _ = client.admin().startResync("n2");
+    await().until(() -> client.admin().resyncStatus("n2").state(), ResyncStatus.State.DONE::equals);
+    await().until(() -> client.replication().status().upToDate());
+    var stats = client.replication().stats();
+    assertAll(
+        () -> assertTrue(stats.bytesSent() - before >= 500_000, before + ", then " + stats),
+        () ->
+            assertEquals(
+                (double) stats.bytesReceived(), (double) (stats.bytesSent() - before), 50_000),
+        () -> assertTrue(stats.snapshotBytes().orElse(0) >= 500_000, stats::toString),
+        () -> assertEquals(1, n2.status().traffic().fullSyncs()));
+  }
+
+  @Test
+  void partitionedReplicaExportsItsLagAndALostLockNamesTheMissingMajority() throws Exception {
+    start("async", "n2");
+    var loss = new CompletableFuture<LockLoss>();
+    client.locks().withTtl(Duration.ofSeconds(3)).acquire("job").onLost(loss::complete);
+    cluster.network().link("n1", "n2").hold();
+    cluster.network().link("n2", "n1").hold();
+    var message = loss.get().message();
+    var status = await().until(() -> n2.server().status(), it -> !it.hasLagEntries());
+    await()
+        .until(
+            () -> n1.server().status().getReplicas(0).getReplicaState(),
+            state -> !state.equals("connected"));
+
+    assertAll(
+        () -> assertContains(message, "majority"),
+        () -> assertEquals(-1, n1.server().status().getReplicas(0).getCatchUpMs()),
+        () -> assertTrue(status.getLagMs() >= 1000 && metric(n2, "lag_ms") >= status.getLagMs()),
+        () -> assertEquals(Double.NaN, metric(n2, "lag_operations")),
+        () -> assertFalse(get(n2, "/replication/stats").body().contains("operations_pending\":0")));
+    cluster.network().heal();
+  }
+
+  private double metric(ClusterNode node, String name) throws IOException, InterruptedException {
+    return get(node, "/metrics")
+        .body()
+        .lines()
+        .filter(line -> line.startsWith("quorate_replication_" + name + "{"))
+        .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+        .findAny()
+        .orElseThrow(() -> new AssertionError(node + " does not export " + name));
   }
 
   @Test

@@ -129,7 +129,7 @@ final class BackupCreateCommand extends ClientCommand {
                 .thenComparing(node -> status.isLeader(node.name()))
                 .thenComparing(node -> !node.progress().servesReads())
                 .thenComparing(node -> !node.name().equals(previousNode))
-                .thenComparingLong(node -> node.progress().lag().entries().orElse(Long.MAX_VALUE))
+                .thenComparingLong(node -> -node.raft().appliedIndex())
                 .thenComparing(NodeStatus::name))
         .orElseThrow(
             () ->

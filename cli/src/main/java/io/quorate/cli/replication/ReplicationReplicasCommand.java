@@ -19,8 +19,8 @@ import picocli.CommandLine.Option;
     name = "replicas",
     description = {
       "Lists the replicas with their state, lag and estimated time to catch up.",
-      "The state is connected, syncing, lagging or disconnected. A replica that lags too far behind"
-          + " or has reads.weight 0 receives no reads."
+      "The state is connected, syncing, lagging, disconnected or halted. A replica that lags too"
+          + " far behind or has reads.weight 0 receives no reads."
     },
     footer = {
       "",
@@ -31,7 +31,8 @@ import picocli.CommandLine.Option;
 final class ReplicationReplicasCommand extends ClientCommand {
   @Option(
       names = "--check",
-      description = "Exits with 3 if a replica is disconnected, unreachable, syncing or lagging.")
+      description =
+          "Exits with 3 if a replica is disconnected, halted, unreachable, syncing or lagging.")
   private boolean check;
 
   @Override

@@ -65,14 +65,23 @@ public final class ReplicationMetrics {
       LongSupplier bytesSent,
       LongSupplier bytesReceived) {
     MultiGauge seconds =
-        lagGauge("seconds", "Age of the oldest committed entry that the replica has not applied");
+        lagGauge(
+            "seconds",
+            "Age of the oldest committed entry that the replica has not applied; on a replica that"
+                + " is cut off, an upper bound");
     MultiGauge millis =
-        lagGauge("ms", "The same lag as `quorate_replication_lag_seconds`, in milliseconds");
+        lagGauge(
+            "ms",
+            "The same lag as `quorate_replication_lag_seconds`, in milliseconds; NaN if unknown");
     MultiGauge entries =
         lagGauge(
             "entries",
             "Log entries that the replica has not applied, based on a report up to 100 ms old");
-    MultiGauge missing = lagGauge("operations", "Operations that the replica has not applied");
+    MultiGauge missing =
+        lagGauge(
+            "operations",
+            "Operations that the replica has not applied; NaN if unknown, as on a replica that is"
+                + " cut off");
     MultiGauge bytes = lagGauge("bytes", "Log bytes that the replica has not applied");
     MultiGauge catchUp =
         replicaGauge(
@@ -83,10 +92,19 @@ public final class ReplicationMetrics {
         () -> {
           List<ReplicaStatus> now = replicas.get();
           fill(seconds, now, it -> it.getLagMs() >= 0, it -> it.getLagMs() / 1e3);
-          fill(millis, now, it -> it.getLagMs() >= 0, ReplicaStatus::getLagMs);
           fill(entries, now, ReplicaStatus::hasLagEntries, ReplicaStatus::getLagEntries);
-          fill(missing, now, ReplicaStatus::hasLagOperations, ReplicaStatus::getLagOperations);
           fill(bytes, now, ReplicaStatus::hasLagBytes, ReplicaStatus::getLagBytes);
+          // Scripts for other stores expect to find these two series on every replica.
+          fill(
+              millis,
+              now,
+              _ -> true,
+              it -> it.getLagMs() >= 0 ? (double) it.getLagMs() : Double.NaN);
+          fill(
+              missing,
+              now,
+              _ -> true,
+              it -> it.hasLagOperations() ? (double) it.getLagOperations() : Double.NaN);
           fill(catchUp, now, it -> it.getCatchUpMs() >= 0, it -> it.getCatchUpMs() / 1e3);
           fill(
               connected,

@@ -157,22 +157,25 @@ class ReplicationRoutesTest {
             """
             [{"id":"id-n2","host":"n2.test","port":7400,"status":"Connected","lag_ms":0,
               "last_heartbeat":1729612800,"operations_synced":15234,"address":"n2.test:7400",
-              "offset":15234,"lag_operations":0},
+              "offset":15234,"lag_operations":0,"halt_reason":null},
              {"id":"id-n3","host":"n3.test","port":7400,"status":"Lagging","lag_ms":1500,
               "last_heartbeat":1729612800,"operations_synced":15211,"address":"n3.test:7400",
-              "offset":15211,"lag_operations":23},
+              "offset":15211,"lag_operations":23,"halt_reason":null},
              {"id":"id-n4","host":"n4.test","port":7400,"status":"Disconnected","lag_ms":null,
               "last_heartbeat":null,"operations_synced":null,"address":"n4.test:7400",
-              "offset":null,"lag_operations":null}]
+              "offset":null,"lag_operations":null,"halt_reason":null}]
             """),
         response.get("replicas"));
     assertEquals(
         json(
             """
             {"primary":"n1.test:7400","replicas":[
-              {"host":"n2.test","lag_bytes":0,"lag_seconds":0.0,"status":"streaming"},
-              {"host":"n3.test","lag_bytes":102400,"lag_seconds":2.1,"status":"catching_up"},
-              {"host":"n4.test","lag_bytes":null,"lag_seconds":null,"status":"disconnected"}]}
+              {"host":"n2.test","lag_bytes":0,"lag_seconds":0.0,"status":"streaming",
+               "halt_reason":null},
+              {"host":"n3.test","lag_bytes":102400,"lag_seconds":2.1,"status":"catching_up",
+               "halt_reason":null},
+              {"host":"n4.test","lag_bytes":null,"lag_seconds":null,"status":"disconnected",
+               "halt_reason":null}]}
             """),
         get("/admin/replication/status"));
   }

@@ -5,12 +5,14 @@ import io.quorate.proto.v1.MemberIssue;
 import io.quorate.proto.v1.MirrorStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.PeerContact;
+import io.quorate.proto.v1.ReplicaStatus;
 import io.quorate.proto.v1.ReplicationModeStatus;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.raft.SuccessorRank;
 import io.quorate.server.raft.UnreachablePrimaryAdvice;
 import io.quorate.status.ClusterStatusSummarizer;
+import io.quorate.status.HaltedReplica;
 import io.quorate.status.MirrorReports;
 import io.quorate.status.NodeRole;
 import io.quorate.status.NodeState;
@@ -245,6 +247,14 @@ record ClusterStatusSnapshot(
                         node.getReason()));
       }
       if (hasAppointedPrimary()) {
+        for (String id : membership.voters()) {
+          NodeStatus primary = statuses.get(id);
+          if (primary != null && NodeState.of(primary) == NodeState.HALTED) {
+            return Optional.of(
+                "the primary %s has halted; run `quorate failover --dry-run`. Cause: %s"
+                    .formatted(primary.getId(), primary.getReason()));
+          }
+        }
         return Optional.of(
             UnreachablePrimaryAdvice.advice(
                 membership.names(membership.voters()), membership.nameOf(observer)));
@@ -431,10 +441,18 @@ record ClusterStatusSnapshot(
       // A witness stores no data and applies no operations, so it has no lag in operations.
       status.clearLagOperations();
     }
-    // Report zero lag only for a member that has caught up with the leader. In all other cases,
-    // keep the member's own estimate.
-    if (entries == 0 && leader().isPresent()) {
-      status.setLagMs(0).setLagBytes(0).setCatchUpMs(0);
+    if (NodeState.of(reported) == NodeState.HALTED) {
+      // The leader may not have heard of the halt.
+      status.clearLagEntries().clearLagOperations().clearLagBytes();
+      ReplicaStatusMapper.merge(HaltedReplica.of(ReplicaStatus.getDefaultInstance()), status);
+    } else if (entries == 0 && leader().isEmpty()) {
+      // An unreachable leader may be far ahead, so keep only the member's own estimate.
+      status.clearLagEntries().clearLagOperations();
+    } else if (entries == 0) {
+      status
+          .setLagMs(0)
+          .setLagBytes(0)
+          .setCatchUpMs(unresponsiveReason(peer.id()).isEmpty() ? 0 : -1);
     }
     if (leader().isPresent() && reported.hasClockOffsetMs() && reference.hasClockOffsetMs()) {
       status.setClockOffsetMs(reported.getClockOffsetMs() - reference.getClockOffsetMs());

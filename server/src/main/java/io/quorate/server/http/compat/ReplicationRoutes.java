@@ -14,6 +14,7 @@ import io.quorate.server.http.route.JsonFields;
 import io.quorate.server.http.route.Route;
 import io.quorate.server.http.v1.ClusterRoutes;
 import io.quorate.server.security.Rule;
+import io.quorate.status.NodeState;
 import io.quorate.status.ReplicaState;
 import java.util.List;
 import java.util.Objects;
@@ -33,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  * @param logSize the number of operations retained for disconnected or lagging members
  */
 public record ReplicationRoutes(AdminCalls admin, String bindAddress, long logSize) {
+  private static final String HALT_REASON = "why the replica has halted; null unless it has";
+
   record Status(
       boolean enabled,
       @JsonPropertyDescription("the role of this node: master or replica") String role,
@@ -90,7 +93,8 @@ public record ReplicationRoutes(AdminCalls admin, String bindAddress, long logSi
           @Nullable Long operationsSynced,
       String address,
       @Nullable Long offset,
-      @Nullable Long lagOperations) {}
+      @Nullable Long lagOperations,
+      @JsonPropertyDescription(HALT_REASON) @Nullable String haltReason) {}
 
   record AdminStatus(@Nullable String primary, List<AdminReplica> replicas) {}
 
@@ -102,7 +106,8 @@ public record ReplicationRoutes(AdminCalls admin, String bindAddress, long logSi
               "the estimated seconds until the replica catches up at its current rate")
           @Nullable Double lagSeconds,
       @JsonPropertyDescription("the replica's state: streaming, catching_up or disconnected")
-          @Nullable String status) {}
+          @Nullable String status,
+      @JsonPropertyDescription(HALT_REASON) @Nullable String haltReason) {}
 
   record Promote(
       @JsonPropertyDescription(
@@ -280,7 +285,8 @@ public record ReplicationRoutes(AdminCalls admin, String bindAddress, long logSi
 
   private static Replica replica(NodeStatus node) {
     int colon = node.getAddress().lastIndexOf(':');
-    Long operations = node.getReachable() || node.hasLagOperations() ? node.getOperations() : null;
+    boolean hasOpenState = node.getReachable() && NodeState.of(node) != NodeState.HALTED;
+    Long operations = hasOpenState || node.hasLagOperations() ? node.getOperations() : null;
     return new Replica(
         node.getNodeId(),
         node.getAddress().substring(0, colon),
@@ -289,7 +295,7 @@ public record ReplicationRoutes(AdminCalls admin, String bindAddress, long logSi
           case CONNECTED -> "Connected";
           case SYNCING -> "Syncing";
           case LAGGING -> "Lagging";
-          case DISCONNECTED -> "Disconnected";
+          case DISCONNECTED, HALTED -> "Disconnected";
           case UNKNOWN -> null;
         },
         lagMs(node),
@@ -297,7 +303,8 @@ public record ReplicationRoutes(AdminCalls admin, String bindAddress, long logSi
         operations,
         node.getAddress(),
         operations,
-        lagOperations(node));
+        lagOperations(node),
+        haltReason(node));
   }
 
   private AdminStatus adminStatus(View view) {
@@ -316,9 +323,14 @@ public record ReplicationRoutes(AdminCalls admin, String bindAddress, long logSi
         switch (ReplicaState.of(node.getReplicaState())) {
           case CONNECTED -> "streaming";
           case SYNCING, LAGGING -> "catching_up";
-          case DISCONNECTED -> "disconnected";
+          case DISCONNECTED, HALTED -> "disconnected";
           case UNKNOWN -> null;
-        });
+        },
+        haltReason(node));
+  }
+
+  private static @Nullable String haltReason(NodeStatus node) {
+    return NodeState.of(node) == NodeState.HALTED ? node.getReason() : null;
   }
 
   private static @Nullable Long lagMs(NodeStatus node) {

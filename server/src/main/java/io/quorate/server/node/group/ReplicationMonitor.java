@@ -1,6 +1,7 @@
 package io.quorate.server.node.group;
 
 import io.quorate.command.TermIndex;
+import io.quorate.proto.internal.v1.PeerFrame;
 import io.quorate.proto.internal.v1.PeerFrame.KindCase;
 import io.quorate.proto.internal.v1.Progress;
 import io.quorate.proto.internal.v1.Replicas;
@@ -59,6 +60,7 @@ final class ReplicationMonitor implements ProgressReporter.Source {
             core.peerConnections,
             consistencyChecker::result,
             core.memberCache::isWitness,
+            () -> core.state.haltReason() != null,
             System::nanoTime);
     this.progress =
         new ProgressReporter(
@@ -71,8 +73,8 @@ final class ReplicationMonitor implements ProgressReporter.Source {
     this.promptReport = core.resources.add(core.ticker.newTask(progress::reportChange));
     core.dispatcher.onNotification(
         KindCase.PROGRESS, (_, frame) -> onProgress(frame.getProgress()));
-    core.dispatcher.onLeaderNotification(
-        KindCase.REPLICAS, (_, frame) -> onReplicaStatuses(frame.getReplicas()));
+    core.dispatcher.onNotification(
+        KindCase.REPLICAS, (peer, frame) -> onReplicaStatuses(peer, frame.getReplicas()));
     core.dispatcher.onNotification(
         KindCase.PROGRESS_REQUEST,
         (_, _) -> {
@@ -128,6 +130,10 @@ final class ReplicationMonitor implements ProgressReporter.Source {
   }
 
   private void onProgress(Progress report) {
+    if (report.getHalted()) {
+      lagMonitor.onProgress(report);
+      return;
+    }
     // A replica that has missed a promotion reports indexes that now belong to other entries.
     if (core.replicator
         .origin()
@@ -147,7 +153,17 @@ final class ReplicationMonitor implements ProgressReporter.Source {
     consistencyChecker.onProgress(report);
   }
 
-  private void onReplicaStatuses(Replicas message) {
+  private void onReplicaStatuses(String sender, Replicas message) {
+    if (core.state.haltReason() != null) {
+      // A halted node has left Raft and knows no leader, so it reports to the sender.
+      var report = Progress.newBuilder().setNodeId(core.replicator.self()).setHalted(true);
+      core.peerConnections.sendNotification(
+          sender, PeerFrame.newBuilder().setProgress(report).build());
+      return;
+    }
+    if (!sender.equals(core.replicator.leadership().leader())) {
+      return;
+    }
     replicas.onBroadcast(message.getReplicasList());
     consistencyChecker.onLeaderResult(message.getConsistency());
     if (replicas.self().filter(self -> self.getLagMs() != 0).isPresent()) {

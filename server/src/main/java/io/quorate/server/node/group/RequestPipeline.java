@@ -11,6 +11,8 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.WriteApi;
 import io.quorate.server.cluster.status.DiskFullPolicy;
 import io.quorate.server.config.RequestSettings;
 import io.quorate.server.raft.CommitPolicy;
@@ -40,6 +42,7 @@ import io.quorate.server.storage.index.SearchIndexes;
 import io.quorate.session.IdempotencyTable;
 import io.quorate.store.CorruptStateException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -99,7 +102,12 @@ final class RequestPipeline {
     core.state.indexes(indexes::of);
     var source =
         new MemberReadSource(
-            core.replicator, core.peerConnections, readIndex, leaderChanges, System::nanoTime);
+            core.replicator,
+            core.peerConnections,
+            readIndex,
+            leaderChanges,
+            this::haltError,
+            System::nanoTime);
     var reads =
         ReadPipeline.open(
             core.config, source, core.state, indexes, onCorruption, core.metrics, core.resources);
@@ -150,7 +158,7 @@ final class RequestPipeline {
             core.tracker,
             core.memberCache::isIntendedVoter,
             core.memberCache::isWitness),
-        new TracedForwarder(forwarder),
+        unlessHalted(new TracedForwarder(forwarder)),
         forwarder::mustForward,
         new WriteValidator(core.config.get(RequestSettings.VALUE_BYTES)),
         new WriteReplyBuilder(
@@ -160,6 +168,22 @@ final class RequestPipeline {
         this::writeRejection,
         this::isRecorded,
         core.node.authorizer());
+  }
+
+  /** Returns the error for requests that need the leader, which a halted node will never find. */
+  private Optional<RequestException> haltError() {
+    return Optional.ofNullable(core.state.haltReason())
+        .map(reason -> RequestException.unavailable("this node has halted: " + reason));
+  }
+
+  private WriteApi unlessHalted(WriteApi forwarder) {
+    return (requests, call, replyExecutor) -> {
+      // A peer must get NOT_LEADER, so that it keeps its writes for the next leader.
+      Optional<RequestException> halted = haltError().filter(_ -> !call.caller().isNode());
+      return halted.isPresent()
+          ? Collections.nCopies(requests.size(), CompletableFuture.failedFuture(halted.get()))
+          : forwarder.writeAll(requests, call, replyExecutor);
+    };
   }
 
   private boolean isRecorded(RequestId id) {

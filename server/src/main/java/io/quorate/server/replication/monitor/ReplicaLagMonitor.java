@@ -4,6 +4,7 @@ import io.quorate.proto.internal.v1.Progress;
 import io.quorate.proto.v1.ReplicaStatus;
 import io.quorate.proto.v1.UnreplicatedWrites;
 import io.quorate.server.raft.Replicator;
+import io.quorate.status.HaltedReplica;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -80,7 +81,10 @@ public final class ReplicaLagMonitor {
 
   /** Records a member's progress report. Thread-safe. */
   public void onProgress(Progress report) {
-    progress.put(report.getNodeId(), report);
+    progress.merge(
+        report.getNodeId(),
+        report,
+        (last, _) -> report.getHalted() ? last.toBuilder().setHalted(true).build() : report);
   }
 
   /**
@@ -189,12 +193,19 @@ public final class ReplicaLagMonitor {
       replica.setLastContactMs(System.currentTimeMillis() - sinceContact.toMillis());
     }
     Progress report = progress.get(id);
+    if (report != null && report.getHalted()) {
+      return HaltedReplica.of(replica.build());
+    }
     Optional<Duration> lag =
         report == null ? Optional.empty() : measureLag(replica, report, entry.catchUp, now);
+    boolean silent = sinceContact.compareTo(replicator.minElectionTimeout()) > 0;
+    if (silent) {
+      replica.setCatchUpMs(-1);
+    }
     classifier.classify(
         replica,
         lag.orElseGet(() -> Duration.ofNanos(now - entry.sinceNanos)),
-        sinceContact.compareTo(replicator.minElectionTimeout()) > 0 ? sinceContact : Duration.ZERO,
+        silent ? sinceContact : Duration.ZERO,
         report != null && report.getSyncing());
     return replica.build();
   }

@@ -10,12 +10,14 @@ import io.quorate.server.peer.PeerTransport;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.Replicator;
 import io.quorate.server.raft.UnreachablePrimaryAdvice;
+import io.quorate.status.HaltedReplica;
 import io.quorate.status.ReplicaState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -46,6 +48,7 @@ public final class ReplicaStatusPublisher implements BackgroundTask.Work {
   private final PeerTransport transport;
   private final Supplier<ConsistencyVerdict> consistency;
   private final Predicate<String> isWitness;
+  private final BooleanSupplier isHalted;
   private final LongSupplier nanoTime;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile Broadcast lastBroadcast;
@@ -60,6 +63,7 @@ public final class ReplicaStatusPublisher implements BackgroundTask.Work {
    * @param consistency supplies the result of the leader's consistency check, which is included in
    *     each broadcast
    * @param isWitness tests whether a member is a witness and therefore cannot serve reads
+   * @param isHalted tests whether this node has halted
    */
   public ReplicaStatusPublisher(
       Replicator replicator,
@@ -68,7 +72,9 @@ public final class ReplicaStatusPublisher implements BackgroundTask.Work {
       PeerTransport transport,
       Supplier<ConsistencyVerdict> consistency,
       Predicate<String> isWitness,
+      BooleanSupplier isHalted,
       LongSupplier nanoTime) {
+    this.isHalted = isHalted;
     this.isWitness = isWitness;
     this.replicator = replicator;
     this.classifier = classifier;
@@ -115,9 +121,12 @@ public final class ReplicaStatusPublisher implements BackgroundTask.Work {
   public Optional<ReplicaStatus> self() {
     Leadership leadership = replicator.leadership();
     String leader = UnreachablePrimaryAdvice.primaryOf(replicator).orElse(leadership.leader());
-    return leadership.isLeader()
-        ? Optional.empty()
-        : Optional.of(withConnection(ownStatus(lastBroadcast), leader));
+    if (leadership.isLeader()) {
+      return Optional.empty();
+    }
+    ReplicaStatus own = ownStatus(lastBroadcast);
+    return Optional.of(
+        isHalted.getAsBoolean() ? HaltedReplica.of(own) : withConnection(own, leader));
   }
 
   /**
@@ -135,14 +144,10 @@ public final class ReplicaStatusPublisher implements BackgroundTask.Work {
 
   /**
    * Returns the replica statuses to export as metrics. The leader exports the status of every
-   * replica, and a replica exports only its own. A replica's lag is unknown unless the leader has
-   * measured it, because the replica's own estimate also grows when it is the only node left.
+   * replica, and a replica exports only its own.
    */
   public List<ReplicaStatus> measured() {
-    return self()
-        .map(self -> self.hasLagEntries() ? self : self.toBuilder().setLagMs(-1).build())
-        .map(List::of)
-        .orElseGet(this::all);
+    return self().map(List::of).orElseGet(this::all);
   }
 
   /**

@@ -13,8 +13,10 @@ import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.LeaderChangeNotifier;
 import io.quorate.server.raft.Leadership;
 import io.quorate.server.raft.PeerAddress;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Obtains read indexes for a member, from itself if it is the leader and otherwise from the leader.
@@ -25,13 +27,16 @@ public final class MemberReadSource implements ReadSource {
   private final LeaderReadIndex local;
   private final RemoteReadIndex remote;
   private final ReadIndexResolver resolver;
+  private final Supplier<Optional<RequestException>> haltError;
 
   public MemberReadSource(
       Consensus consensus,
       PeerTransport transport,
       LeaderReadIndex local,
       LeaderChangeNotifier leaderChanges,
+      Supplier<Optional<RequestException>> haltError,
       LongSupplier nanoTime) {
+    this.haltError = haltError;
     this.consensus = consensus;
     this.transport = transport;
     this.local = local;
@@ -57,7 +62,10 @@ public final class MemberReadSource implements ReadSource {
 
   @Override
   public CompletableFuture<ConfirmedReadIndex> readIndex(Consistency level, Deadline deadline) {
-    return resolver.get(level, deadline);
+    Optional<RequestException> halted = haltError.get();
+    return halted.isPresent()
+        ? CompletableFuture.failedFuture(halted.get())
+        : resolver.get(level, deadline);
   }
 
   private CompletableFuture<ConfirmedReadIndex> attempt(Consistency level) {

@@ -349,6 +349,17 @@ class StatusTest {
   }
 
   @Test
+  void aHaltedPrimaryIsNotReportedAsUnreachable() {
+    raft.members(List.of(FakeReplicator.peer("b")), List.of(FakeReplicator.peer("a")));
+    node("a", "learner", 100);
+    var primary = get("b").toBuilder().setRole("none").setState("halted").setReason("bad data");
+    primary.getReplicationBuilder().setMode("async");
+    nodes.put("b", primary.build());
+
+    assertTrue(status().getReason().startsWith("the primary b has halted"), status().getReason());
+  }
+
+  @Test
   void prefersTheLeaderWithTheHigherTerm() {
     node("b", "leader", 100);
     nodes.put("b", get("b").toBuilder().setTerm(6).build());

@@ -37,6 +37,7 @@ class ReplicaStatusPublisherTest {
           transport,
           ConsistencyVerdict::getDefaultInstance,
           _ -> false,
+          () -> false,
           nanos::get);
   private final ReplicaStatusPublisher atReplica =
       new ReplicaStatusPublisher(
@@ -46,6 +47,7 @@ class ReplicaStatusPublisherTest {
           new FakePeerTransport(),
           ConsistencyVerdict::getDefaultInstance,
           _ -> false,
+          () -> false,
           nanos::get);
 
   private ReplicaLagMonitor newLagMonitor(FakeReplicator replicator) {
@@ -219,6 +221,7 @@ class ReplicaStatusPublisherTest {
       broadcast(false);
       assertEquals(step[1], atLeader().getReplicaState());
       assertEquals(step[1], atReplica().getReplicaState());
+      assertEquals(-1, atLeader().getCatchUpMs());
       assertEquals(step[2], atLeader.servesReads("b"));
       assertEquals(step[2], atReplica.servesReads("b"));
       assertEquals(sinceContact.toMillis(), atReplica().getLagMs(), "the data may be this stale");

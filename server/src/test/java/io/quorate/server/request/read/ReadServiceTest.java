@@ -36,6 +36,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -69,7 +70,12 @@ class ReadServiceTest {
     service =
         new ReadService(
             new MemberReadSource(
-                group, transport, readIndex, new LeaderChangeNotifier(group), nanos::get),
+                group,
+                transport,
+                readIndex,
+                new LeaderChangeNotifier(group),
+                Optional::empty,
+                nanos::get),
             replica,
             "n1",
             new CursorLimits(64, Duration.ofMinutes(1)),
@@ -549,7 +555,12 @@ class ReadServiceTest {
         ReadService freshService =
             new ReadService(
                 new MemberReadSource(
-                    group, transport, readIndex, new LeaderChangeNotifier(group), nanos::get),
+                    group,
+                    transport,
+                    readIndex,
+                    new LeaderChangeNotifier(group),
+                    Optional::empty,
+                    nanos::get),
                 fresh,
                 "n1",
                 new CursorLimits(64, Duration.ofMinutes(1)),

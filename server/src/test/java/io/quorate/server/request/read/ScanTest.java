@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -68,6 +69,7 @@ class ScanTest {
             transport,
             new LeaderReadIndex(node, transport, nanos::get),
             new LeaderChangeNotifier(node),
+            Optional::empty,
             nanos::get),
         replica,
         "n1",
