@@ -6,6 +6,7 @@ import io.quorate.proto.v1.LoadRanking;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -15,16 +16,20 @@ import org.jspecify.annotations.Nullable;
  * <p>This is the Misra-Gries algorithm with batched decrements (Anderson et al., "A
  * High-Performance Algorithm for Identifying Frequent Items in Data Streams", 2017), with one
  * weight for each {@link Measure}. A name's figures count from its last insertion, so they are
- * never too high, and too low by at most 1/{@link #RANK} of the total.
+ * never too high, and too low by at most about 1/{@link #RANK} of the total.
  */
 @SuppressWarnings("ReferenceEquality") // Comparing clients by value would cost more than all else.
 final class HeavyHitters<K> {
   static final int CAPACITY = 256;
   static final int RANK = 50;
+  private static final int SAMPLE_AFTER = 10_000;
 
   private final Map<K, Counters> counters = new HashMap<>();
   private final Function<K, LoadEntry.Builder> describe;
   private boolean evicted;
+  private long calls;
+  private long totalBytes;
+  private long totalNanos;
 
   // Consecutive requests often have the same client, user or prefix.
   private @Nullable K lastName;
@@ -80,7 +85,13 @@ final class HeavyHitters<K> {
    * @param client an interned client
    */
   void add(K name, long request, ClientId client, Cost cost) {
+    calls++;
+    totalBytes += cost.bytes();
+    totalNanos += cost.nanos();
     if (name != lastName) {
+      if (evicted && calls > SAMPLE_AFTER && !counters.containsKey(name) && !admits(cost)) {
+        return;
+      }
       lastName = name;
       last = counters.computeIfAbsent(name, _ -> new Counters());
     }
@@ -95,6 +106,17 @@ final class HeavyHitters<K> {
     if (counters.size() > CAPACITY) {
       evict();
     }
+  }
+
+  /**
+   * Inserting every rare name would be expensive. A name is therefore admitted with a probability
+   * that grows with its cost ("sample and hold", Estan and Varghese, 2002).
+   */
+  private boolean admits(Cost cost) {
+    double needed = ThreadLocalRandom.current().nextDouble(16);
+    return needed < 1
+        || cost.bytes() > needed * totalBytes / calls
+        || cost.nanos() > needed * totalNanos / calls;
   }
 
   private void evict() {

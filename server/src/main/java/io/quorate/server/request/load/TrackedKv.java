@@ -26,6 +26,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,12 +73,9 @@ record TrackedKv(KvApi api, LoadTracker tracker) implements WriteApi, ReadApi, W
       List<ReadRequest> gets, RequestContext context, Executor replyExecutor) {
     var batch = new Batch(context.caller());
     var timer = new RequestTimer(context.trace(), gets.size());
-    var replies =
-        new ArrayList<>(api.reads().readAll(gets, context.withTrace(timer), replyExecutor));
-    for (int i = 0; i < replies.size(); i++) {
-      ReadRequest get = gets.get(i);
-      replies.set(i, batch.track(get, get.getKindCase(), timer, replies.get(i)));
-    }
+    var served = api.reads().readAll(gets, context.withTrace(timer), replyExecutor);
+    var replies = new ArrayList<>(served);
+    replies.add(replies.removeLast().whenComplete((_, _) -> batch.trackAll(gets, timer, served)));
     return replies;
   }
 
@@ -134,6 +132,23 @@ record TrackedKv(KvApi api, LoadTracker tracker) implements WriteApi, ReadApi, W
     Batch(Caller caller) {
       this.client = caller.id();
       this.forwarded = caller.isNode();
+    }
+
+    /** Gets normally complete together, so one callback for all of them saves most of the cost. */
+    void trackAll(
+        List<ReadRequest> gets, RequestTimer timer, List<CompletableFuture<ReadReply>> replies) {
+      long now = tracker.now();
+      long nanos = timer.cost(1, 0).nanos();
+      for (int i = 0; i < gets.size(); i++) {
+        ReadRequest get = gets.get(i);
+        CompletableFuture<ReadReply> reply = replies.get(i);
+        if (reply.state() == Future.State.SUCCESS && now - startNanos < tracker.slowNanos) {
+          long bytes = (long) get.getSerializedSize() + reply.resultNow().getSerializedSize();
+          tracker.add(client, Target.allOf(get), new Cost(1, bytes, nanos, 0), now);
+        } else {
+          var _ = track(get, get.getKindCase(), timer, reply);
+        }
+      }
     }
 
     <R extends Message> CompletableFuture<R> track(
