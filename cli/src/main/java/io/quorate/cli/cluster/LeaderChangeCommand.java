@@ -1,5 +1,6 @@
 package io.quorate.cli.cluster;
 
+import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.replication.PromotionSubcommand;
 import io.quorate.client.Admin;
@@ -66,7 +67,7 @@ abstract class LeaderChangeCommand extends PromotionSubcommand {
         execute(
             plan, () -> replication.withTimeout(promotionTimeout()).promote(target, dataLoss()));
     } else if (dryRun) {
-      print(replication.planPromotion(target));
+      planTransfer(status, target);
     } else {
       transfer(status, client.admin().withTimeout(timeout), target, timeout);
     }
@@ -86,6 +87,34 @@ abstract class LeaderChangeCommand extends PromotionSubcommand {
   private static boolean isDrained(ClusterStatus status, String name) {
     return status.nodes().stream()
         .anyMatch(each -> each.name().equals(name) && each.state() == NodeStatus.State.DRAINING);
+  }
+
+  private void planTransfer(ClusterStatus status, String target) {
+    var from = status.leader().orElse("");
+    var name = target.isEmpty() ? status.successors().stream().findFirst().orElse("") : target;
+    var to =
+        status.nodes().stream()
+            .filter(member -> member.name().equals(name) || member.id().equals(name))
+            .filter(member -> member.voter() && member.reachable())
+            .findFirst()
+            .orElseThrow(
+                () ->
+                    CommandFailure.refused(
+                        target.isEmpty()
+                            ? "no other voter can become the leader"
+                            : target + " is not a reachable voter"))
+            .name();
+    if (!to.equals(from) && isDrained(status, to)) {
+      throw CommandFailure.refused(
+          "%1$s is drained; choose another voter, or run `quorate node undrain %1$s`"
+              .formatted(to));
+    }
+    var plan =
+        to.equals(from)
+            ? to + " is already the leader"
+            : "%s will replace %s as the leader. No acknowledged writes will be lost"
+                .formatted(to, from);
+    print(status, PromotionReply.newBuilder().setFrom(from).setTo(to).setMessage(plan));
   }
 
   private void transfer(ClusterStatus status, Admin admin, String target, Duration timeout) {

@@ -30,7 +30,8 @@ class FailoverCommandsTest {
 
   @Test
   void transfersLeadershipIfTheClusterElectsItsLeader() {
-    expect(ExitCode.OK, "\"to\":\"n3\",\"done\":false", "switchover n3 --dry-run -o json");
+    expect(ExitCode.OK, "n3 will replace n1", "switchover n3 --dry-run");
+    expect(ExitCode.REFUSED, "n9 is not a reachable voter", "switchover n9 --dry-run");
     expect(ExitCode.OK, "\"from\":\"n1\",\"to\":\"n3\",\"done\":true", "switchover n3 -o json");
     expect(ExitCode.OK, "n2 is the leader", "failover --candidate n2");
     expect(ExitCode.OK, "n1 is the leader", "switchover");
@@ -89,5 +90,11 @@ class FailoverCommandsTest {
     }
     var other = expect(ExitCode.OK, "n3 is now the primary", "switchover n3");
     assertFalse(other.err().contains("drained"), other::toString);
+  }
+
+  @Test
+  void aDryRunRejectsATransferToADrainedVoter() {
+    expect(ExitCode.OK, "drained", "node drain n2");
+    expect(ExitCode.REFUSED, "quorate node undrain n2", "switchover n2 --dry-run");
   }
 }
