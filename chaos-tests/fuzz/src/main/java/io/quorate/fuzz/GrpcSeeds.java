@@ -69,7 +69,10 @@ final class GrpcSeeds {
       scan {SCAN}
       scan {collection: 'NAME' limit: 1 pin: true}
       lease_get {lease_id: 7}
+      lease_get {lease_id: 7 keys: true}
       lease_list {limit: 5}
+      list_locks {prefix: 'NAME/'}
+      usage {prefix: 'NAME/'}
       list_collections {}
       get_documents {collection: 'NAME' ids: 'a' vectors: true}
       query_documents {collection: 'NAME' order_by: 'n' limit: 1 FILTER}

@@ -31,7 +31,7 @@ public final class HttpFuzzer {
   private static final List<String> METHODS =
       List.of("GET", "POST", "DELETE", "PUT", "PATCH", "HEAD", "OPTIONS");
   private static final Pattern PUBLIC_PATHS =
-      Pattern.compile("/(livez|readyz|health|writable)/?|/console(/.*)?");
+      Pattern.compile("/(livez|readyz|health|writable|leader|primary|replica)/?|/console(/.*)?");
   private static final Pattern HEADER =
       Pattern.compile("(?i)(?!content-length|transfer-encoding|expect|upgrade)[a-z-]+:\\P{Cntrl}*");
   private static final Pattern INTERNAL_ERROR_EVENT =
