@@ -140,7 +140,8 @@ public final class NodeConfig {
 
   /**
    * Returns the keys of the settings that need a restart to take their values in {@code next}.
-   * Omits defaults that follow from another change, and settings that matter only during startup.
+   * Omits defaults that follow from another change, settings that matter only during startup, and
+   * those that the cluster's state overrides.
    */
   public List<String> pendingRestart(NodeConfig next) {
     List<Setting<?>> exempt =
@@ -148,6 +149,11 @@ public final class NodeConfig {
             NodeSettings.MEMBERS,
             NodeSettings.ALLOW_BOOTSTRAP,
             NodeSettings.BOOTSTRAP_DELAY,
+            NodeSettings.ROLE,
+            ReplicationSettings.ROLE,
+            ReplicationSettings.MODE,
+            ReplicationSettings.SYNC_QUORUM,
+            ReplicationSettings.AUTO_FAILOVER,
             MonitoringSettings.LOG_LEVEL);
     return SettingCatalog.ALL.stream()
         .filter(key -> !exempt.contains(key) && (isExplicit(key) || next.isExplicit(key)))

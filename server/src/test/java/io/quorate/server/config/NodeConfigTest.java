@@ -39,6 +39,14 @@ class NodeConfigTest {
   }
 
   @Test
+  void doesNotClaimThatARestartChangesTheReplicationMode() throws IOException {
+    var primary = with("replication.role", "primary");
+    var running = NodeConfig.load(write("replication.mode: async"), NO_ENVIRONMENT, primary);
+    var next = NodeConfig.load(write("replication.mode: sync"), NO_ENVIRONMENT, primary);
+    assertEquals(List.of(), running.pendingRestart(next));
+  }
+
+  @Test
   void flagBeatsEnvironmentBeatsFileBeatsPreset() throws IOException {
     Path file = write("preset: wan\nraft:\n  election_timeout_min: 400ms\n");
     Map<String, String> environment = Map.of("QUORATE_RAFT_ELECTION_TIMEOUT_MIN", "500ms");
