@@ -235,6 +235,8 @@ class ReplicationModeIT {
         200, "\"from\":\"n1\",\"to\":\"n2\",\"done\":true", post(n2, "/replication/promote", "{}"));
     assertResponse(200, "\"role\":\"master\"", get(n2, "/replication/status"));
     assertContains(replication.promote(n2.address()).message(), "n2 is already the leader");
+    assertResponse(
+        409, "already has one", post(n2, "/v1/replication/promote", "{\"accept_loss\":true}"));
     assertEquals("n1", replication.promote().to());
     assertEquals(epoch, client.admin().status().epoch());
   }

@@ -204,7 +204,10 @@ final class NodeAdmin implements NodeHandlers {
   }
 
   private static boolean onlyReplacesLeader(PromotionRequest request) {
+    // A forced failover to any node must not depose the leader that has just been elected.
+    boolean forcedFailover = request.getNode().isEmpty() && request.getAcceptLoss();
     return request.getLeaderSelection() == LeaderSelection.SAME
+        && !forcedFailover
         && !request.getRecovery()
         && request.getMode().isEmpty()
         && request.getBackupTerm() == 0;
