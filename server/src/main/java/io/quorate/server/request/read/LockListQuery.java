@@ -49,14 +49,14 @@ record LockListQuery(ListLocks request, Requester requester) implements ReadQuer
   }
 
   private static List<KeyValue> leasedKeys(StateView view, Bytes start, Bytes end) {
-    return view.scan(start, end, 0, Long.MAX_VALUE, false).records().stream()
+    return view.scan(start, end, 0, Long.MAX_VALUE, true).records().stream()
         .filter(key -> key.leaseId() != 0)
         .sorted(Comparator.comparingLong(KeyValue::createRevision))
         .toList();
   }
 
   private LockContender contender(StateView view, KeyValue key) {
-    Bytes value = key.value().head(LockKeyFormat.MAX_VALUE_BYTES);
+    Bytes value = view.get(key.key()).orElse(key).value().head(LockKeyFormat.MAX_VALUE_BYTES);
     var contender = LockContender.newBuilder().setKv(key.toProto(value.toByteString()));
     view.lease(key.leaseId(), requester).map(ReadQuery::result).ifPresent(contender::setLease);
     return contender.build();
