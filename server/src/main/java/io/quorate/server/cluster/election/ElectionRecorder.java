@@ -45,6 +45,7 @@ import org.slf4j.LoggerFactory;
  * {@linkplain #unrecorded kept} for the next leader.
  */
 public final class ElectionRecorder {
+  private static final Duration CONTACT_SKEW = Duration.ofMillis(80);
   private static final Logger LOG = LoggerFactory.getLogger(ElectionRecorder.class);
 
   /**
@@ -267,9 +268,8 @@ public final class ElectionRecorder {
     long start = report.outageStartNanos(lastWorkingTerm).orElse(own);
     // Followers receive their last heartbeats at slightly different times. That must not make the
     // detection look faster than the election timeout.
-    return own != 0 && start - own > 0 && start - own < (won.candidateSinceNanos() - own) / 10
-        ? own
-        : start;
+    long tolerance = Math.max(CONTACT_SKEW.toNanos(), (won.candidateSinceNanos() - own) / 10);
+    return own != 0 && start - own > 0 && start - own < tolerance ? own : start;
   }
 
   /**

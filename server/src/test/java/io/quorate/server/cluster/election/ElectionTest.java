@@ -123,6 +123,11 @@ class ElectionTest {
         timing(contact(5, 1000, false), contact(5, 1320, false), contact(4, 100, true)));
   }
 
+  @Test
+  void aHeartbeatThatAnotherVoterReceivedLateDoesNotShortenTheDetection() {
+    assertEquals(310, timing(contact(5, 1000, false), contact(5, 1060, false)).getFirst());
+  }
+
   private static Contact contact(long term, long ms, boolean ownTerm) {
     return new Contact(term, ms * 1_000_000, ownTerm);
   }
