@@ -134,11 +134,15 @@ public final class ReplicaLagMonitor {
   Optional<UnreplicatedWrites> unreplicated() {
     long acknowledged = leader.applied().getAsLong();
     List<String> others = replicator.otherMemberIds().stream().filter(isWitness.negate()).toList();
-    List<String> reachable = others.stream().filter(replicator::isResponsive).toList();
+    List<String> intact =
+        others.stream()
+            .filter(id -> !progress.getOrDefault(id, Progress.getDefaultInstance()).getHalted())
+            .toList();
+    List<String> reachable = intact.stream().filter(replicator::isResponsive).toList();
     // Measure replication against the reachable replicas. If there are none, use the last known
     // positions of the unreachable replicas, because the entries that they stored still exist on a
     // second disk.
-    List<String> candidates = reachable.isEmpty() ? others : reachable;
+    List<String> candidates = reachable.isEmpty() ? intact : reachable;
     long highestMatchIndex = candidates.stream().mapToLong(replicator::matchIndex).max().orElse(-1);
     if (others.isEmpty() || highestMatchIndex >= acknowledged) {
       return Optional.empty();
@@ -159,8 +163,8 @@ public final class ReplicaLagMonitor {
             .filter(Objects::nonNull)
             .mapToLong(Progress::getOperations)
             .max();
-    if (replicated.isPresent()) {
-      long operations = leader.operations().getAsLong() - replicated.getAsLong();
+    if (replicated.isPresent() || intact.isEmpty()) {
+      long operations = leader.operations().getAsLong() - replicated.orElse(0);
       if (operations <= 0) {
         // Nothing is at risk, because the unreplicated log entries contain no client writes.
         return Optional.empty();

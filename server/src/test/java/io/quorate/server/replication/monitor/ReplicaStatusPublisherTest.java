@@ -148,6 +148,13 @@ class ReplicaStatusPublisherTest {
   }
 
   @Test
+  void aHaltedReplicaIsNotASecondCopy() {
+    leader.matchIndexes.put("b", 100L);
+    lagMonitor.onProgress(Progress.newBuilder().setNodeId("b").setHalted(true).build());
+    assertEquals(1000, atLeader.unreplicated().orElseThrow().getOperations());
+  }
+
+  @Test
   void writesReplicatedOnlyToAWitnessAreAtRisk() {
     leader.voters("a", "b", "witness");
     leader.lastReplyAges.put("witness", Duration.ZERO);
