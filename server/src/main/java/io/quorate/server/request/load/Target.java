@@ -67,6 +67,12 @@ record Target(Kind kind, String name) {
       case QUERY_DOCUMENTS -> List.of(collection(read.getQueryDocuments().getCollection()));
       case SEARCH_DOCUMENTS -> List.of(collection(read.getSearchDocuments().getCollection()));
       case COUNT_DOCUMENTS -> List.of(collection(read.getCountDocuments().getCollection()));
+      case USAGE ->
+          List.of(
+              read.getUsage().getCollection().isEmpty()
+                  ? of(Kind.PREFIX, read.getUsage().getPrefix())
+                  : collection(read.getUsage().getCollection()));
+      case LIST_LOCKS -> List.of(of(Kind.PREFIX, read.getListLocks().getPrefixBytes()));
       default -> List.of();
     };
   }
