@@ -1,7 +1,6 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
-import io.quorate.cli.EmptyArgumentCheck;
 import io.quorate.cli.ExitCode;
 import io.quorate.client.QuorateClient;
 import io.quorate.harness.text.Table;
@@ -25,7 +24,6 @@ public final class LocksCommand extends ClientCommand {
       arity = "0..1",
       paramLabel = "PREFIX",
       description = "Prefix of the names, which you must be allowed to read (default: all locks).")
-  @EmptyArgumentCheck.Allowed
   private String prefix = "";
 
   @Mixin private ReadOptions read = new ReadOptions();

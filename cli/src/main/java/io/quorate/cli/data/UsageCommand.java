@@ -2,7 +2,6 @@ package io.quorate.cli.data;
 
 import com.google.protobuf.ByteString;
 import io.quorate.cli.ClientCommand;
-import io.quorate.cli.EmptyArgumentCheck;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.output.ProgressLine;
 import io.quorate.cli.output.SizeFormat;
@@ -46,7 +45,6 @@ public final class UsageCommand extends ClientCommand {
       arity = "0..1",
       paramLabel = "PREFIX",
       description = "Shows only the keys with this prefix. A byte can be written as \\xNN.")
-  @EmptyArgumentCheck.Allowed
   private @Nullable String prefix;
 
   @Option(
