@@ -69,6 +69,20 @@ class HttpEmbedderTest {
     return Embedder.http(uri, "model", Map.of());
   }
 
+  @Test
+  void repeatsARequestWhoseConnectionWasClosed() {
+    status =
+        texts -> {
+          if (received.size() != 2) {
+            throw new IllegalStateException("closes the connection");
+          }
+          return 200;
+        };
+    assertEquals(1, embedder("/").embed(numbers(1)).size());
+    assertThrows(UncheckedIOException.class, () -> embedder("/").embed(numbers(1)));
+    assertEquals(2 + 6, received.size());
+  }
+
   private static List<String> numbers(int count) {
     return IntStream.range(0, count).mapToObj(Integer::toString).toList();
   }

@@ -13,6 +13,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -24,6 +25,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.IntConsumer;
+import javax.net.ssl.SSLHandshakeException;
 
 /** Calls an OpenAI-compatible embeddings API. Thread-safe. */
 public final class EmbeddingClient {
@@ -162,7 +164,15 @@ public final class EmbeddingClient {
       throws IOException, InterruptedException {
     var request = request(texts);
     for (var retries = 0; ; retries++) {
-      var response = send(request, (texts.size() + 1) * RESPONSE_BYTES_PER_TEXT, deadline);
+      HttpResponse<String> response;
+      try {
+        response = send(request, (texts.size() + 1) * RESPONSE_BYTES_PER_TEXT, deadline);
+      } catch (IOException e) {
+        if (retries == MAX_RETRIES || !isBrokenConnection(e)) {
+          throw e;
+        }
+        continue;
+      }
       long delayMs =
           response
               .headers()
@@ -177,6 +187,15 @@ public final class EmbeddingClient {
       }
       Thread.sleep(delayMs);
     }
+  }
+
+  /** A service may close an idle connection just as it is reused, and the JDK repeats no POST. */
+  private static boolean isBrokenConnection(IOException failure) {
+    var cause = failure.getCause();
+    return cause instanceof IOException
+        && !(cause instanceof ConnectException
+            || cause instanceof HttpTimeoutException
+            || cause instanceof SSLHandshakeException);
   }
 
   /** Sends one request. Unlike {@link HttpRequest#timeout}, the deadline also covers the body. */
