@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
  * An outage is no longer than the gap between two acknowledged writes, and lasts at least from the
  * fault until the last poll that finds no new leader.
  */
-@Tag(Tier.CONSENSUS)
+@Tag(Tier.SERIAL)
 class ReportedDowntimeIT {
   @Test
   void downtimeMatchesWhatAWriterMeasures() throws Exception {
