@@ -105,8 +105,13 @@ class MirrorsAndArchiveIT {
     try (var lock = client.locks().withTtl(Duration.ofMinutes(10)).acquire("job");
         var watch = client("m2").kv().watch("k").open()) {
       var kv = client.kv();
-      await().until(() -> kv.put("tentative", "v").tentative());
-      assertTrue(kv.put("tentative", "last").tentative());
+      // A put is not tentative if the witness happens to store it before the leader replies.
+      await()
+          .until(
+              () -> {
+                kv.put("tentative", "earlier");
+                return kv.put("tentative", "last").tentative();
+              });
       assertEquals(Optional.of("last"), client("m2").kv().get("tentative").valueString());
       assertEquals(Optional.empty(), putOnce("n1").headers().firstValue("Idempotency-Replayed"));
 
