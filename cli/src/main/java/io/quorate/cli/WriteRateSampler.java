@@ -23,7 +23,10 @@ final class WriteRateSampler {
     var first = before.replication().primary();
     var last = after.replication().primary();
     if (first.isEmpty() || last.isEmpty() || before.term() != after.term()) return Optional.empty();
-    var operations = last.get().storage().operations() - first.get().storage().operations();
+    var from = first.get().storage().operations();
+    var to = last.get().storage().operations();
+    if (from.isEmpty() || to.isEmpty()) return Optional.empty();
+    var operations = to.getAsLong() - from.getAsLong();
     return Optional.of(
         new WriteRate(
             Math.round(Math.max(0, logGrowth(before, after, last.get())) / seconds),

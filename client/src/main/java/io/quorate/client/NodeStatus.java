@@ -216,9 +216,9 @@ public record NodeStatus(
    *
    * @param durableIndex the index of the last log entry whose effect has been flushed to the
    *     database files; later entries are replayed from the log after a power failure
-   * @param operations the number of operations that the node has applied
+   * @param operations the number of operations that the node has applied; empty if unknown
    * @param keys the number of keys; an estimate shortly after the node starts, and if the keys do
-   *     not fit in its header table
+   *     not fit in its header table; empty on a witness and while the database is closed
    * @param bytes the size of the database files, without the log and search indexes; empty on a
    *     witness and while the database is closed
    * @param digest the digest of the data; empty on a witness and while the database is closed
@@ -227,8 +227,8 @@ public record NodeStatus(
    */
   public record Storage(
       long durableIndex,
-      long operations,
-      long keys,
+      OptionalLong operations,
+      OptionalLong keys,
       OptionalLong bytes,
       Optional<Digest> digest,
       Optional<Instant> clusterTime) {}

@@ -75,8 +75,8 @@ class StateDigestCheckTest {
         new NodeStatus.Raft(1, Optional.of("n1"), false, index, index, 0, 0, Optional.empty()),
         new NodeStatus.Storage(
             index,
-            0,
-            0,
+            OptionalLong.empty(),
+            OptionalLong.empty(),
             OptionalLong.empty(),
             digest.isEmpty() ? Optional.empty() : Optional.of(new NodeStatus.Digest(digest, index)),
             Optional.empty()),

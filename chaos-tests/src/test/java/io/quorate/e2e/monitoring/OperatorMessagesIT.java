@@ -82,7 +82,7 @@ class OperatorMessagesIT {
             replica ->
                 !replica.reachable()
                     && replica.progress().lag().operations().orElse(0) > 0
-                    && replica.storage().operations() == running.storage().operations());
+                    && replica.storage().operations().equals(running.storage().operations()));
   }
 
   @Test

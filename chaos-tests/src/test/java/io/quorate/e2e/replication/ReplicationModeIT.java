@@ -304,6 +304,8 @@ class ReplicationModeIT {
         () -> assertEquals(Optional.empty(), replica.progress().catchUp()),
         () -> assertEquals(Optional.empty(), replica.progress().lag().time()),
         () -> assertFalse(replica.receivesReads()),
+        () -> assertFalse(get(n1, "/v1/cluster").body().contains("\"keys\":0"), "keys"),
+        () -> assertFalse(get(n2, "/replication/status").body().contains("offset\":0"), "offset"),
         () -> assertResponse(200, "\"connected_replicas\":0", get(n1, "/replication/status")),
         () -> assertContains(get(n1, "/replication/replicas").body(), "Disconnected", reason),
         () -> assertContains(get(n1, "/admin/replication/status").body(), "disconnected", reason),

@@ -91,7 +91,7 @@ public final class ReplicationCommand extends CommandGroup {
         table.row("snapshot_size", format(stats.snapshotBytes()));
         table.row("connected_replicas", replication.connectedReplicas());
         table.row(
-            "current_offset", primary.map(node -> "" + node.storage().operations()).orElse("?"));
+            "current_offset", primary.map(node -> format(node.storage().operations())).orElse("?"));
         output().text(table.toString());
       }
       return primary.isPresent() ? ExitCode.OK : ExitCode.UNHEALTHY;

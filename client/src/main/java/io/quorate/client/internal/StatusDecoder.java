@@ -193,8 +193,8 @@ public final class StatusDecoder {
                 : Optional.empty()),
         new NodeStatus.Storage(
             node.getDurableIndex(),
-            node.getOperations(),
-            node.getKeys(),
+            count(node.hasOperations(), node.getOperations()),
+            count(node.hasKeys(), node.getKeys()),
             count(node.hasDataBytes(), node.getDataBytes()),
             nonEmpty(node.getDigest())
                 .map(root -> new NodeStatus.Digest(root, node.getDigestIndex())),

@@ -24,18 +24,21 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class ReplicationRoutesTest {
+  /** Cluster time falls behind the wall clock whenever there is no leader. */
+  private static final long CLUSTER_TIME_MS = 1_729_000_000_000L;
+
   private static final NodeStatus MASTER =
       node("n1")
           .setRole("leader")
           .setBytesSent(1900)
           .setOperations(15_234)
-          .setTimeMs(1_729_612_800_123L)
+          .setTimeMs(CLUSTER_TIME_MS)
           .build();
   private static final NodeStatus CAUGHT_UP =
       node("n2")
           .setRole("learner")
           .setOperations(15_234)
-          .setTimeMs(1_729_612_800_123L)
+          .setTimeMs(CLUSTER_TIME_MS)
           .setReplicaState("connected")
           .setLagOperations(0)
           .setLagBytes(0)

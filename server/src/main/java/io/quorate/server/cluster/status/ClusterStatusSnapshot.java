@@ -437,8 +437,8 @@ record ClusterStatusSnapshot(
             .setStandby(StandbyClassifier.classify(reported, hasAppointedPrimary()))
             .setLagEntries(entries)
             .setLagOperations(operations);
-    if (NodeRole.of(reported) == NodeRole.WITNESS) {
-      // A witness stores no data and applies no operations, so it has no lag in operations.
+    if (!reported.hasOperations() || !reference.hasOperations()) {
+      // A witness has no database, and that of another member may be closed.
       status.clearLagOperations();
     }
     if (NodeState.of(reported) == NodeState.HALTED) {

@@ -46,7 +46,7 @@ public record ReplicationRoutes(AdminCalls admin, String bindAddress, long logSi
               "the number of operations retained for disconnected or lagging replicas")
           long replicationLogSize,
       @JsonPropertyDescription("the number of operations that this node has applied")
-          long currentOffset,
+          @Nullable Long currentOffset,
       @JsonPropertyDescription(
               "the largest replica lag in milliseconds; a replica reports its own lag")
           @Nullable Long replicationLagMs) {}
@@ -60,7 +60,8 @@ public record ReplicationRoutes(AdminCalls admin, String bindAddress, long logSi
       @JsonPropertyDescription("the log and snapshot bytes received since this node started")
           long bytesReceived,
       @JsonPropertyDescription(
-              "the Unix time, in seconds, of the last write that this node applied")
+              "the Unix time, in seconds, of the master's last contact with any replica;"
+                  + " a replica reports its own, while it can reach the master")
           @Nullable Long lastSync,
       @JsonPropertyDescription(
               "the largest replica lag in operations; a replica reports its own lag")
@@ -70,7 +71,7 @@ public record ReplicationRoutes(AdminCalls admin, String bindAddress, long logSi
                   + " if there was none")
           long snapshotSize,
       int connectedReplicas,
-      long currentOffset,
+      @Nullable Long currentOffset,
       long replicationLogSize) {}
 
   record Replicas(List<Replica> replicas, int count) {}
@@ -257,7 +258,7 @@ public record ReplicationRoutes(AdminCalls admin, String bindAddress, long logSi
         bindAddress,
         summary.getConnectedReplicas(),
         logSize,
-        view.self.getOperations(),
+        operations(view.self),
         view.isLeader() ? maxLagMs : lagMs(view.self));
   }
 
@@ -266,15 +267,16 @@ public record ReplicationRoutes(AdminCalls admin, String bindAddress, long logSi
     ReplicationSummary summary = view.summary();
     boolean leader = view.isLeader();
     Long maxLag = summary.hasMaxLagOperations() ? summary.getMaxLagOperations() : null;
+    long contactMs = leader ? summary.getLastContactMs() : self.getLastContactMs();
     return new Stats(
         leader ? "master" : "replica",
         self.getBytesSent(),
         self.getBytesReceived() + self.getLogBytesReceived(),
-        self.getTimeMs() == 0 ? null : self.getTimeMs() / 1000,
+        contactMs == 0 ? null : contactMs / 1000,
         leader ? maxLag : lagOperations(self),
         leader ? summary.getMaxSnapshotBytes() : self.getSnapshotBytes(),
         summary.getConnectedReplicas(),
-        self.getOperations(),
+        operations(self),
         logSize);
   }
 
@@ -285,8 +287,7 @@ public record ReplicationRoutes(AdminCalls admin, String bindAddress, long logSi
 
   private static Replica replica(NodeStatus node) {
     int colon = node.getAddress().lastIndexOf(':');
-    boolean hasOpenState = node.getReachable() && NodeState.of(node) != NodeState.HALTED;
-    Long operations = hasOpenState || node.hasLagOperations() ? node.getOperations() : null;
+    Long operations = operations(node);
     return new Replica(
         node.getNodeId(),
         node.getAddress().substring(0, colon),
@@ -331,6 +332,10 @@ public record ReplicationRoutes(AdminCalls admin, String bindAddress, long logSi
 
   private static @Nullable String haltReason(NodeStatus node) {
     return NodeState.of(node) == NodeState.HALTED ? node.getReason() : null;
+  }
+
+  private static @Nullable Long operations(NodeStatus node) {
+    return node.hasOperations() ? node.getOperations() : null;
   }
 
   private static @Nullable Long lagMs(NodeStatus node) {
