@@ -1,6 +1,8 @@
 package io.quorate.server.request.load;
 
 import com.google.common.base.Ascii;
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import com.google.protobuf.Message;
 import io.quorate.proto.v1.ClientId;
 import io.quorate.proto.v1.Fields;
@@ -30,7 +32,8 @@ import org.slf4j.LoggerFactory;
 final class SlowRequests {
   private static final Logger LOG = LoggerFactory.getLogger(SlowRequests.class);
 
-  static final int LOGGED_PER_MINUTE = 20;
+  private static final int LOGGED_PER_MINUTE = 60;
+  private static final int LOGGED_PER_MINUTE_AND_CLIENT = 20;
   private static final int SAMPLED_PER_SECOND = 10;
   private static final int KEPT = 200;
   private static final Duration RETENTION = Duration.ofMinutes(15);
@@ -42,8 +45,8 @@ final class SlowRequests {
   private final String node;
   private final Deque<SlowRequest> recent = new ArrayDeque<>();
   private final Set<Source> sampled = new HashSet<>();
+  private final Multiset<ClientId> logged = HashMultiset.create();
   private long second;
-  private int logged;
   private long notLogged;
 
   SlowRequests(String node) {
@@ -55,7 +58,9 @@ final class SlowRequests {
     long now = TimeUnit.NANOSECONDS.toSeconds(nowNanos);
     // Threads can arrive slightly out of order.
     if (now > second || sampled.isEmpty()) {
-      logged = now / 60 == second / 60 ? logged : 0;
+      if (now / 60 != second / 60) {
+        logged.clear();
+      }
       second = now;
       sampled.clear();
     }
@@ -76,10 +81,12 @@ final class SlowRequests {
       if (recent.size() > KEPT) {
         recent.removeLast();
       }
-      if (++logged > LOGGED_PER_MINUTE) {
+      if (logged.size() >= LOGGED_PER_MINUTE
+          || logged.count(request.getClient()) >= LOGGED_PER_MINUTE_AND_CLIENT) {
         notLogged++;
         return;
       }
+      logged.add(request.getClient());
       omitted = notLogged;
       notLogged = 0;
     }

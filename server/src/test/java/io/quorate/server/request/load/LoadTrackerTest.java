@@ -142,8 +142,9 @@ class LoadTrackerTest {
     logger.setLevel(Level.INFO);
     try {
       for (int i = 0; i < 300; i++) {
+        Caller sender = i == 200 ? caller.withUserAgent("other") : caller;
         api.writeAll(
-                List.of(write), new RequestContext(Deadline.ofRequest(0), caller), Runnable::run)
+                List.of(write), new RequestContext(Deadline.ofRequest(0), sender), Runnable::run)
             .getFirst()
             .join();
       }
@@ -159,7 +160,8 @@ class LoadTrackerTest {
             + "key\"",
         line);
     assertFalse(Redactor.redact(line).contains("private"));
-    assertEquals(SlowRequests.LOGGED_PER_MINUTE + 1, log.list.size());
-    assertTrue(log.list.getLast().getFormattedMessage().contains("(204 earlier slow requests"));
+    assertEquals(22, log.list.size(), "20 in the first minute, the other client, the next minute");
+    assertTrue(log.list.get(20).getFormattedMessage().contains("client \"other\""));
+    assertTrue(log.list.getLast().getFormattedMessage().contains("(98 earlier slow requests"));
   }
 }
