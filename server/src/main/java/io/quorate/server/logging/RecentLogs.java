@@ -14,6 +14,9 @@ public final class RecentLogs {
   static final int MAX_EVENTS = 2_000;
   static final int MAX_CHARACTERS = 1 << 20;
 
+  /** A recurring slow query must not displace the events that explain an earlier incident. */
+  private static final int MAX_SLOW_REQUESTS = 200;
+
   /** The buffer is global, like the logging backend that fills it. */
   private static volatile @Nullable RecentLogs ofProcess;
 
@@ -50,10 +53,25 @@ public final class RecentLogs {
   synchronized void add(LogEvent event) {
     events.addLast(event);
     characters += event.length();
-    while (events.size() > MAX_EVENTS || characters > MAX_CHARACTERS) {
-      characters -= events.removeFirst().length();
-      dropped++;
+    if (isSlowRequest(event)) {
+      List<LogEvent> slow = events.stream().filter(RecentLogs::isSlowRequest).toList();
+      if (slow.size() > MAX_SLOW_REQUESTS) {
+        drop(slow.getFirst());
+      }
     }
+    while (events.size() > MAX_EVENTS || characters > MAX_CHARACTERS) {
+      drop(events.getFirst());
+    }
+  }
+
+  private synchronized void drop(LogEvent event) {
+    events.remove(event);
+    characters -= event.length();
+    dropped++;
+  }
+
+  private static boolean isSlowRequest(LogEvent event) {
+    return event.logger().endsWith(".SlowRequests");
   }
 
   public synchronized RecentLogEvents snapshot() {

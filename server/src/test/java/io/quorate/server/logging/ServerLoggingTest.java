@@ -65,6 +65,16 @@ class ServerLoggingTest {
   }
 
   @Test
+  void slowRequestsDoNotDisplaceOtherEvents() {
+    record("io.quorate.A", "{} became the leader", "n1");
+    for (int i = 1; i <= 3000; i++) {
+      record("io.quorate.server.request.load.SlowRequests", "slow request: {}", "" + i);
+    }
+    assertEquals("n1 became the leader", logs.snapshot().events().getFirst().message());
+    assertEquals("slow request: 3000", logs.snapshot().events().getLast().message());
+  }
+
+  @Test
   void keepsTheNewestEventsWithinBothLimits() {
     for (int i = 0; i < RecentLogs.MAX_EVENTS + 5; i++) {
       logs.add(new LogEvent("", "INFO", "", "", null, Integer.toString(i), null));
