@@ -14,6 +14,7 @@ import java.util.Optional;
 /** An HAProxy process that uses deploy/haproxy/haproxy.cfg, with other addresses and paths. */
 final class HaProxy implements AutoCloseable {
   private final int port = PortAllocator.block();
+  private final Path log;
   private final NodeProcess process;
 
   /** Starts HAProxy for a cluster of three nodes with TLS, without waiting until it listens. */
@@ -35,9 +36,12 @@ final class HaProxy implements AutoCloseable {
       config = config.replace("db" + i + ".example.com:7402", cluster.node(i).http());
     }
     Path file = Files.writeString(directory.resolve("haproxy.cfg"), config);
-    process =
-        new CliRunner(directory)
-            .runInShell(haproxy.orElseThrow() + " -db -f " + file, directory.resolve("log"));
+    log = directory.resolve("log");
+    process = new CliRunner(directory).runInShell(haproxy.orElseThrow() + " -db -f " + file, log);
+  }
+
+  String log() throws IOException {
+    return Files.readString(log);
   }
 
   String leaderUrl() {

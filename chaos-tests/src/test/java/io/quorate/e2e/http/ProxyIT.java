@@ -228,6 +228,37 @@ class ProxyIT {
     }
   }
 
+  @Test
+  void haProxySendsReadsToAPrimaryThatHasLostItsReplicas() throws Exception {
+    Cluster.named("proxy-primary")
+        .inProcess()
+        .tls()
+        .primary("semi-sync")
+        .beforeStart(ProxyIT::issueCertificates)
+        .run(
+            own -> {
+              own.stop("n2", "n3");
+              await().until(() -> own.node("n1").httpGet("/leader").startsWith("503"));
+              try (var proxy = new HaProxy(own)) {
+                // Every server counts as up until its first check.
+                for (String backend : List.of("leader", "replicas")) {
+                  await().until(() -> proxy.log().contains(backend + "' has no server"));
+                }
+                await().until(() -> isRouted(own, proxy.replicasUrl()));
+              }
+              own.checkSafetyOnly();
+            });
+  }
+
+  private static boolean isRouted(Cluster target, String url) throws InterruptedException {
+    try (var client = target.security().newHttpClient()) {
+      var probe = HttpRequest.newBuilder(URI.create(url + "/readyz")).build();
+      return client.send(probe, BodyHandlers.discarding()).statusCode() == 200;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
   /** Waits until three consecutive connections to a URL reach exactly the given nodes. */
   private void awaitRouting(String url, List<ClusterNode> nodes) {
     await()
