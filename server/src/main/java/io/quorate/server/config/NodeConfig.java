@@ -18,14 +18,20 @@ import org.jspecify.annotations.Nullable;
 public final class NodeConfig {
   private final ResolvedSettings settings;
   private final ConfigSources sources;
+  private final @Nullable NodeConfig beforePromotion;
   private final Optional<MemoryBudget> memory;
   private final List<?> interceptors;
 
   NodeConfig(ResolvedSettings settings, ConfigSources sources) {
-    this(settings, sources, List.of());
+    this(settings, sources, List.of(), null);
   }
 
-  private NodeConfig(ResolvedSettings settings, ConfigSources sources, List<?> interceptors) {
+  private NodeConfig(
+      ResolvedSettings settings,
+      ConfigSources sources,
+      List<?> interceptors,
+      @Nullable NodeConfig beforePromotion) {
+    this.beforePromotion = beforePromotion;
     this.interceptors = List.copyOf(interceptors);
     this.settings = settings;
     this.sources = sources;
@@ -91,7 +97,7 @@ public final class NodeConfig {
    * client and server interceptors, and the server interceptors of Ratis' copy of gRPC.
    */
   public NodeConfig withInterceptors(List<?> added) {
-    return new NodeConfig(settings, sources, added);
+    return new NodeConfig(settings, sources, added, beforePromotion);
   }
 
   /** Returns the {@linkplain #withInterceptors interceptors} of one type. */
@@ -135,7 +141,11 @@ public final class NodeConfig {
    * @throws ConfigException if the configuration has become invalid
    */
   public NodeConfig reload() {
-    return load(sources);
+    if (beforePromotion == null) {
+      return load(sources);
+    }
+    NodeConfig next = beforePromotion.reload();
+    return next.isMirror() ? next.asPromotedMirror() : next;
   }
 
   /**
@@ -195,7 +205,7 @@ public final class NodeConfig {
     ConfigSources promoted = sources.with(member);
     ResolvedSettings settings = SettingResolver.resolve(promoted);
     settings.warnings().add(advice);
-    return new NodeConfig(settings, promoted, interceptors);
+    return new NodeConfig(settings, promoted, interceptors, this);
   }
 
   public String cluster() {

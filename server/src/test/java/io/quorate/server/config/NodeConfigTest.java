@@ -47,6 +47,17 @@ class NodeConfigTest {
   }
 
   @Test
+  void aPromotedMirrorReportsWhatARestartWouldLoad() throws IOException {
+    String node = "node.name: m1\nnode.data_dir: " + directory.resolve("data");
+    Path file = write(node + "\nmirror.upstreams: [\"127.0.0.1:7500\"]");
+    var running = NodeConfig.load(file, NO_ENVIRONMENT, Map.of()).asPromotedMirror();
+    assertEquals(List.of(), running.pendingRestart(running.reload()));
+
+    Files.writeString(file, node + "-mistyped");
+    assertTrue(running.pendingRestart(running.reload()).contains("node.data_dir"));
+  }
+
+  @Test
   void flagBeatsEnvironmentBeatsFileBeatsPreset() throws IOException {
     Path file = write("preset: wan\nraft:\n  election_timeout_min: 400ms\n");
     Map<String, String> environment = Map.of("QUORATE_RAFT_ELECTION_TIMEOUT_MIN", "500ms");
