@@ -103,7 +103,7 @@ public final class LeaseQuery {
     for (long lease : leases) {
       state.scanPrefix(
           ColumnFamily.LEASE,
-          Keyspace.leaseKeys(lease),
+          Keyspace.leaseKey(lease, Bytes.utf8(prefix)),
           (key, _) -> {
             String name = LockKeyFormat.nameOf(Keyspace.userKey(key));
             if (!name.isEmpty()

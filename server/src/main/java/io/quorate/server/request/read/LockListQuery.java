@@ -18,6 +18,7 @@ import java.util.List;
 record LockListQuery(ListLocks request, Requester requester) implements ReadQuery {
   private static final int MAX_LOCKS = 1000;
   private static final int MAX_WAITERS = 100;
+  private static final int MAX_QUEUE_KEYS = 10_000;
   private static final int PAGE_BYTES = 1 << 20;
 
   @Override
@@ -25,31 +26,37 @@ record LockListQuery(ListLocks request, Requester requester) implements ReadQuer
     int limit = request.getLimit() <= 0 ? MAX_LOCKS : Math.min(request.getLimit(), MAX_LOCKS);
     var page = LockList.newBuilder();
     long bytes = 0;
+    int queueKeys = 0;
     for (String name : view.lockNames(request.getPrefix(), request.getFrom(), limit + 1)) {
-      if (page.getLocksCount() == limit || bytes >= PAGE_BYTES) {
+      if (page.getLocksCount() == limit || bytes >= PAGE_BYTES || queueKeys >= MAX_QUEUE_KEYS) {
         page.setNext(name);
         break;
       }
-      LockInfo lock = lock(view, name);
+      Bytes start = Bytes.utf8(name + LockKeyFormat.WAITERS);
+      List<KeyValue> queue = keys(view, start, start.prefixEnd());
+      queueKeys += queue.size();
+      LockInfo lock = lock(view, name, leased(queue));
       bytes += lock.getSerializedSize();
       page.addLocks(lock);
     }
     reply.setLocks(page);
   }
 
-  private LockInfo lock(StateView view, String name) {
+  private LockInfo lock(StateView view, String name, List<KeyValue> waiters) {
     Bytes holder = Bytes.utf8(name + LockKeyFormat.HOLDER);
-    Bytes queue = Bytes.utf8(name + LockKeyFormat.WAITERS);
-    List<KeyValue> waiters = leasedKeys(view, queue, queue.prefixEnd());
     var lock = LockInfo.newBuilder().setName(name).setWaiterCount(waiters.size());
-    leasedKeys(view, holder, holder.concat(Bytes.wrap(new byte[1])))
+    leased(keys(view, holder, holder.concat(Bytes.wrap(new byte[1]))))
         .forEach(key -> lock.setHolder(contender(view, key)));
     waiters.stream().limit(MAX_WAITERS).forEach(key -> lock.addWaiters(contender(view, key)));
     return lock.build();
   }
 
-  private static List<KeyValue> leasedKeys(StateView view, Bytes start, Bytes end) {
-    return view.scan(start, end, 0, Long.MAX_VALUE, true).records().stream()
+  private static List<KeyValue> keys(StateView view, Bytes start, Bytes end) {
+    return view.scan(start, end, MAX_QUEUE_KEYS, Long.MAX_VALUE, true).records();
+  }
+
+  private static List<KeyValue> leased(List<KeyValue> keys) {
+    return keys.stream()
         .filter(key -> key.leaseId() != 0)
         .sorted(Comparator.comparingLong(KeyValue::createRevision))
         .toList();
