@@ -1,21 +1,29 @@
 package io.quorate.server.http;
 
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import com.google.common.base.Suppliers;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.server.http.route.JsonFields;
 import io.quorate.status.NodeRole;
 import io.quorate.status.NodeState;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Tells a load balancer whether this node is the leader or a replica. Contacts no other node. */
-record RoleProbes(NodeHealth health) {
+record RoleProbes(NodeHealth health, Supplier<NodeStatus> status) {
+  /** Reuses the status briefly, because it lists files and the probes need no credentials. */
+  RoleProbes(NodeHealth health) {
+    this(health, Suppliers.memoizeWithExpiration(health::status, Duration.ofMillis(100)));
+  }
+
   record ReplicaQuery(
       @JsonPropertyDescription("fails if the node's lag is higher than this, or unknown")
           @Nullable Long maxLagMs) {}
 
   Optional<String> notLeaderReason() {
-    return health.notReadyReason().or(() -> leaderProblem(health.status()));
+    return health.notReadyReason().or(() -> leaderProblem(status.get()));
   }
 
   Optional<String> notReplicaReason(ReplicaQuery query) {
@@ -23,7 +31,7 @@ record RoleProbes(NodeHealth health) {
     if (maxLagMs != null) {
       var _ = JsonFields.inRange("max_lag_ms", maxLagMs, 0, Long.MAX_VALUE);
     }
-    return health.notReadyReason().or(() -> replicaProblem(health.status(), maxLagMs));
+    return health.notReadyReason().or(() -> replicaProblem(status.get(), maxLagMs));
   }
 
   private static Optional<String> leaderProblem(NodeStatus self) {

@@ -18,6 +18,7 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Semaphore;
 
 /**
  * Measures the parts of a data directory. It reads only files, so it also works on a node that has
@@ -43,6 +44,9 @@ public final class DirectoryMeter {
   private final Path directory;
   private final Path nativeLibrary;
 
+  /** Limits the threads that a stalled disk can block. */
+  private final Semaphore callers = new Semaphore(8);
+
   /** Whether each SST file belongs to the change log, which only its content shows. */
   private final Map<TableFile, Boolean> changeLogFiles = new HashMap<>();
 
@@ -53,7 +57,19 @@ public final class DirectoryMeter {
   }
 
   /** Lists all files and adds up their sizes. Blocks, and runs for one caller at a time. */
-  public synchronized DirectoryUsage measure() {
+  public DirectoryUsage measure() {
+    if (!callers.tryAcquire()) {
+      throw RequestException.overloaded(
+          1000, "too many measurements of the data directory are waiting; retry later");
+    }
+    try {
+      return addUpFiles();
+    } finally {
+      callers.release();
+    }
+  }
+
+  private synchronized DirectoryUsage addUpFiles() {
     // A node that is starting may not have loaded the library, which reads the SST files.
     var _ = RocksLibrary.loadFrom(nativeLibrary);
     var parts = new EnumMap<Part, Long>(Part.class);
