@@ -155,6 +155,9 @@ final class ReadScheduler implements AutoCloseable {
     private long pausedNanos;
     private long totalUnits;
 
+    /** When {@link #idle} was last called, or null if the read has worked since. */
+    private @Nullable Long idleSinceNanos;
+
     Task(RequestContext call) {
       this.call = call;
       this.client = call.caller().client();
@@ -190,6 +193,7 @@ final class ReadScheduler implements AutoCloseable {
               return opened.metered(this);
             });
       } finally {
+        endIdleTime();
         RequestTrace trace = call.trace();
         if (trace != null) {
           trace.onScheduledRead(queuedNanos, pausedNanos, totalUnits);
@@ -204,6 +208,7 @@ final class ReadScheduler implements AutoCloseable {
 
     @Override
     public void work(long units) {
+      endIdleTime();
       totalUnits += units;
       unitsUntilCheck -= units;
       if (unitsUntilCheck < 0) {
@@ -214,10 +219,19 @@ final class ReadScheduler implements AutoCloseable {
 
     @Override
     public void idle() {
+      endIdleTime();
+      idleSinceNanos = nanoTime.getAsLong();
       becomeLarge();
       if (slice != null) {
         slice.close();
         slice = null;
+      }
+    }
+
+    private void endIdleTime() {
+      if (idleSinceNanos != null) {
+        pausedNanos += nanoTime.getAsLong() - idleSinceNanos;
+        idleSinceNanos = null;
       }
     }
 
