@@ -12,8 +12,10 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.internal.ClientImpl;
 import io.quorate.harness.text.Table;
+import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.DirectoryUsage;
 import io.quorate.proto.v1.ListCollections;
+import io.quorate.proto.v1.MeasureDiskRequest;
 import io.quorate.proto.v1.PrefixUsage;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
@@ -24,6 +26,9 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -80,7 +85,7 @@ public final class UsageCommand extends ClientCommand {
       // On a file-based replica, the command is repeated after its first read.
       if (report.isEmpty()) attempt("the disks", () -> showDisks((ClientImpl) client));
       attempt("the keys", () -> showKeys(client, ByteString.EMPTY));
-      attempt("the collections", () -> showCollections(client));
+      showCollections(client);
     }
     report.put("omitted", omitted);
     if (output().json()) output().response(report);
@@ -115,13 +120,23 @@ public final class UsageCommand extends ClientCommand {
       addresses.addAll(root().endpoints());
       failures.put("any node other than the endpoints", e);
     }
-    for (var address : addresses) {
-      try {
-        disks.add(client.measureDisk(address));
-      } catch (QuorateException e) {
-        failures.put(address, e);
+    // Nodes are asked in parallel, so that frozen ones cost a single timeout.
+    var replies = new LinkedHashMap<String, Future<DirectoryUsage>>();
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      var request = MeasureDiskRequest.getDefaultInstance();
+      for (var address : addresses) {
+        replies.put(
+            address,
+            threads.submit(
+                () -> client.query(address, ClusterGrpc.getMeasureDiskMethod(), request)));
       }
     }
+    replies.forEach(
+        (address, reply) -> {
+          if (reply.state() == Future.State.SUCCESS) disks.add(reply.resultNow());
+          else if (reply.exceptionNow() instanceof QuorateException e) failures.put(address, e);
+          else throw new CompletionException(reply.exceptionNow());
+        });
     if (disks.isEmpty() && !failures.isEmpty()) throw failures.firstEntry().getValue();
     var table =
         new Table(
@@ -183,6 +198,14 @@ public final class UsageCommand extends ClientCommand {
 
   private void showCollections(QuorateClient client) {
     var sizes = new ArrayList<CollectionUsage>();
+    attempt("the collections", () -> measureCollections(client, sizes));
+    sizes.sort(Comparator.comparingLong(CollectionUsage::bytes).reversed());
+    var table = new Table("COLLECTION", "DOCUMENTS", "SIZE");
+    sizes.forEach(size -> table.row(size.name, size.count, SizeFormat.of(size.bytes)));
+    if (output().json() || !sizes.isEmpty()) show("collections", sizes, table);
+  }
+
+  private void measureCollections(QuorateClient client, List<CollectionUsage> sizes) {
     var list = ListCollections.newBuilder();
     do {
       var page =
@@ -198,10 +221,6 @@ public final class UsageCommand extends ClientCommand {
       }
       list.setFrom(page.getNext());
     } while (!list.getFrom().isEmpty());
-    sizes.sort(Comparator.comparingLong(CollectionUsage::bytes).reversed());
-    var table = new Table("COLLECTION", "DOCUMENTS", "SIZE");
-    sizes.forEach(size -> table.row(size.name, size.count, SizeFormat.of(size.bytes)));
-    if (output().json() || !sizes.isEmpty()) show("collections", sizes, table);
   }
 
   /** Reads all pages, and returns the last one, which includes the others. */

@@ -22,9 +22,6 @@ import io.quorate.client.RequestListener;
 import io.quorate.client.Topology;
 import io.quorate.client.TransactionResult;
 import io.quorate.client.WriteConcern;
-import io.quorate.proto.v1.ClusterGrpc;
-import io.quorate.proto.v1.DirectoryUsage;
-import io.quorate.proto.v1.MeasureDiskRequest;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import java.time.Duration;
@@ -120,15 +117,6 @@ public final class ClientImpl implements QuorateClient {
   public ReadReply read(Kv view, ReadRequest.Builder request) {
     CallOptions options = ((KvImpl) view).callOptions();
     return context.block(options.timeout(), 0, scope -> kvCalls.read(options, request, scope));
-  }
-
-  /** Measures the data directory of the node at an address, for the CLI. */
-  public DirectoryUsage measureDisk(String address) {
-    return unary.queryNode(
-        address,
-        ClusterGrpc.getMeasureDiskMethod(),
-        MeasureDiskRequest.getDefaultInstance(),
-        callOptions.timeout());
   }
 
   @Override
