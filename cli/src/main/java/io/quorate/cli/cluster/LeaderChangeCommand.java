@@ -96,13 +96,14 @@ abstract class LeaderChangeCommand extends PromotionSubcommand {
         status.nodes().stream()
             .filter(member -> member.name().equals(name) || member.id().equals(name))
             .filter(member -> member.voter() && member.reachable())
+            .filter(member -> member.role() != NodeStatus.Role.WITNESS)
             .findFirst()
             .orElseThrow(
                 () ->
                     CommandFailure.refused(
                         target.isEmpty()
                             ? "no other voter can become the leader"
-                            : target + " is not a reachable voter"))
+                            : target + " is not a reachable voter that stores data"))
             .name();
     if (!to.equals(from) && isDrained(status, to)) {
       throw CommandFailure.refused(
