@@ -63,15 +63,17 @@ export function Activity({ status, elections, params }) {
   }, []);
 
   const minutes = WINDOWS.find((it) => String(it.value) === params.get("minutes"))?.value ?? 5;
+  const onMirror = status.mirrors.some(({ name }) => name === status.reported_by);
   // An interval without a sample gets an empty one, so that the lines have a gap there.
   const count = (minutes * 60_000) / intervalMs;
   const samples = Array.from({ length: count + 1 }, (_, index) => {
     const time = endMs - (count - index) * intervalMs;
-    return history.get(time) ?? { time_ms: time };
+    const sample = history.get(time) ?? { time_ms: time };
+    // A mirror's chart shows only its own requests, which it knows exactly.
+    return onMirror ? { ...sample, partial: false } : sample;
   });
   const title = capitalize(leaderTitle(status));
   const markers = elections.map(({ time_ms, to }) => ({ time: time_ms, label: `${title} ${to}` }));
-  const onMirror = status.mirrors.some(({ name }) => name === status.reported_by);
   const scope = onMirror
     ? `Requests to ${status.reported_by} only`
     : missing.length > 0 && `No data from ${missing.join(", ")}`;
