@@ -37,14 +37,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
-import org.apache.ratis.thirdparty.io.grpc.Metadata;
-import org.apache.ratis.thirdparty.io.grpc.ServerCall;
-import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
-import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
-import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.function.Executable;
@@ -80,7 +73,7 @@ class LeaderIsolationIT {
             cluster("isolate")
                 // With this preset, a deposed leader would campaign within the 5 seconds.
                 .preset("lan")
-                .beforeStart(raftFilter(it -> requests.add(RaftRequest.of(it)))));
+                .beforeStart(RaftFilter.accepting(it -> requests.add(RaftRequest.of(it)))));
     var old = cluster.leader();
     var follower = cluster.followers().getFirst();
     var admin = cluster.client().admin();
@@ -166,7 +159,7 @@ class LeaderIsolationIT {
   void tentativePutsAreCommittedFirstAndNoneIsAcknowledgedAfterward() {
     var replicating = new AtomicBoolean(true);
     var stall =
-        raftFilter(
+        RaftFilter.accepting(
             request ->
                 replicating.get()
                     || !(request instanceof AppendEntriesRequestProto append)
@@ -248,28 +241,5 @@ class LeaderIsolationIT {
   private static void assertFails(String reason, Executable call) {
     var failure = assertThrows(StatusRuntimeException.class, call);
     assertTrue(failure.toString().contains(reason), failure::toString);
-  }
-
-  /** Makes every node fail the incoming Raft calls with a request that the predicate rejects. */
-  private static ClusterBuilder.Body raftFilter(Predicate<Object> accepts) {
-    var filter =
-        new ServerInterceptor() {
-          @Override
-          public <Q, R> ServerCall.Listener<Q> interceptCall(
-              ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-            return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
-              private boolean failed;
-
-              @Override
-              public void onMessage(Q message) {
-                if (failed) return;
-                failed = !accepts.test(message);
-                if (failed) call.close(Status.UNAVAILABLE, new Metadata());
-                else super.onMessage(message);
-              }
-            };
-          }
-        };
-    return cluster -> cluster.nodes().forEach(node -> node.intercept(filter));
   }
 }

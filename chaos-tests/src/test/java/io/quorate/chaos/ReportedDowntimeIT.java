@@ -9,7 +9,9 @@ import io.quorate.client.NodeStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -26,6 +28,45 @@ class ReportedDowntimeIT {
         .set("raft.election_timeout_min", "1s")
         .set("raft.election_timeout_max", "1500ms")
         .run(ReportedDowntimeIT::injectFaults);
+  }
+
+  @Test
+  void aSwitchoverLastsUntilAReplicaFollowsTheNewPrimary() throws Exception {
+    var maxTerm = new AtomicLong(Long.MAX_VALUE);
+    Cluster.named("reported-switchover")
+        .inProcess()
+        .nodes(2)
+        .primary("semi-sync")
+        .beforeStart(
+            RaftFilter.accepting(
+                request ->
+                    !(request instanceof AppendEntriesRequestProto append)
+                        || append.getLeaderTerm() <= maxTerm.get()))
+        .run(cluster -> switchOver(cluster, maxTerm));
+  }
+
+  private static void switchOver(Cluster cluster, AtomicLong maxTerm) {
+    var old = cluster.node("n1");
+    var heldUntil = new AtomicLong();
+    var start = new CompletableFuture<String>();
+    var promotion = start.thenApplyAsync(old.newClient().replication()::promote);
+    compare(
+        cluster,
+        "switchover",
+        () -> {
+          maxTerm.set(old.status().raft().term());
+          start.complete("n2");
+          Await.until(
+              "the primary is sealed",
+              Cluster.TIMEOUT,
+              () -> !old.status().raft().leaderReady(),
+              cluster::describe);
+          heldUntil.set(System.nanoTime() + Duration.ofSeconds(1).toNanos());
+        },
+        () -> {
+          if (System.nanoTime() - heldUntil.get() > 0) maxTerm.set(Long.MAX_VALUE);
+        });
+    assertTrue(promotion.join().done());
   }
 
   private static void injectFaults(Cluster cluster) {

@@ -221,7 +221,6 @@ record StateMachineCallbacks(
   public void leaderReady() {
     highWatermark.onLeaderReady();
     readiness.onLeaderReady();
-    elections.history().ready();
     epochs.appendEpochStartEntry();
     events.leadershipChanged();
   }

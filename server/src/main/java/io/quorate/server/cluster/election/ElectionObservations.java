@@ -10,6 +10,12 @@ import java.util.Optional;
  * Provides this node's local observations of past leaders, including its own terms as the leader.
  */
 public interface ElectionObservations {
+  /**
+   * Records that this node now accepts writes as the leader. A primary does so later than Ratis
+   * reports it as ready, because it waits for its replicas.
+   */
+  void onReady();
+
   /** Returns the timings of the last election that this node won. */
   WonElection lastWonElection();
 

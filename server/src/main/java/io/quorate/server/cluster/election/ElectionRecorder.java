@@ -129,6 +129,7 @@ public final class ElectionRecorder {
     if (leadership.ready() && lastLedTerm.getAndAccumulate(term, Math::max) < term) {
       long now = wallClock.millis();
       electedAtMs = now;
+      signals.onReady();
       threads.execute(() -> record(term, now));
     }
   }

@@ -32,6 +32,11 @@ public record LocalElectionObservations(
   }
 
   @Override
+  public void onReady() {
+    history().ready();
+  }
+
+  @Override
   public WonElection lastWonElection() {
     return history().last();
   }

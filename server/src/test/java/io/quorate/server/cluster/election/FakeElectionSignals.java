@@ -34,6 +34,9 @@ public final class FakeElectionSignals implements ElectionObservations {
   }
 
   @Override
+  public void onReady() {}
+
+  @Override
   public WonElection lastWonElection() {
     return won;
   }
