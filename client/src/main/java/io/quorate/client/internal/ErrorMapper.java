@@ -212,6 +212,9 @@ final class ErrorMapper {
     if (status.isOk()) {
       return "the node closed the connection";
     }
+    if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+      return "the node did not respond in time";
+    }
     var cause = status.getCause();
     var text =
         status.getCode() + (status.getDescription() == null ? "" : " " + status.getDescription());
