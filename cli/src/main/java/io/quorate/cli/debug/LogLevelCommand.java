@@ -5,6 +5,7 @@ import io.quorate.server.config.LogLevel;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Map;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -17,6 +18,7 @@ import picocli.CommandLine.Parameters;
       "A change requires the admin permission on the cluster. It lasts until the node restarts or"
           + " receives SIGHUP, or until log.level changes in its file.",
       "Uses the nodes' HTTP ports. If a node fails, continues with the others and exits with 1."
+          + " A node that did not respond in time may still apply the change."
     },
     footer = {
       "",
@@ -32,9 +34,13 @@ public final class LogLevelCommand extends EachNodeCommand {
 
   @Override
   String request(DebugHttpClient http, String address) throws IOException, InterruptedException {
-    return level == null
-        ? http.get(address, PATH)
-        : http.put(address, PATH, Map.of("level", level.toString()));
+    if (level == null) return http.get(address, PATH);
+    try {
+      return http.put(address, PATH, Map.of("level", level.toString()));
+    } catch (IOException e) {
+      if (!(e.getCause() instanceof TimeoutException)) throw e;
+      throw new IOException(e.getMessage() + "; it may still apply the change", e);
+    }
   }
 
   @Override
