@@ -1,6 +1,7 @@
 package io.quorate.e2e.monitoring;
 
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -103,6 +104,34 @@ class LoadIT {
       clients.forEach(QuorateClient::close);
     }
     await().untilAsserted(() -> assertPrints("watches", "No open watches"));
+  }
+
+  @Test
+  void aFastQueryThatScansMuchAndWatchesOfDistinctKeysAreListed() throws Exception {
+    Cluster.named("load-hidden")
+        .inProcess()
+        .nodes(1)
+        .set("log.slow_request_threshold", "1d")
+        .run(
+            own -> {
+              var orders = own.client().collection("orders");
+              orders.create(CollectionOptions.documents());
+              orders.upsertAll(
+                  IntStream.range(0, 5000).mapToObj(i -> Document.of("o" + i)).toList());
+              orders.query(Filter.eq("carrier", "x"));
+              var node = own.leader();
+              var leaker = node.clientBuilder().clientName("leaker").build();
+              try (leaker;
+                  var _ = own.client().kv().watch("older").open();
+                  var _ = leaker.kv().watch("leak/1").open();
+                  var _ = leaker.kv().watch("leak/2").open()) {
+                String top = node.httpGet("/v1/cluster/top");
+                String watches = node.httpGet("/v1/cluster/watches?limit=1");
+                assertAll(
+                    () -> assertTrue(top.contains("carrier"), top),
+                    () -> assertTrue(watches.contains("leak/"), watches));
+              }
+            });
   }
 
   @Test

@@ -173,7 +173,11 @@ public final class UsageCommand extends ClientCommand {
     var usage = reply.getUsage();
     var table = new Table("PREFIX", "KEYS", "SIZE", "SHARE");
     var name = start.isEmpty() ? "(all keys)" : TsvEscaper.escape(start);
-    table.row(name, usage.getCount(), SizeFormat.of(usage.getBytes()), "100%");
+    table.row(
+        name,
+        usage.getCount(),
+        SizeFormat.of(usage.getBytes()),
+        usage.getCount() == 0 ? "-" : "100%");
     addTree(table, usage.getPrefixesList(), "  ", usage.getBytes());
     show("keys", UsageResponse.of(reply), table);
   }

@@ -92,7 +92,11 @@ public final class TopCommand extends LoadCommand {
   }
 
   private void printSlow(List<SlowRequest> requests) {
-    output().line(requests.isEmpty() ? "\nNo slow requests." : "\nSlow requests, newest first:");
+    output()
+        .line(
+            requests.isEmpty()
+                ? "\nNo slow requests."
+                : "\nSlow requests of the last 15 minutes, newest first:");
     for (SlowRequest slow : requests) {
       output()
           .line(

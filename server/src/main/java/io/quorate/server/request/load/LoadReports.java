@@ -92,21 +92,28 @@ public final class LoadReports {
   }
 
   public static WatchList.Builder watches(List<WatchList> parts, int limit) {
-    List<WatchGroup> targets = rankWatches(parts, WatchList::getTargetsList);
+    List<WatchGroup> clients = rankWatches(parts, WatchList::getClientsList, Map.of());
+    Map<ClientId, Integer> totals =
+        clients.stream().collect(Collectors.toMap(WatchGroup::getClient, WatchGroup::getWatches));
+    List<WatchGroup> targets = rankWatches(parts, WatchList::getTargetsList, totals);
     boolean incomplete = parts.stream().anyMatch(WatchList::getMore);
     return WatchList.newBuilder()
-        .addAllClients(Iterables.limit(rankWatches(parts, WatchList::getClientsList), limit))
+        .addAllClients(Iterables.limit(clients, limit))
         .addAllTargets(Iterables.limit(targets, limit))
         .setMore(incomplete || targets.size() > limit)
         .setEstimated(incomplete);
   }
 
   private static List<WatchGroup> rankWatches(
-      List<WatchList> parts, Function<WatchList, List<WatchGroup>> field) {
+      List<WatchList> parts,
+      Function<WatchList, List<WatchGroup>> field,
+      Map<ClientId, Integer> totals) {
     return groups(parts, field, it -> Map.entry(it.getClient(), it.getTarget()))
         .map(LoadReports::mergeWatches)
         .sorted(
             comparingLong(WatchGroup::getWatches)
+                // A client may leak one watch for each of many keys.
+                .thenComparingLong(group -> totals.getOrDefault(group.getClient(), 0))
                 .thenComparingLong(WatchGroup::getOldestMs)
                 .reversed())
         .toList();

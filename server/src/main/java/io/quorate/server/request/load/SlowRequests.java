@@ -35,6 +35,7 @@ final class SlowRequests {
   private static final int LOGGED_PER_MINUTE = 60;
   private static final int LOGGED_PER_MINUTE_AND_CLIENT = 20;
   private static final int SAMPLED_PER_SECOND = 10;
+  private static final int MANY_RECORDS = 5000;
   private static final int KEPT = 200;
   private static final Duration RETENTION = Duration.ofMinutes(15);
   private static final int MAX_FIELDS = 8;
@@ -51,6 +52,13 @@ final class SlowRequests {
 
   SlowRequests(String node) {
     this.node = node;
+  }
+
+  /** Returns whether a query probably lacks an index, so that it is listed however fast it was. */
+  static boolean scansMuch(Enum<?> operation, Cost cost) {
+    return cost.scanned() >= MANY_RECORDS
+        && (operation == ReadRequest.KindCase.QUERY_DOCUMENTS
+            || operation == ReadRequest.KindCase.COUNT_DOCUMENTS);
   }
 
   /** Returns whether to {@link #add} a request. Each client and operation get one per second. */

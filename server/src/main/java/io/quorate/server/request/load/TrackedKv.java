@@ -164,7 +164,7 @@ record TrackedKv(KvApi api, LoadTracker tracker) implements WriteApi, ReadApi, W
                     ? Target.allOf(write.getOperation())
                     : Target.allOf((ReadRequest) request);
             tracker.add(client, targets, cost, now);
-            if (now - startNanos >= tracker.slowNanos
+            if ((now - startNanos >= tracker.slowNanos || SlowRequests.scansMuch(operation, cost))
                 && tracker.slow.sample(client, operation, now)) {
               long micros = (now - startNanos) / 1000;
               var slow =
