@@ -106,6 +106,9 @@ public interface QuorateClient extends AutoCloseable {
    */
   Topology topology();
 
+  /** {@return whether {@link #close} has been called} */
+  boolean isClosed();
+
   /**
    * Fails all pending calls, closes all connections, stops the client's threads, and finishes
    * writing the recorded history, if any. Calling this method again has no effect.

@@ -187,6 +187,11 @@ public final class ClientImpl implements QuorateClient {
   }
 
   @Override
+  public boolean isClosed() {
+    return closed.get();
+  }
+
+  @Override
   public void close() {
     if (!closed.compareAndSet(false, true)) {
       return;
