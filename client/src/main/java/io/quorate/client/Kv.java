@@ -52,6 +52,13 @@ public interface Kv {
    */
   Kv withTimeout(Duration timeout);
 
+  /**
+   * Returns a view whose writes never throw the {@link WriteLostException} or {@link
+   * RolledBackException} with which a client reports an earlier rollback once. Use it for
+   * background work, so that the application's next call still receives that exception.
+   */
+  Kv withBackgroundWrites();
+
   /** {@return an asynchronous view with the same settings} */
   AsyncKv async();
 

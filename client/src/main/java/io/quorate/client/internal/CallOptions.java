@@ -11,13 +11,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * The timeout, consistency level, read preference and write concern that apply to a call.
  * Immutable.
+ *
+ * @param background whether writes are exempt from the {@link LostWriteCheck}
  */
 record CallOptions(
     Duration timeout,
     Consistency consistency,
     ReadPreference preference,
     WriteConcern concern,
-    @Nullable ConsistencyToken token) {
+    @Nullable ConsistencyToken token,
+    boolean background) {
 
   static CallOptions of(ClientSettings settings) {
     return new CallOptions(
@@ -25,11 +28,12 @@ record CallOptions(
         settings.consistency(),
         settings.readPreference(),
         settings.writeConcern(),
-        null);
+        null,
+        false);
   }
 
   CallOptions with(Consistency requested) {
-    return new CallOptions(timeout, requested, preference, concern, token);
+    return new CallOptions(timeout, requested, preference, concern, token, background);
   }
 
   /**
@@ -40,19 +44,24 @@ record CallOptions(
   CallOptions withToken(ConsistencyToken minToken) {
     var requested =
         consistency.equals(Consistency.SESSION) ? consistency : Consistency.atLeast(minToken);
-    return new CallOptions(timeout, requested, preference, concern, minToken);
+    return new CallOptions(timeout, requested, preference, concern, minToken, background);
   }
 
   CallOptions with(ReadPreference requested) {
-    return new CallOptions(timeout, consistency, requested, concern, token);
+    return new CallOptions(timeout, consistency, requested, concern, token, background);
   }
 
   CallOptions with(WriteConcern requested) {
-    return new CallOptions(timeout, consistency, preference, requested, token);
+    return new CallOptions(timeout, consistency, preference, requested, token, background);
   }
 
   CallOptions with(Duration newTimeout) {
-    return new CallOptions(requirePositive(newTimeout), consistency, preference, concern, token);
+    return new CallOptions(
+        requirePositive(newTimeout), consistency, preference, concern, token, background);
+  }
+
+  CallOptions inBackground() {
+    return new CallOptions(timeout, consistency, preference, concern, token, true);
   }
 
   static Duration requirePositive(Duration timeout) {

@@ -217,7 +217,9 @@ class KvCalls {
 
   /** Submits a write in the client's session, so that retries apply it at most once. */
   CompletableFuture<Written> write(CallOptions callOptions, Operation operation, CallScope scope) {
-    var request = new Request.Write(operation, ProtoEncoder.concern(callOptions.concern()), true);
+    var request =
+        new Request.Write(
+            operation, ProtoEncoder.concern(callOptions.concern()), true, callOptions.background());
     return context
         .calls
         .submit(request, scope)
@@ -245,7 +247,7 @@ class KvCalls {
             .build();
     return context
         .calls
-        .submit(new Request.Write(operation, null, false), scope)
+        .submit(new Request.Write(operation, null, false, false), scope)
         .thenApply(
             response -> {
               // Switch to the event loop explicitly. If the future was already complete, this

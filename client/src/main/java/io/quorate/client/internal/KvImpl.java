@@ -58,6 +58,11 @@ record KvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) implem
   }
 
   @Override
+  public Kv withBackgroundWrites() {
+    return with(callOptions.inBackground());
+  }
+
+  @Override
   public Kv withTimeout(Duration timeout) {
     return with(callOptions.with(timeout));
   }

@@ -129,13 +129,14 @@ final class LostWriteCheck {
   /**
    * Returns whether a call must wait until the client has verified that its last write survived a
    * failover. Writes that may already have been sent do not wait, and neither do reads that allow
-   * stale data. Lease operations are also exempt, because a background lease renewal could receive
+   * stale data. Lease operations and background writes are also exempt, because they could receive
    * the lost-write error and the application would never see it.
    */
   private static boolean isSubjectToCheck(Call call) {
     if (call.request instanceof Request.Write write) {
 
       return write.inSession()
+          && !write.background()
           && !call.mayHaveBeenSent()
           && OperationInfo.of(write.operation()).scope() != OperationInfo.Scope.LEASE;
     }

@@ -16,8 +16,10 @@ sealed interface Request {
    * @param concern the write concern, or null for the default of the cluster's replication mode
    * @param inSession whether the session deduplicates retries; if false, the operation must be
    *     idempotent
+   * @param background whether the write is exempt from the {@link LostWriteCheck}
    */
-  record Write(Operation operation, @Nullable Concern concern, boolean inSession)
+  record Write(
+      Operation operation, @Nullable Concern concern, boolean inSession, boolean background)
       implements Request {}
 
   record Read(ReadRequest request, ReadPreference preference) implements Request {

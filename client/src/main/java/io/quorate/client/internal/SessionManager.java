@@ -66,7 +66,9 @@ final class SessionManager {
     var scope = new CallScope(settings.timeout().toNanos());
     opening = scope;
     var unused =
-        calls.submit(new Request.Write(operation, null, false), scope).whenComplete(this::onOpened);
+        calls
+            .submit(new Request.Write(operation, null, false, false), scope)
+            .whenComplete(this::onOpened);
   }
 
   private void onOpened(@Nullable Response response, @Nullable Throwable failed) {
@@ -184,6 +186,7 @@ final class SessionManager {
         Operation.newBuilder()
             .setCloseSession(CloseSession.newBuilder().setSessionId(session.id()))
             .build();
-    return calls.submit(new Request.Write(operation, null, false), new CallScope(timeoutNanos));
+    return calls.submit(
+        new Request.Write(operation, null, false, false), new CallScope(timeoutNanos));
   }
 }
