@@ -1,122 +1,52 @@
-import io.quorate.client.CursorExpiredException;
+import io.quorate.client.KeyValue;
 import io.quorate.client.Leadership;
 import io.quorate.client.Op;
 import io.quorate.client.QuorateClient;
-import io.quorate.client.QuorateException;
-import io.quorate.client.RolledBackException;
 import io.quorate.client.Transaction;
-import io.quorate.client.Watch;
-import io.quorate.client.WatchEvent;
+import io.quorate.client.recipes.LeaderSelector;
+import io.quorate.client.recipes.PrefixCache;
 import java.time.Duration;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * A service that reloads its configuration when it changes, and elects one of its instances to run
- * a periodic job. The script run.sh starts two instances. See docs/guides/locks.md.
+ * a periodic job. The script run.sh starts two instances. See docs/guides/recipes.md.
  */
 class Service {
-  private static final String CONFIG = "demo/config/";
-  private static final String ELECTION = "demo/worker";
-
-  private final QuorateClient client;
-  private final String name;
-  private final CountDownLatch configured = new CountDownLatch(1);
-  private volatile Map<String, String> config = Map.of();
-
-  Service(QuorateClient client, String name) {
-    this.client = client;
-    this.name = name;
-  }
+  private static final Duration TTL = Duration.ofSeconds(3);
 
   /** Runs one instance, whose name is the only argument, until the process is stopped. */
   static void main(String[] args) throws InterruptedException {
+    var name = args[0];
     var endpoints = System.getenv().getOrDefault("QUORATE_ENDPOINTS", "127.0.0.1:7400");
-    // On a busy machine, the first connection can take longer than the default timeout.
-    var timeout = Duration.ofSeconds(30);
-    var client = QuorateClient.builder().endpoints(endpoints.split(",")).timeout(timeout).build();
-    var service = new Service(client, args[0]);
-    Thread.setDefaultUncaughtExceptionHandler(
-        (_, failure) -> {
-          failure.printStackTrace();
-          System.exit(1);
-        });
-    Thread.ofPlatform().daemon().start(service::followConfig);
-    service.configured.await();
-    service.campaign();
+    try (var client = QuorateClient.connect(endpoints);
+        var config = PrefixCache.start(client, "demo/config/", change -> log(name, change))) {
+      while (!config.awaitCurrent(Duration.ofSeconds(10))) {
+        System.out.println(name + ": waiting for the configuration");
+      }
+      LeaderSelector.Task job = leadership -> work(client, name, config, leadership);
+      try (var selector = LeaderSelector.start(client, "demo/worker", name, TTL, job)) {
+        CompletableFuture.anyOf(config.completion(), selector.completion()).join();
+      }
+    }
   }
 
-  /** Keeps the configuration equal to the keys under the prefix. */
-  void followConfig() {
+  /** Runs the job until the loss of the leadership interrupts it. */
+  private static void work(
+      QuorateClient client, String name, PrefixCache config, Leadership leadership)
+      throws InterruptedException {
+    System.out.println(name + ": elected with fencing token " + leadership.fencingToken());
     while (true) {
-      try (Watch watch = client.kv().watchPrefix(CONFIG).withSnapshot().open()) {
-        applyEvents(watch);
-        return;
-      } catch (RolledBackException | CursorExpiredException e) {
-        log("loading the configuration again: " + e.getMessage());
-      }
+      var greeting = config.get("demo/config/greeting").map(KeyValue::valueString).orElse("hello");
+      var report = Op.put("demo/report", greeting + " from " + name);
+      // The guard makes the write fail if another instance has taken over in the meantime.
+      client.kv().transaction(Transaction.when(leadership.guard()).then(report));
+      Thread.sleep(500);
     }
   }
 
-  private void applyEvents(Watch watch) {
-    var next = new TreeMap<String, String>();
-    var loaded = false;
-    for (WatchEvent event : watch) {
-      event
-          .kv()
-          .ifPresent(
-              kv -> {
-                var setting = kv.keyString().substring(CONFIG.length());
-                if (event.type() == WatchEvent.Type.PUT) {
-                  next.put(setting, kv.valueString());
-                } else {
-                  next.remove(setting);
-                }
-              });
-      // Publish only complete states, so that settings that change together take effect together.
-      var complete = event.type() == WatchEvent.Type.SNAPSHOT_COMPLETE;
-      loaded |= complete;
-      if (complete || (loaded && event.lastInTransaction())) {
-        config = Map.copyOf(next);
-        configured.countDown();
-        log("configuration is " + next);
-      }
-    }
-  }
-
-  /** Runs the job whenever this instance is the leader. */
-  void campaign() throws InterruptedException {
-    var elections = client.elections().withTtl(Duration.ofSeconds(3));
-    while (true) {
-      try (Leadership leadership = elections.campaign(ELECTION, name)) {
-        log("elected with fencing token " + leadership.fencingToken());
-        var lost = new CountDownLatch(1);
-        leadership.onLost(
-            loss -> {
-              log(loss.message());
-              lost.countDown();
-            });
-        do {
-          work(leadership);
-        } while (!lost.await(500, TimeUnit.MILLISECONDS));
-      } catch (QuorateException e) {
-        log("campaigning again after an error: " + e.getMessage());
-        Thread.sleep(1000);
-      }
-    }
-  }
-
-  private void work(Leadership leadership) {
-    var report = config.getOrDefault("greeting", "hello") + " from " + name;
-    // The guard makes the write fail if another instance has taken over in the meantime.
-    client
-        .kv()
-        .transaction(Transaction.when(leadership.guard()).then(Op.put("demo/report", report)));
-  }
-
-  private void log(String message) {
-    System.out.println(name + ": " + message);
+  private static void log(String name, PrefixCache.Change change) {
+    var value = change.after().map(KeyValue::valueString).orElse("");
+    System.out.println(name + ": " + change.key().utf8() + "=" + value);
   }
 }

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Injects each fault of docs/guides/writing-a-client.md once, while the Java client and both Python
- * clients each have a write, a watch and a lock.
+ * clients each have a write, a watch and a lock. The Java client also runs its recipes.
  */
 @Tag(Tier.SERIAL)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -211,6 +211,7 @@ class ClientScenariosIT {
     cluster.awaitWritable(Cluster.TIMEOUT);
     clients.writeAndWatch(() -> {});
     clients.breakLocks();
+    clients.verifyRecipes();
   }
 
   private boolean rejectsWritesForSpace() {
@@ -228,6 +229,7 @@ class ClientScenariosIT {
     clients.awaitLocksRenewed();
     clients.deleteAndWatch();
     clients.breakLocks();
+    clients.verifyRecipes();
   }
 
   private IssuedToken connectWithToken() throws IOException {

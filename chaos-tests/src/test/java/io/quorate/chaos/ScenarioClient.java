@@ -57,6 +57,7 @@ interface ScenarioClient extends AutoCloseable {
     private final QuorateClient client;
     private final Watch watch;
     private final DistributedLock lock;
+    final ScenarioRecipes recipes;
 
     Java(String name, Duration lockTtl, Options options) {
       this.name = name;
@@ -70,6 +71,7 @@ interface ScenarioClient extends AutoCloseable {
       client = (tokenFile == null ? builder : builder.tokenFile(tokenFile)).build();
       watch = client.kv().watch(name).open();
       lock = client.locks().withTtl(lockTtl).acquire(name);
+      recipes = new ScenarioRecipes(client, name, lockTtl);
     }
 
     @Override
@@ -95,6 +97,7 @@ interface ScenarioClient extends AutoCloseable {
 
     @Override
     public void close() {
+      recipes.close();
       client.close();
     }
   }

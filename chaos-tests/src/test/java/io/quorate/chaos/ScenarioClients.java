@@ -128,6 +128,12 @@ final class ScenarioClients implements AutoCloseable {
     }
   }
 
+  void verifyRecipes() {
+    for (var client : clients.values()) {
+      if (client instanceof ScenarioClient.Java java) java.recipes.verify(cluster.client());
+    }
+  }
+
   private Map<String, CompletableFuture<String>> submit(Command command) {
     return clients.entrySet().stream()
         .collect(toMap(Map.Entry::getKey, client -> submit(client.getValue(), command)));

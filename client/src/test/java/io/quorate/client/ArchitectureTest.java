@@ -14,6 +14,22 @@ class ArchitectureTest {
           .importPackages("io.quorate.client");
 
   @Test
+  void recipesUseOnlyThePublicApi() {
+    noClasses()
+        .that()
+        .resideInAPackage("io.quorate.client.recipes")
+        .should()
+        .dependOnClassesThat()
+        .resideOutsideOfPackages(
+            "io.quorate.client",
+            "io.quorate.client.recipes",
+            "java..",
+            "org.jspecify..",
+            "org.slf4j")
+        .check(classes);
+  }
+
+  @Test
   void publicApiDoesNotDependOnGrpcProtobufOrTheRecorder() {
     noClasses()
         .that()

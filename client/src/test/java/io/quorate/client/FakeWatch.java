@@ -96,6 +96,28 @@ final class FakeWatch {
     return revisions;
   }
 
+  /** Appends a change of a key that is created once and never updated. */
+  synchronized void append(WatchEvent.Type type, String key, long createRevision) {
+    var kv =
+        KeyValue.newBuilder()
+            .setKey(ByteString.copyFromUtf8(key))
+            .setCreateRevision(createRevision)
+            .setRevision(createRevision);
+    events.add(WatchEvent.newBuilder().setType(type).setKv(kv).setLastInTransaction(true).build());
+  }
+
+  /** Discards all events, and fails the streams because their cursors have expired. */
+  synchronized void expire() {
+    events.clear();
+    failStreams(ErrorCode.CURSOR_EXPIRED);
+  }
+
+  /** Sends the pending events, and returns whether a stream has been sent all of them. */
+  synchronized boolean flush() {
+    sendAll();
+    return streams.stream().anyMatch(stream -> stream.position == events.size());
+  }
+
   /** Makes the events so far the snapshot. */
   synchronized void endSnapshot() {
     events.add(SNAPSHOT_END);

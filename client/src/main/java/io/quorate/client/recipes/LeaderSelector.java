@@ -1,0 +1,100 @@
+package io.quorate.client.recipes;
+
+import io.quorate.client.Elections;
+import io.quorate.client.Leadership;
+import io.quorate.client.QuorateClient;
+import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a task whenever this instance leads an {@linkplain Elections election}. Thread-safe.
+ *
+ * <p>The task is interrupted if the leadership is lost or the selector is closed. Only after the
+ * task has ended does the selector resign, and join the end of the queue again after the delay that
+ * {@link Recipe} describes. Two runs of one selector therefore never overlap. After a loss, a task
+ * that is slow to stop can overlap with another instance's task, so protect its writes with {@link
+ * Leadership#guard} or {@link Leadership#fencingToken}.
+ */
+public final class LeaderSelector extends Recipe {
+  /** Does the work of a leader. */
+  @FunctionalInterface
+  public interface Task {
+    /**
+     * Leads until the thread is interrupted, or returns earlier to give up the leadership.
+     *
+     * @param leadership the leadership of this run, which the selector closes afterward
+     * @throws Exception if the task fails; the selector logs the exception and campaigns again
+     */
+    void lead(Leadership leadership) throws Exception;
+  }
+
+  private final Elections elections;
+  private final String name;
+  private final String value;
+  private final Task task;
+
+  /** The leadership of the running task. Cleared only with the lock held. */
+  private volatile @Nullable Leadership active;
+
+  private LeaderSelector(QuorateClient client, String name, String value, Duration ttl, Task task) {
+    super(client, "leader selector for " + name);
+    this.elections = client.elections().withTtl(Objects.requireNonNull(ttl, "ttl"));
+    this.name = Objects.requireNonNull(name, "name");
+    this.value = Objects.requireNonNull(value, "value");
+    this.task = Objects.requireNonNull(task, "task");
+  }
+
+  /**
+   * Starts campaigning in the background.
+   *
+   * @param name the name of the election, at most 1,024 bytes in UTF-8
+   * @param value what others read while this instance leads, at most 4,096 bytes in UTF-8
+   * @param ttl how long a crashed leader delays its successor, from 1 second to 31 days
+   * @return the selector, which the caller must close
+   * @throws IllegalStateException if the client is closed
+   */
+  public static LeaderSelector start(
+      QuorateClient client, String name, String value, Duration ttl, Task task) {
+    return launch(new LeaderSelector(client, name, value, ttl, task));
+  }
+
+  /** {@return whether the task is running and, as far as this client knows, still leads} */
+  public boolean isLeader() {
+    var leadership = active;
+    return leadership != null && leadership.isHeld();
+  }
+
+  @Override
+  void attempt() {
+    try (var leadership = elections.campaign(name, value)) {
+      lead(leadership);
+    }
+  }
+
+  private void lead(Leadership leadership) {
+    var taskThread = Thread.currentThread();
+    active = leadership;
+    try {
+      leadership.onLost(
+          loss -> {
+            synchronized (lock) {
+              if (leadership.equals(active)) { // A late callback must not interrupt the next run.
+                taskThread.interrupt();
+              }
+            }
+          });
+      if (isRunning() && leadership.isHeld()) {
+        task.lead(leadership);
+      }
+    } catch (Exception e) {
+      if (isRunning() && leadership.isHeld()) {
+        log.warn("the task of the {} has failed; campaigning again", description, e);
+      }
+    } finally {
+      synchronized (lock) {
+        active = null;
+      }
+    }
+  }
+}
