@@ -7,9 +7,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
 import io.grpc.Status;
-import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.StreamObserver;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
@@ -17,6 +15,7 @@ import io.quorate.client.Bytes;
 import io.quorate.client.CollectionOptions;
 import io.quorate.client.DistanceMetric;
 import io.quorate.client.Filter;
+import io.quorate.proto.StatusDetails;
 import io.quorate.proto.v1.ClientFrame;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Error;
@@ -68,9 +67,6 @@ class LargestRequestsIT {
   private static final String OK = "OK";
   private static final String TOO_LARGE = "TOO_LARGE";
   private static final ByteString MEBIBYTE = ByteString.copyFrom(new byte[1 << 20]);
-  private static final Metadata.Key<Error> ERROR =
-      Metadata.Key.of(
-          "quorate-error-bin", ProtoUtils.metadataMarshaller(Error.getDefaultInstance()));
 
   private final ExecutorService threads = Executors.newFixedThreadPool(CLIENTS);
   private final HttpClient http =
@@ -488,8 +484,7 @@ class LargestRequestsIT {
   }
 
   private static String outcome(Throwable failure) {
-    Metadata trailers = Status.trailersFromThrowable(failure);
-    Error error = trailers == null ? null : trailers.get(ERROR);
+    Error error = StatusDetails.error(Status.trailersFromThrowable(failure));
     return error == null ? failure.toString() : error.getCode().name();
   }
 

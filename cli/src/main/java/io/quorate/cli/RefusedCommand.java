@@ -2,9 +2,9 @@ package io.quorate.cli;
 
 import io.grpc.Status;
 import io.quorate.harness.text.CliCommandName;
+import io.quorate.proto.StatusDetails;
 import io.quorate.proto.v1.Error;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.rpc.GrpcErrorMapper;
 import io.quorate.server.security.CommandText;
 import java.util.Map;
 import java.util.Set;
@@ -47,7 +47,6 @@ final class RefusedCommand {
 
   private static @Nullable Error errorOf(@Nullable Throwable source) {
     if (source instanceof RequestException rejection) return rejection.error();
-    var trailers = source == null ? null : Status.trailersFromThrowable(source);
-    return trailers == null ? null : trailers.get(GrpcErrorMapper.TRAILER);
+    return source == null ? null : StatusDetails.error(Status.trailersFromThrowable(source));
   }
 }

@@ -10,8 +10,8 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
-import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.StreamObserver;
+import io.quorate.proto.StatusDetails;
 import io.quorate.proto.v1.AddNodeRequest;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterStatus;
@@ -48,10 +48,6 @@ import java.util.concurrent.TimeUnit;
  * and leader changes.
  */
 public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
-  private static final Metadata.Key<Error> ERROR =
-      Metadata.Key.of(
-          "quorate-error-bin", ProtoUtils.metadataMarshaller(Error.getDefaultInstance()));
-
   private static final Context.Key<String> SERVER = Context.key("server");
 
   private final FakeCluster cluster;
@@ -400,10 +396,9 @@ public final class FakeAdmin extends ClusterGrpc.ClusterImplBase {
 
   /** Fails a unary call the way a real node does, with the error in the trailers. */
   static void reject(StreamObserver<?> reply, Error error) {
-    var trailers = new Metadata();
-    trailers.put(ERROR, error);
     reply.onError(
-        Status.FAILED_PRECONDITION.withDescription(error.getMessage()).asException(trailers));
+        StatusDetails.attach(
+            Status.FAILED_PRECONDITION.withDescription(error.getMessage()), error));
   }
 
   /**

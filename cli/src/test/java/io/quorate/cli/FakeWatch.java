@@ -1,8 +1,8 @@
 package io.quorate.cli;
 
-import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import io.quorate.proto.StatusDetails;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.proto.v1.WatchRequest;
@@ -26,10 +26,7 @@ public final class FakeWatch extends WatchGrpc.WatchImplBase {
     script.forEach(responses::onNext);
     var last = error;
     if (last != null) {
-      var trailers = new Metadata();
-      var key = Metadata.Key.of("quorate-error-bin", Metadata.BINARY_BYTE_MARSHALLER);
-      trailers.put(key, last.toByteArray());
-      responses.onError(Status.FAILED_PRECONDITION.asRuntimeException(trailers));
+      responses.onError(StatusDetails.attach(Status.FAILED_PRECONDITION, last));
     }
   }
 }

@@ -1,8 +1,8 @@
 package io.quorate.client;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Metadata;
 import io.grpc.Status;
+import io.quorate.proto.StatusDetails;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ConsistencyToken;
 import io.quorate.proto.v1.Empty;
@@ -507,10 +507,7 @@ final class FakeCluster implements AutoCloseable {
   }
 
   static io.grpc.StatusRuntimeException failure(Error error) {
-    var trailers = new Metadata();
-    trailers.put(
-        Metadata.Key.of("quorate-error-bin", Metadata.BINARY_BYTE_MARSHALLER), error.toByteArray());
-    return Status.UNAVAILABLE.asRuntimeException(trailers);
+    return StatusDetails.attach(Status.UNAVAILABLE, error);
   }
 
   @Override

@@ -7,10 +7,12 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import io.quorate.proto.StatusDetails;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.GroupIdentity;
 import io.quorate.proto.v1.Outcome;
+import java.util.Objects;
 
 /**
  * Sends the identity of a {@link FakeCluster} in response headers and rejects clients of other
@@ -19,8 +21,6 @@ import io.quorate.proto.v1.Outcome;
 final class FakeGroup implements ServerInterceptor {
   private static final Metadata.Key<byte[]> GROUP =
       Metadata.Key.of("quorate-group-bin", Metadata.BINARY_BYTE_MARSHALLER);
-  private static final Metadata.Key<byte[]> ERROR =
-      Metadata.Key.of("quorate-error-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
   /**
    * The replication group ID that identifies the cluster. An empty ID simulates nodes older than
@@ -37,16 +37,14 @@ final class FakeGroup implements ServerInterceptor {
     var own = GroupIdentity.newBuilder().setGroupId(ByteString.copyFromUtf8(id)).build();
     var caller = headers.get(GROUP);
     if (caller != null && !own.equals(parse(caller))) {
-      var trailers = new Metadata();
-      trailers.put(
-          ERROR,
+      var error =
           Error.newBuilder()
               .setCode(ErrorCode.WRONG_CLUSTER)
               .setOutcome(Outcome.NOT_APPLIED)
               .setMessage("this node belongs to " + id)
-              .build()
-              .toByteArray());
-      call.close(Status.FAILED_PRECONDITION, trailers);
+              .build();
+      var failure = StatusDetails.attach(Status.FAILED_PRECONDITION, error);
+      call.close(failure.getStatus(), Objects.requireNonNull(failure.getTrailers()));
       return new ServerCall.Listener<>() {};
     }
     return next.startCall(

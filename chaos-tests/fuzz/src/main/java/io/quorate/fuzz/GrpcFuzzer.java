@@ -18,6 +18,7 @@ import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
+import io.quorate.proto.StatusDetails;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.internal.v1.TailRequest;
@@ -30,7 +31,6 @@ import io.quorate.proto.v1.ServerFrame;
 import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.server.peer.SnapshotRequester;
-import io.quorate.server.rpc.GrpcErrorMapper;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -177,7 +177,9 @@ public final class GrpcFuzzer {
     var received = Bytes.concat(response.received.toArray(byte[][]::new));
     node.check(role, parsable ? status.getCode().name() : "unparsable", received);
     // gRPC itself answers an unparsable request with INTERNAL or UNKNOWN.
-    var crashed = List.of(Status.Code.INTERNAL, Status.Code.UNKNOWN).contains(status.getCode());
+    var crashed =
+        status.getCode() == Status.Code.INTERNAL
+            || (status.getCode() == Status.Code.UNKNOWN && !response.hasDetails);
     if (response.internalError || (parsable && crashed)) {
       throw new AssertionError(method.getFullMethodName() + " had an internal error: " + status);
     }
@@ -207,6 +209,7 @@ public final class GrpcFuzzer {
     final List<Message> messages = new ArrayList<>();
     final List<byte[]> received = new ArrayList<>();
     boolean internalError;
+    boolean hasDetails;
 
     @Override
     public void onNext(T message) {
@@ -222,9 +225,9 @@ public final class GrpcFuzzer {
     @Override
     public void onError(Throwable failure) {
       received.add(failure.toString().getBytes(UTF_8));
-      var trailers = Status.trailersFromThrowable(failure);
-      var error = trailers == null ? null : trailers.get(GrpcErrorMapper.TRAILER);
+      var error = StatusDetails.error(Status.trailersFromThrowable(failure));
       if (error != null) {
+        hasDetails = true;
         received.add(error.toByteArray());
         internalError |= error.getCode() == ErrorCode.INTERNAL;
       }

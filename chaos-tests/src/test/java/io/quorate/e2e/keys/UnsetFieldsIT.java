@@ -21,6 +21,7 @@ import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.proto.v1.ResyncRequest;
 import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.rpc.GrpcErrorMapper;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -41,7 +42,11 @@ class UnsetFieldsIT {
 
   @BeforeEach
   void writeData() {
-    write("create_collection { collection { name: 'c' } }");
+    try {
+      write("create_collection { collection { name: 'c' } }");
+    } catch (StatusRuntimeException e) {
+      assertEquals(Status.Code.ALREADY_EXISTS, e.getStatus().getCode());
+    }
     write("put_documents { collection: 'c' documents { id: 'd' } }");
     revision = write("put { key: 'k' value: 'v' }").getRevision();
   }
@@ -52,7 +57,10 @@ class UnsetFieldsIT {
       try {
         write(kind.getName() + " {}");
       } catch (StatusRuntimeException e) {
-        assertEquals(Status.Code.INVALID_ARGUMENT, e.getStatus().getCode(), kind.getName());
+        // The state machine rejects valid operations too, such as the renewal of lease 0.
+        if (!GrpcErrorMapper.fromStatus(e).error().hasWrite()) {
+          assertEquals(Status.Code.INVALID_ARGUMENT, e.getStatus().getCode(), kind.getName());
+        }
       }
       assertUnchanged(kind.getName());
     }

@@ -8,6 +8,7 @@ import io.quorate.client.ErrorDetails;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
 import io.quorate.proto.v1.Error;
+import io.quorate.server.rpc.GrpcErrorMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -66,7 +67,14 @@ public final class ErrorTables {
             .map(code -> row(code.group(2), code.group(1).replaceAll("\\s*//\\s*", " ").strip()))
             .toList();
     return ReferencePage.table(
-        rows, "Code", "Meaning", "Outcome", "Java exception", "HTTP status", "Exit code");
+        rows,
+        "Code",
+        "Meaning",
+        "Outcome",
+        "Java exception",
+        "gRPC status",
+        "HTTP status",
+        "Exit code");
   }
 
   private static List<String> row(String name, String comment) {
@@ -81,6 +89,9 @@ public final class ErrorTables {
         parts[0],
         OUTCOME.matcher(outcome).replaceAll("`$0`"),
         distinct(outcomes, it -> "`" + exception(code, it).getClass().getSimpleName() + "`"),
+        distinct(
+            outcomes,
+            it -> "`" + GrpcErrorMapper.toStatus(error(code, it)).getStatus().getCode() + "`"),
         distinct(outcomes, it -> call(HTTP_MAPPING, "status", error(code, it))),
         distinct(outcomes, it -> CommandFailure.of(exception(code, it)).exitCode()));
   }

@@ -11,6 +11,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.quorate.proto.StatusDetails;
 import io.quorate.proto.WritePriority;
 import io.quorate.proto.v1.ClientFrame;
 import io.quorate.proto.v1.KvGrpc;
@@ -413,7 +414,7 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
           if (closed) {
             return;
           }
-          var error = security.withHint(ErrorMapper.error(trailers));
+          var error = security.withHint(StatusDetails.error(trailers));
           if (error == null && !established) {
             error = security.handshakeError(status);
           }

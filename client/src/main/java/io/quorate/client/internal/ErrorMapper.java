@@ -1,6 +1,5 @@
 package io.quorate.client.internal;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.quorate.client.AbortedException;
@@ -35,6 +34,7 @@ import io.quorate.client.UnavailableException;
 import io.quorate.client.UnsafeOperationException;
 import io.quorate.client.WriteLostException;
 import io.quorate.client.WrongClusterException;
+import io.quorate.proto.StatusDetails;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.Rejected;
@@ -47,8 +47,6 @@ import org.jspecify.annotations.Nullable;
  * this class.
  */
 final class ErrorMapper {
-  private static final Metadata.Key<byte[]> ERROR_TRAILER =
-      Metadata.Key.of("quorate-error-bin", Metadata.BINARY_BYTE_MARSHALLER);
   private static final Error NO_ERROR = Error.getDefaultInstance();
 
   /**
@@ -184,19 +182,6 @@ final class ErrorMapper {
         .build();
   }
 
-  /**
-   * Returns the error in the trailers of a failed gRPC call, or null if there is none, for example
-   * because the server is down or is not a Quorate node.
-   */
-  static @Nullable Error error(@Nullable Metadata trailers) {
-    var bytes = trailers == null ? null : trailers.get(ERROR_TRAILER);
-    try {
-      return bytes == null ? null : Error.parseFrom(bytes);
-    } catch (InvalidProtocolBufferException e) {
-      return null;
-    }
-  }
-
   static String text(Error error) {
     return error.getMessage().isEmpty()
         ? error.getCode().name()
@@ -205,7 +190,7 @@ final class ErrorMapper {
 
   /** Describes a failed gRPC call to the node at {@code address}. */
   static String text(String address, Status status, @Nullable Metadata trailers) {
-    var error = error(trailers);
+    var error = StatusDetails.error(trailers);
     if (error != null) {
       return text(error);
     }

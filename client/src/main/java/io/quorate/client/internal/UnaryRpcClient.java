@@ -15,6 +15,7 @@ import io.quorate.client.ErrorCode;
 import io.quorate.client.ErrorDetails;
 import io.quorate.client.Outcome;
 import io.quorate.client.QuorateException;
+import io.quorate.proto.StatusDetails;
 import io.quorate.proto.v1.AuthGrpc;
 import io.quorate.proto.v1.ClusterGrpc;
 import io.quorate.proto.v1.ClusterStatus;
@@ -116,7 +117,7 @@ final class UnaryRpcClient {
                 ? Math.min(FIRST_ATTEMPT_TIMEOUT_NANOS << Math.min(count, 8), remaining)
                 : remaining);
       } catch (StatusRuntimeException failed) {
-        var error = context.channels.security.withHint(ErrorMapper.error(failed.getTrailers()));
+        var error = context.channels.security.withHint(StatusDetails.error(failed.getTrailers()));
         attempts.add(
             connection.node()
                 + ": "
@@ -183,7 +184,7 @@ final class UnaryRpcClient {
     } catch (StatusRuntimeException failed) {
       // On an established TLS connection, an alert does not prove that the request had no effect.
       // An error from the server may quote a handshake failure of its own, with another node.
-      if (ErrorMapper.error(failed.getTrailers()) == null
+      if (StatusDetails.error(failed.getTrailers()) == null
           && (idempotent || !context.channels.security.usesTls())) {
         throwIfHandshakeFailed(address, failed);
       }
@@ -191,7 +192,7 @@ final class UnaryRpcClient {
           address + ": " + ErrorMapper.text(address, failed.getStatus(), failed.getTrailers());
       throw exception(
           failed,
-          context.channels.security.withHint(ErrorMapper.error(failed.getTrailers())),
+          context.channels.security.withHint(StatusDetails.error(failed.getTrailers())),
           idempotent,
           address,
           address,

@@ -7,6 +7,7 @@ import io.quorate.client.ConsistencyToken;
 import io.quorate.client.ErrorCode;
 import io.quorate.client.QuorateException;
 import io.quorate.client.WatchHandle;
+import io.quorate.proto.StatusDetails;
 import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.WatchGrpc;
@@ -386,7 +387,7 @@ final class WatchCall implements WatchHandle {
           () -> {
             if (stream == this) {
               var reason = ErrorMapper.text(connection.node().address(), status, trailers);
-              var error = context.channels.security.withHint(ErrorMapper.error(trailers));
+              var error = context.channels.security.withHint(StatusDetails.error(trailers));
               onStreamFailed(this, reason, error);
             }
           });

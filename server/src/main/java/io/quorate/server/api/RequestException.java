@@ -3,6 +3,7 @@ package io.quorate.server.api;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
+import io.quorate.proto.v1.Rejected;
 
 /**
  * Signals a failed request. Carries the error code for the client, and the outcome, which states
@@ -27,6 +28,22 @@ public class RequestException extends RuntimeException {
   public static RequestException of(ErrorCode code, Outcome outcome, String message) {
     return new RequestException(
         Error.newBuilder().setCode(code).setOutcome(outcome).setMessage(message).build());
+  }
+
+  /** Returns the error for an operation that the state machine rejected. */
+  public static RequestException rejected(Rejected rejected) {
+    // The write may be a retry of one that was applied, and whose recorded result is gone.
+    boolean unknown =
+        rejected.getCode() == ErrorCode.SESSION_EXPIRED
+            || rejected.getCode() == ErrorCode.STALE_SEQUENCE;
+    return new RequestException(
+        Error.newBuilder()
+            .setCode(rejected.getCode())
+            .setOutcome(unknown ? Outcome.UNKNOWN : Outcome.NOT_APPLIED)
+            .setMessage(rejected.getMessage())
+            .setCurrentVersion(rejected.getCurrentVersion())
+            .setCurrentRevision(rejected.getCurrentRevision())
+            .build());
   }
 
   public static RequestException notLeader(String leaderAddress, String message) {

@@ -26,6 +26,16 @@ public interface WriteApi {
   List<CompletableFuture<WriteReply>> writeAll(
       List<WriteRequest> writes, RequestContext context, Executor replyExecutor);
 
+  /** Returns the reply, or throws a RequestException if the state machine rejected the write. */
+  static WriteReply requireAccepted(WriteReply reply) {
+    if (!reply.getResult().hasRejected()) {
+      return reply;
+    }
+    var error = RequestException.rejected(reply.getResult().getRejected()).error().toBuilder();
+    error.setWrite(reply).getWriteBuilder().getResultBuilder().clearRejected();
+    throw new RequestException(error.build());
+  }
+
   /**
    * Returns whether the reply to this write operation may contain stored values, and may therefore
    * be large.

@@ -6,6 +6,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
+import io.grpc.protobuf.ProtoFileDescriptorSupplier;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
@@ -70,7 +71,7 @@ public final class KvService implements NonBlockingService, AutoCloseable {
                 reply -> new SingleRequestCall<>(reply, errors, this::read)));
     var descriptor =
         ServiceDescriptor.newBuilder(KvGrpc.SERVICE_NAME)
-            .setSchemaDescriptor(KvGrpc.getServiceDescriptor().getSchemaDescriptor());
+            .setSchemaDescriptor((ProtoFileDescriptorSupplier) () -> KvReflectionSchema.FILE);
     methods.forEach(method -> descriptor.addMethod(method.getMethodDescriptor()));
     var service = ServerServiceDefinition.builder(descriptor.build());
     methods.forEach(service::addMethod);
@@ -114,7 +115,8 @@ public final class KvService implements NonBlockingService, AutoCloseable {
     var request =
         RequestDecoder.decode(encoded, WriteRequest.getDefaultInstance(), exchange.memory());
     RequestContext context = requestContext(request.getTimeoutMs(), exchange.memory());
-    exchange.reply(writes.writeAll(List.of(request), context, AsyncCalls.eventLoop()).getFirst());
+    var reply = writes.writeAll(List.of(request), context, AsyncCalls.eventLoop()).getFirst();
+    exchange.reply(reply.thenApply(WriteApi::requireAccepted));
   }
 
   private void read(ByteString encoded, SingleRequestCall<ReadReply> exchange) {

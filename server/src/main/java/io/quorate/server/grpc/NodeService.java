@@ -18,7 +18,7 @@ import io.quorate.server.cluster.bootstrap.DiscoveryService;
 import io.quorate.server.cluster.membership.JoinService;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.peer.PeerRequestDispatcher;
-import io.quorate.server.peer.SnapshotRpcErrorCodec;
+import io.quorate.server.rpc.GrpcErrorMapper;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -127,7 +127,7 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
         rejected = dispatcher.isEmpty();
         if (rejected) {
           onUnknownGroup.accept(frame.getHello().getGroupId(), frame.getHello().getGrpc());
-          replies.onError(SnapshotRpcErrorCodec.toWire(rejection(frame)));
+          replies.onError(GrpcErrorMapper.peerRejection(rejection(frame)));
         } else {
           delegate = dispatcher.get().serve(replies);
         }

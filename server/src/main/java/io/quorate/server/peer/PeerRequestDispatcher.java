@@ -1,7 +1,7 @@
 package io.quorate.server.peer;
 
 import io.grpc.Status;
-import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.command.DecodedSizeEstimator;
@@ -146,7 +146,8 @@ public final class PeerRequestDispatcher implements AutoCloseable {
 
   private void terminateStreams(String reason) {
     streams.forEach(
-        stream -> stream.terminate(Status.UNAVAILABLE.withDescription(reason).asException()));
+        stream ->
+            stream.terminate(Status.UNAVAILABLE.withDescription(reason).asRuntimeException()));
   }
 
   private final class ServedStream implements StreamObserver<PeerFrame> {
@@ -264,10 +265,10 @@ public final class PeerRequestDispatcher implements AutoCloseable {
     }
 
     private void reject(RequestException reason) {
-      terminate(SnapshotRpcErrorCodec.toWire(reason));
+      terminate(GrpcErrorMapper.peerRejection(reason));
     }
 
-    private void terminate(StatusException status) {
+    private void terminate(StatusRuntimeException status) {
       streams.remove(this);
       synchronized (replies) {
         if (!terminated) {

@@ -2,12 +2,11 @@ package io.quorate.server.rpc;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.protobuf.ProtoUtils;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.TooLargeException;
+import io.quorate.proto.StatusDetails;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
@@ -20,26 +19,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Converts exceptions to protocol errors and back. A failed unary call carries its {@link Error} in
- * the trailer {@code quorate-error-bin}; the accompanying gRPC status code is only for generic
- * tools.
+ * Converts exceptions to protocol errors and back. A failed call carries its {@link Error} in
+ * {@link StatusDetails}. Generic clients and proxies act on the gRPC status code alone.
  */
 public final class GrpcErrorMapper {
-  public static final Metadata.Key<Error> TRAILER =
-      Metadata.Key.of(
-          "quorate-error-bin", ProtoUtils.metadataMarshaller(Error.getDefaultInstance()));
-
   private static final Logger LOG = LoggerFactory.getLogger(GrpcErrorMapper.class);
 
-  /**
-   * The maximum size of the write result that can be attached to an error. Errors are sent in gRPC
-   * trailers, which are limited to 8 KiB per call.
-   */
-  private static final int MAX_EMBEDDED_REPLY_BYTES = 4 << 10;
-
   // These limits keep the trailers below 8 KiB although a message may quote a long request field.
-  // Base64 adds a third to the error's size, and percent-encoding can triple the description's.
-  private static final int MAX_ERROR_BYTES = 4_608;
+  // The details contain the error and the description, and base64 adds a third to their size. The
+  // description is also sent on its own, where percent-encoding can triple its size.
+  private static final int MAX_ERROR_BYTES = 3_072;
   private static final int MAX_MESSAGE_BYTES = 2_048;
   private static final int MAX_DESCRIPTION_BYTES = 512;
 
@@ -89,32 +78,32 @@ public final class GrpcErrorMapper {
     return error.error();
   }
 
-  /** Converts a failure to a gRPC status that carries the protocol error in its trailer. */
+  /** Converts a failure to a gRPC status that carries the protocol error in its details. */
   public StatusRuntimeException toStatus(Throwable failure) {
     return toStatus(toError(failure));
   }
 
-  static StatusRuntimeException toStatus(Error error) {
-    return describe(
-            grpcCode(error.getCode()).toStatus(), error.getCode() + ": " + error.getMessage())
-        .asRuntimeException(trailersOf(error));
+  public static StatusRuntimeException toStatus(Error error) {
+    return withDetails(grpcCode(error), error);
   }
 
-  /** Returns the status with a description, which is shortened to fit in the trailers. */
-  public static Status describe(Status status, String description) {
-    return status.withDescription(abbreviate(description, MAX_DESCRIPTION_BYTES));
+  /**
+   * Returns the status with which a node rejects a peer stream. Its code is always
+   * FAILED_PRECONDITION, so that the peer can distinguish it from a failed connection.
+   */
+  public static StatusRuntimeException peerRejection(RequestException reason) {
+    return withDetails(Status.Code.FAILED_PRECONDITION, reason.error());
   }
 
-  /** Returns trailers that carry the error, which is shortened to fit in them. */
-  public static Metadata trailersOf(Error error) {
-    Metadata trailers = new Metadata();
-    Error sent =
-        error.toBuilder().setMessage(abbreviate(error.getMessage(), MAX_MESSAGE_BYTES)).build();
-    boolean fits =
-        sent.getWrite().getSerializedSize() <= MAX_EMBEDDED_REPLY_BYTES
-            && sent.getSerializedSize() <= MAX_ERROR_BYTES;
-    trailers.put(TRAILER, fits ? sent : sent.toBuilder().clearWrite().build());
-    return trailers;
+  /** Returns a status that carries the error, which is shortened to fit in the trailers. */
+  private static StatusRuntimeException withDetails(Status.Code code, Error error) {
+    var sent = error.toBuilder().setMessage(abbreviate(error.getMessage(), MAX_MESSAGE_BYTES));
+    if (sent.build().getSerializedSize() > MAX_ERROR_BYTES) {
+      sent.clearWrite().clearCommand().clearConnectionOptions();
+    }
+    String description =
+        abbreviate(error.getCode() + ": " + error.getMessage(), MAX_DESCRIPTION_BYTES);
+    return StatusDetails.attach(code.toStatus().withDescription(description), sent.build());
   }
 
   /** Shortens a text to about {@code maxBytes} of UTF-8 by omitting its middle. */
@@ -130,7 +119,7 @@ public final class GrpcErrorMapper {
 
   /**
    * Converts the failure of a node-to-node gRPC call back to a RequestException. If the response
-   * has no error trailer, the request may or may not have taken effect, so the outcome is UNKNOWN.
+   * has no error details, the request may or may not have taken effect, so the outcome is UNKNOWN.
    * The exception is the status UNIMPLEMENTED, which proves that the request was not executed.
    */
   public static RequestException fromStatus(Throwable failure) {
@@ -138,8 +127,7 @@ public final class GrpcErrorMapper {
     if (cause instanceof RequestException request) {
       return request;
     }
-    Metadata trailers = Status.trailersFromThrowable(cause);
-    Error error = trailers == null ? null : trailers.get(TRAILER);
+    Error error = StatusDetails.error(Status.trailersFromThrowable(cause));
     if (error != null) {
       return new RequestException(error);
     }
@@ -158,7 +146,20 @@ public final class GrpcErrorMapper {
     };
   }
 
-  private static Status.Code grpcCode(ErrorCode code) {
+  /**
+   * Returns UNKNOWN in place of a status that would suggest a retry, or that nothing has changed,
+   * if the request may have been applied. A stream that loses its access keeps the usual status, so
+   * that the client renews its credentials.
+   */
+  private static Status.Code grpcCode(Error error) {
+    Status.Code usual = usualCode(error.getCode());
+    return switch (usual) {
+      case DEADLINE_EXCEEDED, INTERNAL, UNAUTHENTICATED, PERMISSION_DENIED -> usual;
+      default -> error.getOutcome() == Outcome.NOT_APPLIED ? usual : Status.Code.UNKNOWN;
+    };
+  }
+
+  private static Status.Code usualCode(ErrorCode code) {
     return switch (code) {
       case NOT_LEADER, UNAVAILABLE, STALENESS_NOT_MET -> Status.Code.UNAVAILABLE;
       case OVERLOADED, DISK_FULL -> Status.Code.RESOURCE_EXHAUSTED;

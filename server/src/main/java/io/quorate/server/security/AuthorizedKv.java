@@ -5,7 +5,6 @@ import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.CollectionList;
 import io.quorate.proto.v1.Operation;
-import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.Permission;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
@@ -81,7 +80,7 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
                       access.context.caller(),
                       action(operation.getKindCase()),
                       AuditParameters.of(audited),
-                      replies.get(i).thenAccept(AuthorizedKv::requireAccepted));
+                      replies.get(i).thenAccept(WriteApi::requireAccepted));
             }
           }
           return access.identity.permissions().isAdmin()
@@ -95,13 +94,6 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
     return OperationInfo.of(operation).scope() == OperationInfo.Scope.COLLECTION
         ? OperationInfo.message(operation)
         : null;
-  }
-
-  private static void requireAccepted(WriteReply reply) {
-    if (reply.getResult().hasRejected()) {
-      var rejected = reply.getResult().getRejected();
-      throw RequestException.of(rejected.getCode(), Outcome.NOT_APPLIED, rejected.getMessage());
-    }
   }
 
   @Override

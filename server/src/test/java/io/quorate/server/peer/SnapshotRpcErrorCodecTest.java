@@ -33,7 +33,9 @@ class SnapshotRpcErrorCodecTest {
 
   @Test
   void shortensTheDescriptionOfAnUnexpectedFailure() {
-    assertShortDescription(SnapshotRpcErrorCodec.toWire(new IOException(LONG_MESSAGE)));
+    var sent = SnapshotRpcErrorCodec.toWire(new IOException(LONG_MESSAGE));
+    assertShortDescription(sent);
+    assertEquals(sent, SnapshotRpcErrorCodec.fromWire(sent).getCause());
   }
 
   private static void assertShortDescription(StatusException sent) {

@@ -21,6 +21,7 @@ import io.quorate.server.concurrent.ManualClock;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.rpc.Dialer;
+import io.quorate.server.rpc.GrpcErrorMapper;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -105,7 +106,7 @@ class UnresponsivePeerTest {
     public void onNext(PeerFrame frame) {
       if (streams.get() <= rejectedStreams) {
         replies.onError(
-            SnapshotRpcErrorCodec.toWire(RequestException.unavailable("this node is starting")));
+            GrpcErrorMapper.peerRejection(RequestException.unavailable("this node is starting")));
       } else if (frame.hasHello()
           && frame.getId() == 0
           && hellos.incrementAndGet() <= maxHelloReplies) {

@@ -5,6 +5,9 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
+import io.grpc.StatusRuntimeException;
+import io.grpc.protobuf.StatusProto;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
@@ -27,8 +30,29 @@ class ErrorTrailerSizeTest {
     assertEquals(Outcome.NOT_APPLIED, error.getOutcome());
     assertTrue(error.getMessage().startsWith("collection é"));
     assertTrue(error.getMessage().endsWith("é does not exist"));
+    assertFits(status);
+  }
+
+  @Test
+  void anErrorFitsWithAResultOrACommandOfAnySize() {
+    for (int bytes = 0; bytes < 10_000; bytes += 50) {
+      var error =
+          Error.newBuilder()
+              .setCode(ErrorCode.IDEMPOTENCY_KEY_REUSED)
+              .setOutcome(Outcome.NOT_APPLIED)
+              .setRetryAfterMs(1_500)
+              .setMessage("é".repeat(2_000));
+      var result = error.getWriteBuilder().getResultBuilder();
+      result.getPutBuilder().getPreviousBuilder().setValue(ByteString.copyFrom(new byte[bytes]));
+      assertFits(GrpcErrorMapper.toStatus(error.build()));
+      assertFits(GrpcErrorMapper.toStatus(error.setCommand("c".repeat(bytes)).build()));
+    }
+  }
+
+  private static void assertFits(StatusRuntimeException status) {
+    var details = requireNonNull(StatusProto.fromThrowable(status));
     var description = requireNonNull(status.getStatus().getDescription());
-    var encodedBytes = error.getSerializedSize() * 4 / 3 + description.getBytes(UTF_8).length * 3;
+    var encodedBytes = details.getSerializedSize() * 4 / 3 + description.getBytes(UTF_8).length * 3;
     assertTrue(encodedBytes < 7 << 10, encodedBytes + " bytes");
   }
 }

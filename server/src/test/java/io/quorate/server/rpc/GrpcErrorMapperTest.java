@@ -1,11 +1,15 @@
 package io.quorate.server.rpc;
 
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.rpc.RetryInfo;
 import io.grpc.Status;
+import io.grpc.protobuf.StatusProto;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.TooLargeException;
 import io.quorate.proto.v1.Error;
@@ -14,6 +18,7 @@ import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.RequestException;
 import io.quorate.store.StorageFullException;
 import java.io.IOException;
+import java.util.EnumSet;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,7 +33,7 @@ class GrpcErrorMapperTest {
     Error error =
         Error.newBuilder()
             .setCode(code)
-            .setOutcome(Outcome.APPLIED)
+            .setOutcome(Outcome.NOT_APPLIED)
             .setMessage("wanted 3, found 2")
             .setLeader("n2:7400")
             .setIndex(42)
@@ -44,6 +49,29 @@ class GrpcErrorMapperTest {
     assertEquals(code + ": wanted 3, found 2", status.getStatus().getDescription());
     assertEquals(error, GrpcErrorMapper.fromStatus(status).error());
     assertEquals(error, GrpcErrorMapper.fromStatus(new CompletionException(status)).error());
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"UNKNOWN", "APPLIED"})
+  void aRequestThatMayBeAppliedDoesNotInviteARetry(Outcome outcome) {
+    var retried =
+        EnumSet.of(Status.Code.UNAVAILABLE, Status.Code.RESOURCE_EXHAUSTED, Status.Code.ABORTED);
+    for (var code : EnumSet.complementOf(EnumSet.of(ErrorCode.UNRECOGNIZED))) {
+      var error = Error.newBuilder().setCode(code).setOutcome(outcome).setRetryAfterMs(20).build();
+      var status = GrpcErrorMapper.toStatus(error);
+      assertFalse(retried.contains(status.getStatus().getCode()), code::name);
+      var details = requireNonNull(StatusProto.fromThrowable(status)).getDetailsList();
+      assertFalse(details.stream().anyMatch(detail -> detail.is(RetryInfo.class)), code::name);
+      assertEquals(error, GrpcErrorMapper.fromStatus(status).error());
+    }
+  }
+
+  @Test
+  void anOverloadedNodeSuggestsARetryDelay() throws IOException {
+    var status = StatusProto.fromThrowable(mapper.toStatus(RequestException.overloaded(1_020, "")));
+    var delay = requireNonNull(status).getDetails(1).unpack(RetryInfo.class).getRetryDelay();
+    assertEquals(1, delay.getSeconds());
+    assertEquals(20_000_000, delay.getNanos());
   }
 
   @Test

@@ -9,6 +9,7 @@ import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.ReadApi;
 import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.WriteApi;
 import io.quorate.server.security.Authorizer;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -109,7 +110,7 @@ public final class ApiCall {
               if (reply.getDuplicate()) {
                 setResponseHeader(IdempotencyHeader.REPLAYED, "true");
               }
-              return KvRequestExecutor.requireAccepted(reply);
+              return WriteApi.requireAccepted(reply);
             });
   }
 

@@ -1,18 +1,16 @@
 package io.quorate.server.http.route;
 
 import io.quorate.proto.v1.Concern;
-import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Operation;
-import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Outcome;
-import io.quorate.proto.v1.Rejected;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.WriteApi;
 import io.quorate.server.rpc.AsyncCalls;
 import java.time.Duration;
 import java.util.List;
@@ -62,7 +60,7 @@ public record KvRequestExecutor(Supplier<KvApi> api, BooleanSupplier isVoter) {
     if (concern != null) {
       write.setConcern(concern(concern));
     }
-    return send(write.build(), context).thenApply(KvRequestExecutor::requireAccepted);
+    return send(write.build(), context).thenApply(WriteApi::requireAccepted);
   }
 
   /**
@@ -129,23 +127,6 @@ public record KvRequestExecutor(Supplier<KvApi> api, BooleanSupplier isVoter) {
       case NOT_LEADER -> isVoter.getAsBoolean();
       default -> false;
     };
-  }
-
-  /** Throws a RequestException if the state machine rejected the write. */
-  static WriteReply requireAccepted(WriteReply reply) {
-    OperationResult result = reply.getResult();
-    if (result.hasRejected()) {
-      Rejected rejected = result.getRejected();
-      throw new RequestException(
-          Error.newBuilder()
-              .setCode(rejected.getCode())
-              .setOutcome(Outcome.NOT_APPLIED)
-              .setMessage(rejected.getMessage())
-              .setCurrentVersion(rejected.getCurrentVersion())
-              .setCurrentRevision(rejected.getCurrentRevision())
-              .build());
-    }
-    return reply;
   }
 
   static Concern concern(String text) {

@@ -2,10 +2,8 @@ package io.quorate.server.request.lock;
 
 import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.Operation;
-import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
-import io.quorate.proto.v1.Rejected;
 import io.quorate.proto.v1.Transaction;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
@@ -13,7 +11,7 @@ import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestContext;
-import io.quorate.server.api.RequestException;
+import io.quorate.server.api.WriteApi;
 import io.quorate.server.rpc.AsyncCalls;
 import java.time.Duration;
 import java.util.List;
@@ -61,15 +59,7 @@ record LockStore(KvApi kv, Caller caller, Duration timeout) {
             .build();
     return AsyncCalls.call(
             () -> kv.writes().writeAll(List.of(write), context, AsyncCalls.REPLIES).getFirst())
-        .thenApply(LockStore::requireAccepted);
-  }
-
-  private static WriteReply requireAccepted(WriteReply reply) {
-    if (reply.getResult().hasRejected()) {
-      Rejected rejected = reply.getResult().getRejected();
-      throw RequestException.of(rejected.getCode(), Outcome.NOT_APPLIED, rejected.getMessage());
-    }
-    return reply;
+        .thenApply(WriteApi::requireAccepted);
   }
 
   private RequestContext context() {

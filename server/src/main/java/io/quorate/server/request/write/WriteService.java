@@ -11,7 +11,6 @@ import io.quorate.proto.v1.Concern;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Outcome;
-import io.quorate.proto.v1.Rejected;
 import io.quorate.proto.v1.RequestId;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
@@ -229,9 +228,7 @@ public final class WriteService implements WriteApi {
     return item.future.thenCompose(
         proposal -> {
           if (proposal.applied().result().hasRejected()) {
-            Rejected rejected = proposal.applied().result().getRejected();
-            throw RequestException.of(
-                rejected.getCode(), Outcome.NOT_APPLIED, rejected.getMessage());
+            throw RequestException.rejected(proposal.applied().result().getRejected());
           }
           long index = proposal.entryIndex();
           return concerns.await(MAJORITY, index, deadline).thenApply(_ -> index);
