@@ -43,7 +43,8 @@ sealed interface WatchStart {
               "the start revision must be from 1 to %d, but is %s; to start at the current state, omit it"
                   .formatted(Long.MAX_VALUE, Long.toUnsignedString(request.getStartRevision())));
         }
-        yield new AfterRevision(request.getStartRevision() - 1);
+        // Revision 1 is the empty store, which no write has.
+        yield new AfterRevision(Math.max(1, request.getStartRevision() - 1));
       }
       case AFTER -> {
         ConsistencyToken token = request.getAfter();
@@ -109,7 +110,10 @@ sealed interface WatchStart {
         // A pending jump is about to skip the revisions that the previous epoch may have used.
         throw view.needsRevisionJump() ? discarded() : future(view);
       }
-      long passed = view.skipJumps(revision).orElseThrow(this::discarded);
+      // Reads report the target of a jump, so a watch may start there. No write has that revision.
+      long passed =
+          view.skipJumps(revision)
+              .orElseGet(() -> view.skipJumps(revision + 1).orElseThrow(this::discarded));
       if (view.lastTrimmedChange().revision() > passed) {
         throw ChangeBatch.expired(view);
       }

@@ -330,7 +330,7 @@ class WatchManagerTest {
       long start = revision;
       var expected = events.stream().filter(event -> event.getRevision() >= start).toList();
       TestWatch watch = watch(node, atRevision(start));
-      assertEquals(start - 1, watch.first.getRevision());
+      assertEquals(Math.max(1, start - 1), watch.first.getRevision());
       assertEquals(expected, watch.events(expected.size()));
       assertEquals(
           expected, watch(node, PREFIX + at(watch.first.getCursor())).events(expected.size()));
@@ -377,12 +377,47 @@ class WatchManagerTest {
     long first = node.engine.revision();
     node.term += TermHistory.TERMS_PER_EPOCH;
     node.put("a/new", "2");
-    for (String lost : List.of(afterLostWrite, atRevision(first - 1), atRevision(first + 2))) {
+    for (String lost : List.of(afterLostWrite, atRevision(first - 2), atRevision(first + 2))) {
       assertEquals(ErrorCode.ROLLED_BACK, rejection(node, lost), lost);
     }
     watch(node, atRevision(kept + 1)).expect("PUT a/new=1;", "PUT a/new=2;");
     watch(node, atRevision(first)).expect("PUT a/new=1;", "PUT a/new=2;");
     watch(node, atRevision(first + 1)).expect("PUT a/new=2;");
+  }
+
+  @Test
+  void aWatchStartsAtOrAfterTheTargetOfEveryJump() {
+    WatchedState node = node();
+    node.retain(1_000, 60_000);
+    node.put("a/old", "x");
+    var targets = new ArrayList<Long>();
+    for (int i = 0; i < 3; i++) {
+      node.term += TermHistory.TERMS_PER_EPOCH;
+      node.apply(new Command.Noop());
+      long target = node.engine.revision();
+      targets.add(target);
+      assertEquals(target, watch(node, atRevision(target)).first.getRevision());
+    }
+    // The changes before the jumps are trimmed.
+    node.timeMs += 120_000;
+    node.put("a/new", "1");
+    for (long target : targets) {
+      watch(node, atRevision(target)).expect("PUT a/new=1;");
+      watch(node, atRevision(target + 1)).expect("PUT a/new=1;");
+      assertEquals(ErrorCode.ROLLED_BACK, rejection(node, atRevision(target - 1)));
+    }
+    assertEquals(ErrorCode.ROLLED_BACK, rejection(node, atRevision(targets.getFirst() + 2)));
+    assertEquals(ErrorCode.CURSOR_EXPIRED, rejection(node, atRevision(2)));
+  }
+
+  @Test
+  void aWatchStartsAtTheRevisionOfAnEmptyStore() {
+    WatchedState node = node();
+    node.retain(1_000, 60_000);
+    node.write("lease_grant { ttl_ms: 5000 }");
+    node.timeMs += 120_000;
+    node.put("a/1", "x");
+    watch(node, atRevision(1)).expect("PUT a/1=x;");
   }
 
   @Test
