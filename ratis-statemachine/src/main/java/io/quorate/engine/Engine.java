@@ -198,9 +198,15 @@ public final class Engine implements AutoCloseable {
     return revision > current.revisions().epochBase() ? current.revisions().epoch() : 0;
   }
 
-  /** Returns whether the revision has yet to jump for the epoch that the given Raft term is in. */
-  public boolean needsRevisionJump(long term) {
-    return head.revisions().epoch() != TermHistory.epochOf(term);
+  /**
+   * Returns the {@link Entry#revisionBase} for a new entry, which is 0 unless a jump is due.
+   *
+   * @param discarded the highest revision of any state that this node has discarded
+   */
+  public long revisionBase(long term, long wallMs, long discarded) {
+    var revisions = head.revisions();
+    boolean newEpoch = revisions.epoch() != TermHistory.epochOf(term);
+    return RevisionCounter.base(revisions.last(), newEpoch, wallMs, discarded);
   }
 
   /**

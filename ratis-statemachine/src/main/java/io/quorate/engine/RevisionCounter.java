@@ -15,17 +15,26 @@ import java.util.OptionalLong;
  * Assigns a revision to each operation that changes a key, a document or a collection.
  *
  * <p>A promotion or a restore may discard writes whose revisions clients have seen. The counter
- * therefore jumps in each new epoch, to the wall-clock time in nanoseconds or to the entry's {@link
- * Entry#revisionBase}, whichever is higher. A history that makes less than one write per nanosecond
- * cannot have reached that number, provided that the clock has advanced since its own jump. Every
- * jump is recorded, so a revision within one is known to belong to a discarded history.
+ * therefore jumps in each new epoch, to the wall-clock time in microseconds or to the entry's
+ * {@link Entry#revisionBase}, whichever is higher. A history that makes less than one write per
+ * microsecond cannot have reached that number, provided that the clock has advanced since its own
+ * jump. Every jump is recorded, so a revision within one is known to belong to a discarded history.
  *
  * <p>If a batch fails to be written, replace this instance. Used only by the apply thread.
  */
 final class RevisionCounter {
-  private static final long REVISIONS_PER_MS = 1_000_000;
+  private static final long REVISIONS_PER_MS = 1_000;
 
-  /** The latest time used for a jump, so that a wrong clock cannot make the counter overflow. */
+  /**
+   * The shortest jump. It equals only 10 ms, because revisions that run ahead of the clock would be
+   * reused by a later leader that has not seen them.
+   */
+  private static final long MIN_JUMP = 10_000;
+
+  /** The number of lost writes, unknown to the leader, that a jump covers without the clock. */
+  private static final long JUMP_WITHOUT_CLOCK = 10_000_000;
+
+  /** The latest time used for a jump, so that a double holds revisions even if a clock is wrong. */
   private static final long MAX_WALL_MS = 8_000_000_000_000L;
 
   /** The epoch of a state that was restored, which differs from every real epoch. */
@@ -57,6 +66,19 @@ final class RevisionCounter {
 
   long last() {
     return last;
+  }
+
+  /** See {@link Engine#revisionBase}. */
+  static long base(long last, boolean newEpoch, long wallMs, long discarded) {
+    if (!newEpoch && last >= discarded) {
+      return 0;
+    }
+    long known = Math.max(last, discarded);
+    return known + (newEpoch && known < revisionAt(wallMs) ? MIN_JUMP : JUMP_WITHOUT_CLOCK);
+  }
+
+  private static long revisionAt(long wallMs) {
+    return Math.clamp(wallMs, 0, MAX_WALL_MS) * REVISIONS_PER_MS;
   }
 
   /** See {@link StateView#skipJumps}. */
@@ -94,7 +116,7 @@ final class RevisionCounter {
     long current = TermHistory.epochOf(batch.term());
     // The entry that starts an epoch has no time and no writes.
     if (current != epoch && entry.wallMs() != 0) {
-      raise(Math.clamp(entry.wallMs(), 0, MAX_WALL_MS) * REVISIONS_PER_MS);
+      raise(revisionAt(entry.wallMs()));
       epoch = current;
       epochBase = last;
       dirty = true;

@@ -1,7 +1,6 @@
 package io.quorate.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -123,10 +122,10 @@ class RevisionTest extends EngineFixture {
   void jumpsOnceInEachEpoch() {
     revisions(PUT);
     revisions(EPOCH_2, new Entry(0, 0, proposed(new Command.Noop())));
-    assertTrue(driver.engine.needsRevisionJump(EPOCH_2));
-    long base = WALL_MS * 1_000_000;
+    assertEquals(10_002, driver.engine.revisionBase(EPOCH_2, WALL_MS, 0));
+    long base = WALL_MS * 1_000;
     assertEquals(List.of(base + 1), revisions(EPOCH_2, new Entry(1, WALL_MS, proposed(PUT))));
-    assertFalse(driver.engine.needsRevisionJump(EPOCH_2 + 1));
+    assertEquals(0, driver.engine.revisionBase(EPOCH_2 + 1, WALL_MS, 0));
     driver.engine.flush();
     driver.close();
     driver = new Driver(directory);
@@ -151,12 +150,23 @@ class RevisionTest extends EngineFixture {
   }
 
   @Test
+  void aJumpRunsFarAheadOnlyOfAClockThatIsBehind() {
+    long last = revisions(EPOCH_2, new Entry(1, WALL_MS, proposed(PUT))).getFirst();
+    Engine engine = driver.engine;
+    assertEquals(last + 10_000, engine.revisionBase(2 * EPOCH_2, WALL_MS + 1, 0));
+    assertEquals(last + 10_000_000, engine.revisionBase(2 * EPOCH_2, WALL_MS - 1, 0));
+    long discarded = last + 5_000;
+    assertEquals(discarded + 10_000_000, engine.revisionBase(2 * EPOCH_2, WALL_MS + 1, discarded));
+    assertEquals(discarded + 10_000_000, engine.revisionBase(EPOCH_2, WALL_MS + 9, discarded));
+  }
+
+  @Test
   void aWrongClockNeitherLowersNorOverflowsTheRevision() {
     var behind = new Entry(Entry.VERSION, 1, 1, proposed(PUT), false, 5_000_000);
     assertEquals(List.of(5_000_001L), revisions(EPOCH_2, behind));
     assertEquals(List.of(5_000_002L), revisions(2 * EPOCH_2, new Entry(1, 1, proposed(PUT))));
     assertEquals(
-        List.of(8_000_000_000_000_000_001L),
+        List.of(8_000_000_000_000_001L),
         revisions(3 * EPOCH_2, new Entry(1, Long.MAX_VALUE, proposed(PUT))));
   }
 
@@ -170,7 +180,7 @@ class RevisionTest extends EngineFixture {
     try (Engine engine = Engine.open(copies.resolve("state"), StoreOptions.SMALL)) {
       var expire = new Entry(driver.timeMs + 10, WALL_MS, proposed(new Command.ExpireKeys(1)));
       assertEquals(
-          WALL_MS * 1_000_000 + 1, engine.apply(1, 2, expire).getFirst().result().getRevision());
+          WALL_MS * 1_000 + 1, engine.apply(1, 2, expire).getFirst().result().getRevision());
     }
   }
 

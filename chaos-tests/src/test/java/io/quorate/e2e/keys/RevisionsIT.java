@@ -85,6 +85,26 @@ class RevisionsIT {
   }
 
   @Test
+  void repeatedJumpsFollowTheClockAndAWatchStartsAtEachOfThem() throws Exception {
+    var node = clusters.start(singleNode()).node("n1");
+    long last = node.client().kv().put("k", "kept").revision();
+    var point = TestBackups.point(repository, TestBackups.create(node.client(), repository));
+    for (int i = 0; i < 2; i++) {
+      assertTrue(node.newClient().admin().restore(point, _ -> {}).done());
+      var kv = node.newClient().kv();
+      kv.delete("absent");
+      long read = kv.get("k").header().revision();
+      assertTrue(read > last);
+      // If revisions ran ahead, a restore into a new cluster would now assign lower ones.
+      assertTrue(read <= System.currentTimeMillis() * 1000, "ahead of the clock: " + read);
+      try (var watch = kv.watch("k").startAtRevision(read).open()) {
+        last = kv.put("k", "lost").revision();
+        assertEquals(last, watch.poll(Duration.ofSeconds(30)).orElseThrow().revision());
+      }
+    }
+  }
+
+  @Test
   void aKeyExpiresWithoutALease() {
     var node = clusters.start(singleNode()).node("n1");
     var kv = node.client().kv();

@@ -255,7 +255,7 @@ final class WarmupNode implements PeerConnectionListener, AutoCloseable {
     }
 
     @Override
-    public long revisionBase(long term) {
+    public long revisionBase(long term, long wallMs) {
       return 0;
     }
   }

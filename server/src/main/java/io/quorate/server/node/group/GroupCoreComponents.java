@@ -73,13 +73,6 @@ final class GroupCoreComponents implements Proposer.Source {
 
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(1);
 
-  /**
-   * How far a new epoch starts above the highest revision that the leader knows. If the leader's
-   * clock is behind, this still covers as many lost writes that the leader has never seen. It
-   * equals 10 ms of wall-clock time, so that frequent promotions do not outrun the clock.
-   */
-  private static final long REVISION_MARGIN = 10_000_000;
-
   final NodeContext node;
   final NodeConfig config;
   final GroupDirectory directory;
@@ -266,14 +259,8 @@ final class GroupCoreComponents implements Proposer.Source {
   }
 
   @Override
-  public long revisionBase(long term) {
-    return state
-        .query(
-            engine ->
-                engine.needsRevisionJump(term) || engine.revision() < discardedRevision
-                    ? Math.max(engine.revision(), discardedRevision) + REVISION_MARGIN
-                    : 0)
-        .orElse(0L);
+  public long revisionBase(long term, long wallMs) {
+    return state.query(engine -> engine.revisionBase(term, wallMs, discardedRevision)).orElse(0L);
   }
 
   private Engine openState() {

@@ -136,8 +136,8 @@ public final class Proposer implements AutoCloseable {
     /** Returns the timestamp of the last applied entry. */
     long appliedTimeMs();
 
-    /** Returns the {@link Entry#revisionBase} for an entry of the given Raft term. */
-    long revisionBase(long term);
+    /** Returns the {@link Entry#revisionBase} for an entry with the given term and wall clock. */
+    long revisionBase(long term, long wallMs);
   }
 
   private final Consensus consensus;
@@ -637,13 +637,14 @@ public final class Proposer implements AutoCloseable {
       clockTerm = leadership.term();
       acknowledgesEarly = earlyAckPolicy.beginTerm();
     }
+    long wallMs = System.currentTimeMillis();
     return new Entry(
         batch.version,
         timestampMs(leadership),
-        System.currentTimeMillis(),
+        wallMs,
         batch.items.stream().map(item -> item.proposed).toList(),
         acknowledgesEarly,
-        source.revisionBase(leadership.term()));
+        source.revisionBase(leadership.term(), wallMs));
   }
 
   /**

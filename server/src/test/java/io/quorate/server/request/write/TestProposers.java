@@ -43,7 +43,7 @@ final class TestProposers {
     }
 
     @Override
-    public long revisionBase(long term) {
+    public long revisionBase(long term, long wallMs) {
       return 0;
     }
   }
