@@ -51,7 +51,7 @@ class Server(httpx.MockTransport):
             self.in_flight -= 1
         self.batches.append(len(documents))
         self.stored |= {each["id"]: each["metadata"] for each in documents}
-        return httpx.Response(200, json={"revision": "1", "token": "t"})
+        return httpx.Response(200, json={"revision": "1", "observed_revision": "1", "token": "t"})
 
 
 def test_keeps_four_batches_in_flight_and_reports_progress() -> None:

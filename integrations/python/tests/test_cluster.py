@@ -36,6 +36,7 @@ def test_keys_and_conditions(client: Client, name: str) -> None:
     with pytest.raises(quorate.PreconditionFailedError) as failure:
         client.delete(name, if_revision=first.revision)
     assert failure.value.current_revision == second.revision
+    assert (failure.value.observed_revision or 0) >= second.revision
     assert failure.value.outcome is Outcome.NOT_APPLIED
     assert client.delete(name, if_version=2).deleted
     with pytest.raises(quorate.InvalidArgumentError):
@@ -65,6 +66,7 @@ def test_transactions(client: Client, name: str) -> None:
     assert won.succeeded and won.results[0].kv and won.results[0].kv.text == "old"
     lost = client.transaction(compare, then, [Op.get(name), Op.get(f"{name}/x")])
     assert not lost.succeeded
+    assert lost.revision == 0 and lost.observed_revision >= won.observed_revision == won.revision
     assert [result.kv and result.kv.revision for result in lost.results] == [won.revision, None]
 
 

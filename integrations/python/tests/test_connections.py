@@ -57,7 +57,8 @@ class Handler(BaseHTTPRequestHandler):
             self.rfile.read()
             return
         self.server.batch.wait(WAIT)
-        body = json.dumps({"revision": "7", "token": "t", "version": 1}).encode()
+        written = {"revision": "7", "observed_revision": "7", "token": "t", "version": 1}
+        body = json.dumps(written).encode()
         self.send_response(200)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()

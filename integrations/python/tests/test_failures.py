@@ -16,7 +16,9 @@ import quorate
 from quorate import AsyncClient, Client, Outcome
 
 A, B = "https://a:1", "https://b:1"
-WRITTEN = httpx.Response(200, json={"revision": "7", "token": "t", "version": 1})
+WRITTEN = httpx.Response(
+    200, json={"revision": "7", "observed_revision": "7", "token": "t", "version": 1}
+)
 REFUSED = httpx.ConnectError("refused")
 RESET = httpx.ReadError("reset")
 UNTRUSTED = httpx.ConnectError("[SSL: CERTIFICATE_VERIFY_FAILED] certificate verify failed")

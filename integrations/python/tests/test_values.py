@@ -39,7 +39,9 @@ class Recorder(httpx.MockTransport):
 
     def answer(self, request: httpx.Request) -> httpx.Response:
         self.requests.append(request)
-        numbers = dict.fromkeys(["revision", "version", "count", "deleted", "id"], 1)
+        numbers = dict.fromkeys(
+            ["revision", "observed_revision", "version", "count", "deleted", "id"], 1
+        )
         lists = dict.fromkeys(["documents", "hits", "items", "results"], ())
         rest = {"token": "t", "name": "c", "succeeded": True, "ttl_ms": 9000, "remaining_ms": 9000}
         return httpx.Response(200, json={**numbers, **lists, **rest})
@@ -291,7 +293,9 @@ def test_an_idempotency_key_may_be_a_uuid_and_is_checked_before_a_write() -> Non
 
     def answer(request: httpx.Request) -> httpx.Response:
         keys.append(request.headers["Idempotency-Key"])
-        return httpx.Response(200, json={"revision": "1", "token": "t", "version": 1})
+        return httpx.Response(
+            200, json={"revision": "1", "observed_revision": "1", "token": "t", "version": 1}
+        )
 
     with Client(transport=httpx.MockTransport(answer)) as client:
         client.with_options(idempotency_key=UUID(int=1)).put("k", "v")

@@ -10,7 +10,7 @@ from urllib.parse import quote
 
 from ._bulk import MAX_BYTES, Bulk, Progress
 from ._calls import Calls, deletion
-from ._json import decimal
+from ._json import decimal, receipt
 from ._transport import Json
 from ._values import (
     DataFrame,
@@ -268,7 +268,7 @@ class DocumentMethods:
         }
         path = f"{_path(collection)}/documents"
         result = await self._calls.write(_written, "POST", path, body=body, slow=True, new_key=key)
-        return InsertTextResult(result.revision, result.token, id)
+        return InsertTextResult(result.revision, result.observed_revision, result.token, id)
 
     async def get_document(self, collection: str, id: DocumentId) -> Document | None:
         """Returns a document with its vector, or None if the collection does not contain it."""
@@ -498,4 +498,4 @@ def _filter(filter: Filter | None) -> Json:
 
 
 def _written(result: Json) -> WriteResult:
-    return WriteResult(int(result["revision"]), result["token"])
+    return WriteResult(*receipt(result))

@@ -60,3 +60,8 @@ def options(fields: Json) -> Json:
         name: value if type(value) in (list, dict) else json_value(name, value)
         for name, value in fields.items()
     }
+
+
+def receipt(result: Json) -> tuple[int, int, str]:
+    """Returns the fields of a `WriteResult` from the response to a write."""
+    return int(result["revision"]), int(result["observed_revision"]), result["token"]

@@ -4,7 +4,7 @@ import base64
 from collections.abc import AsyncIterator, Iterable
 
 from ._calls import Calls, deletion
-from ._json import decimal, decode, encode, millis, to_bytes
+from ._json import decimal, decode, encode, millis, receipt, to_bytes
 from ._transport import Json
 from ._values import integer
 from .errors import NotFoundError
@@ -160,17 +160,17 @@ class KeyMethods:
 
 def _put_result(result: Json) -> PutResult:
     previous = KeyValue._optional(result.get("previous"))
-    return PutResult(int(result["revision"]), result["token"], result["version"], previous)
+    return PutResult(*receipt(result), result["version"], previous)
 
 
 def _delete_result(result: Json) -> DeleteResult:
     previous = KeyValue._optional(result.get("previous"))
-    return DeleteResult(int(result["revision"]), result["token"], result["deleted"], previous)
+    return DeleteResult(*receipt(result), result["deleted"], previous)
 
 
 def _transaction_result(result: Json) -> TransactionResult:
     results = [_op_result(each) for each in result["results"]]
-    return TransactionResult(int(result["revision"]), result["token"], result["succeeded"], results)
+    return TransactionResult(*receipt(result), result["succeeded"], results)
 
 
 def _op_result(result: Json) -> OpResult:

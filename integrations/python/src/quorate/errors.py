@@ -68,6 +68,7 @@ class QuorateError(Exception):
         error.node = body.get("node")
         if isinstance(error, PreconditionFailedError) and "current_revision" in body:
             error.current_revision = int(body["current_revision"])
+            error.observed_revision = int(body["observed_revision"])
         return error
 
 
@@ -107,10 +108,12 @@ class PreconditionFailedError(QuorateError):
     Attributes:
         current_revision: The revision of the key or document, 0 if it does not exist, or None if
             the server did not report it.
+        observed_revision: The cluster's revision when the condition was evaluated, or None.
     """
 
     code = "PRECONDITION_FAILED"
     current_revision: int | None = None
+    observed_revision: int | None = None
 
 
 class RefusedError(QuorateError):

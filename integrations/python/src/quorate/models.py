@@ -59,10 +59,13 @@ class WriteResult:
 
     Attributes:
         revision: The revision of the write, or 0 if it changed nothing.
+        observed_revision: The revision of the state right after the write, even if it changed
+            nothing. A watch that starts at the next revision receives exactly the later changes.
         token: A consistency token. A read with `with_options(after=token)` sees this write.
     """
 
     revision: int
+    observed_revision: int
     token: str
 
 

@@ -250,7 +250,10 @@ public final class CommandFailure extends RuntimeException {
     if (!(source instanceof QuorateException e)) {
       var outcome = exitCode == ExitCode.UNKNOWN ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
       return new Report(
-          new Failure(text, code, outcome.name(), null, null, null, null, null), null, null, null);
+          new Failure(text, code, outcome.name(), null, null, null, null, null, null),
+          null,
+          null,
+          null);
     }
     var condition = e instanceof PreconditionFailedException failed ? failed : null;
     return new Report(
@@ -262,6 +265,7 @@ public final class CommandFailure extends RuntimeException {
             null,
             condition == null ? null : Long.toString(condition.currentRevision()),
             condition == null ? null : condition.currentVersion(),
+            condition == null ? null : Long.toString(condition.observedRevision()),
             null),
         e.operationId().map(OperationId::toString).orElse(null),
         e.attempts().isEmpty() ? null : e.attempts(),

@@ -13,6 +13,9 @@ public final class PreconditionFailedException extends QuorateException {
   /** The key's revision when the precondition was evaluated. */
   private final long currentRevision;
 
+  /** The cluster's revision when the precondition was evaluated. */
+  private final long observedRevision;
+
   /**
    * Creates an exception with the given details, version and revision.
    *
@@ -22,7 +25,14 @@ public final class PreconditionFailedException extends QuorateException {
    */
   public PreconditionFailedException(
       ErrorDetails details, long currentVersion, long currentRevision) {
+    this(details, currentVersion, currentRevision, 0);
+  }
+
+  /** Creates an exception that also has an {@link #observedRevision}. */
+  public PreconditionFailedException(
+      ErrorDetails details, long currentVersion, long currentRevision, long observedRevision) {
     super(details);
+    this.observedRevision = observedRevision;
     this.currentVersion = currentVersion;
     this.currentRevision = currentRevision;
   }
@@ -37,5 +47,13 @@ public final class PreconditionFailedException extends QuorateException {
    */
   public long currentRevision() {
     return currentRevision;
+  }
+
+  /**
+   * Returns the cluster's revision when the precondition of a write was evaluated, or 0 if the
+   * failure has another cause. To wait for a change, start a watch at the next revision.
+   */
+  public long observedRevision() {
+    return observedRevision;
   }
 }

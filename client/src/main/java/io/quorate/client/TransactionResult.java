@@ -16,7 +16,10 @@ public record TransactionResult(boolean succeeded, List<OpResult> results, Write
     results = List.copyOf(results);
   }
 
-  /** {@return the revision of all changes of the transaction, or 0 if it changed nothing} */
+  /**
+   * Returns the revision of all changes of the transaction, or 0 if it changed nothing. To start a
+   * watch, use {@link WriteInfo#observedRevision} instead.
+   */
   public long revision() {
     return write.revision();
   }

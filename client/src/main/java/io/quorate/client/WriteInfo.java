@@ -29,4 +29,19 @@ public record WriteInfo(
   public WriteInfo {
     acknowledgedBy = List.copyOf(acknowledgedBy);
   }
+
+  /**
+   * Returns the revision of the state right after the write, even if the write changed nothing. A
+   * watch that starts at the next revision receives exactly the later changes.
+   *
+   * @throws IllegalStateException if the write is a tentative put
+   */
+  public long observedRevision() {
+    if (token.revision() == 0) {
+      throw new IllegalStateException(
+          "a tentative put has no revision; start the watch after its token, or use"
+              + " WriteConcern.COMMITTED");
+    }
+    return token.revision();
+  }
 }

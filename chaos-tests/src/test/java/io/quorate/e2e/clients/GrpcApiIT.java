@@ -84,6 +84,7 @@ class GrpcApiIT {
           failure(
               Status.Code.FAILED_PRECONDITION, () -> write(put + " idempotency_key { key: 'i' }"));
       assertEquals(revision, error.getCurrentRevision());
+      assertEquals(revision, error.getObservedRevision());
       assertEquals(revision, error.getWrite().getToken().getRevision());
       assertEquals(attempt > 0, error.getWrite().getDuplicate());
     }

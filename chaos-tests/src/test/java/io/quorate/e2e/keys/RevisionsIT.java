@@ -66,6 +66,8 @@ class RevisionsIT {
         assertThrows(
             PreconditionFailedException.class, () -> kv.put("k0", "v", PUT.ifRevision(revision)));
     assertEquals(recreated, stale.currentRevision());
+    assertEquals(recreated, stale.observedRevision());
+    assertEquals(recreated, kv.delete("absent").write().observedRevision());
 
     var documents = node.client().collection("c");
     documents.create(CollectionOptions.documents());

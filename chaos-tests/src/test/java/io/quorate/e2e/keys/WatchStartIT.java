@@ -164,10 +164,13 @@ class WatchStartIT {
       if (received.putIfAbsent(write, List.of()) != null) {
         continue;
       }
-      long revision = write.info.revision();
+      boolean tentative = write.info.token().operation() != 0;
+      if (tentative) {
+        assertThrows(IllegalStateException.class, write.info::observedRevision);
+      }
       WatchBuilder start =
-          revision != 0 && random.nextBoolean()
-              ? builder.startAtRevision(revision + 1)
+          !tentative && random.nextBoolean()
+              ? builder.startAtRevision(write.info.observedRevision() + 1)
               : builder.startAfter(write.info.token());
       try (Watch watch = start.open()) {
         received.put(
@@ -197,6 +200,7 @@ class WatchStartIT {
     for (int i = 0; i < 10; i++) {
       String path = "/v1/collections/docs/documents/" + i;
       JsonNode reply = call("PUT", path, "{}", "document" + i);
+      assertEquals(reply.get("revision"), reply.get("observed_revision"));
       long next = reply.get("revision").asLong() + 1;
       assertEquals(next, firstRevision("after=" + reply.get("token").asText()));
       assertEquals(next, firstRevision("start_revision=" + next));
@@ -204,6 +208,18 @@ class WatchStartIT {
       var token = ConsistencyToken.parse(reply.get("token").asText());
       assertEquals(reply.get("token").asText(), token.toString());
     }
+  }
+
+  @Test
+  void aRetriedWriteThatChangedNothingKeepsItsPosition() throws Exception {
+    String body = "{'compare':[{'key':'k','exists':false}],'else':[{'get':{'key':'k'}}]}";
+    JsonNode reply = call("POST", "/v1/transactions", body, "unchanged");
+    assertEquals("0", reply.get("revision").asText());
+    JsonNode observed = reply.path("observed_revision");
+    assertEquals(reply.at("/results/0/get/revision"), observed);
+    assertEquals(observed.asLong() + 1, firstRevision("start_revision=" + (observed.asLong() + 1)));
+    assertEquals(
+        observed, call("POST", "/v1/transactions", body, "unchanged").get("observed_revision"));
   }
 
   @Test

@@ -44,7 +44,10 @@ final class ApiRecords {
 
   static WriteReceipt receipt(WriteInfo write) {
     return new WriteReceipt(
-        Long.toString(write.revision()), write.token().toString(), write.acknowledgedBy());
+        Long.toString(write.revision()),
+        Long.toString(write.token().revision()),
+        write.token().toString(),
+        write.acknowledgedBy());
   }
 
   static @Nullable KeyRecord previous(Optional<io.quorate.client.KeyValue> kv) {

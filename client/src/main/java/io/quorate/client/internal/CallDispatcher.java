@@ -469,8 +469,7 @@ final class CallDispatcher implements Connection.Events {
       onError(call, attempt, reply.getError(), false);
     } else if (reply.hasWrite() && reply.getWrite().getResult().hasRejected()) {
       var write = reply.getWrite();
-      var rejected = write.getResult().getRejected();
-      onError(call, attempt, ErrorMapper.error(rejected, write.getNode()), true);
+      onError(call, attempt, ErrorMapper.error(write.getResult(), write.getNode()), true);
     } else if (reply.hasRead() && lostWrites.holdReadIfUnverified(call, reply.getRead())) {
       scheduleCheck(call);
     } else if (call.isWrite() ? reply.hasWrite() : reply.hasRead()) {

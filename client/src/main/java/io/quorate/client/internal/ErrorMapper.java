@@ -36,6 +36,7 @@ import io.quorate.client.WriteLostException;
 import io.quorate.client.WrongClusterException;
 import io.quorate.proto.StatusDetails;
 import io.quorate.proto.v1.Error;
+import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.Rejected;
 import io.quorate.proto.v1.WriteReply;
@@ -84,7 +85,10 @@ final class ErrorMapper {
       case NOT_FOUND -> new NotFoundException(failure);
       case PRECONDITION_FAILED ->
           new PreconditionFailedException(
-              failure, error.getCurrentVersion(), error.getCurrentRevision());
+              failure,
+              error.getCurrentVersion(),
+              error.getCurrentRevision(),
+              error.getObservedRevision());
       case REFUSED -> new UnsafeOperationException(failure);
       case DATA_CORRUPT -> new DataCorruptException(failure);
       case DISK_FULL -> new DiskFullException(failure);
@@ -172,12 +176,14 @@ final class ErrorMapper {
   }
 
   /** Converts a rejection by the replicated state machine to a protocol error. */
-  static Error error(Rejected rejected, String node) {
+  static Error error(OperationResult result, String node) {
+    Rejected rejected = result.getRejected();
     return Error.newBuilder()
         .setCode(rejected.getCode())
         .setMessage(rejected.getMessage())
         .setCurrentVersion(rejected.getCurrentVersion())
         .setCurrentRevision(rejected.getCurrentRevision())
+        .setObservedRevision(result.getObservedRevision())
         .setNode(node)
         .build();
   }

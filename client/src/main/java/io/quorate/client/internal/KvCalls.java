@@ -266,7 +266,7 @@ class KvCalls {
           id, Outcome.NOT_APPLIED, resolved.getIndex(), Optional.empty(), Optional.empty());
     }
     if (result.hasRejected()) {
-      var error = ErrorMapper.error(result.getRejected(), reply.getNode());
+      var error = ErrorMapper.error(result, reply.getNode());
       var failure =
           new ErrorDetails(
               ErrorMapper.code(error.getCode()),

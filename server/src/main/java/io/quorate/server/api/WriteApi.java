@@ -32,6 +32,7 @@ public interface WriteApi {
       return reply;
     }
     var error = RequestException.rejected(reply.getResult().getRejected()).error().toBuilder();
+    error.setObservedRevision(reply.getResult().getObservedRevision());
     error.setWrite(reply).getWriteBuilder().getResultBuilder().clearRejected();
     throw new RequestException(error.build());
   }

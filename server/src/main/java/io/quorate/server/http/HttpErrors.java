@@ -39,6 +39,7 @@ final class HttpErrors {
               null,
               null,
               null,
+              null,
               null));
     }
     Error error = errors.toError(cause);
@@ -69,6 +70,7 @@ final class HttpErrors {
         emptyToNull(error.getLeader()),
         condition ? JsonFields.unsigned(error.getCurrentRevision()) : null,
         condition ? error.getCurrentVersion() : null,
+        condition ? JsonFields.unsigned(error.getObservedRevision()) : null,
         emptyToNull(error.getCommand()));
   }
 

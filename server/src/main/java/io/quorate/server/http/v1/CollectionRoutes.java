@@ -264,8 +264,10 @@ public final class CollectionRoutes {
               .formatted(found.getName()));
     }
     call.setStatus(200);
+    ReadHeader header = ReadHeader.of(reply);
     return new CollectionWritten(
-        CollectionInfo.of(found), new WriteReceipt("0", ReadHeader.of(reply).token(), List.of()));
+        CollectionInfo.of(found),
+        new WriteReceipt("0", header.revision(), header.token(), List.of()));
   }
 
   /** Returns the properties that a client chooses, in a form that can be compared. */

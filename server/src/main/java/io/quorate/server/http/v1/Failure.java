@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param currentRevision for a failed condition, the actual revision, which is "0" if the key or
  *     document does not exist
  * @param currentVersion for a failed condition, the actual version
+ * @param observedRevision for a failed condition, the cluster's revision when it was evaluated
  * @param command the command to run on the node's machine, if the node accepts the request only
  *     with its own certificate
  */
@@ -24,4 +25,5 @@ public record Failure(
     @Nullable String leader,
     @Nullable String currentRevision,
     @Nullable Long currentVersion,
+    @Nullable String observedRevision,
     @Nullable String command) {}

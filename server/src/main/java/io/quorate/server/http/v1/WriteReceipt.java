@@ -14,6 +14,9 @@ public record WriteReceipt(
     @JsonPropertyDescription(
             "the revision of the write, or \"0\" if it changed no key, document or collection")
         String revision,
+    @JsonPropertyDescription(
+            "the revision of the state right after the write, even if it changed nothing")
+        String observedRevision,
     @JsonPropertyDescription("a token with which a read on any node sees this write") String token,
     @JsonPropertyDescription("the names of the nodes that are known to have stored the write")
         List<String> acknowledgedBy) {
@@ -21,6 +24,7 @@ public record WriteReceipt(
   static WriteReceipt of(WriteReply reply) {
     return new WriteReceipt(
         JsonFields.unsigned(reply.getResult().getRevision()),
+        JsonFields.unsigned(reply.getResult().getObservedRevision()),
         CallOptions.formatToken(reply.getToken()),
         List.copyOf(reply.getAcknowledgedByList()));
   }

@@ -56,12 +56,11 @@ public final class WriteReplyBuilder {
 
   WriteReply of(Proposer.ProposalResult proposal, Concern concern, List<String> holders) {
     WriteReply shared = shared(proposal, concern, holders);
+    long revision = proposal.applied().stateRevision();
     return shared.toBuilder()
         .setToken(
-            shared.getToken().toBuilder()
-                .setRevision(proposal.applied().stateRevision())
-                .setOperation(proposal.operation()))
-        .setResult(proposal.applied().result())
+            shared.getToken().toBuilder().setRevision(revision).setOperation(proposal.operation()))
+        .setResult(proposal.applied().result().toBuilder().setObservedRevision(revision))
         .setDuplicate(proposal.applied().duplicate())
         .setTentative(proposal.isTentative())
         .build();
