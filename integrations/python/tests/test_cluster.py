@@ -43,7 +43,9 @@ def test_keys_and_conditions(client: Client, name: str) -> None:
         client.put(name, "", ttl=0)
 
 
-def test_scans_any_bytes_across_pages(client: Client, name: str) -> None:
+def test_scans_any_bytes_across_pages(
+    client: Client, name: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     odd = [f"{name}/../a b+%2F?é".encode(), name.encode() + b"/\xff\x00"]
     for key in odd:
         client.put(key, key)
@@ -53,6 +55,10 @@ def test_scans_any_bytes_across_pages(client: Client, name: str) -> None:
         client.transaction(then=[Op.put(f"{name}/{batch}-{i:03}", "") for i in range(400)])
     scanned = list(client.scan(f"{name}/", snapshot=True))
     assert len(scanned) == 1202
+    assert list(client.scan(f"{name}/", descending=True)) == scanned[::-1]
+    monkeypatch.setattr("quorate._keys._COUNT_PAGE_SIZE", 500)
+    assert client.count_keys(f"{name}/") == 1202
+    assert client.count_keys(start=f"{name}/1", end=f"{name}/2") == 400
     assert client.get(scanned[-1].key) == scanned[-1]
     assert len(list(client.scan(start=f"{name}/0", end=f"{name}/3", limit=1100))) == 1100
     assert client.delete_prefix(f"{name}/") == 1202

@@ -12,6 +12,7 @@ from .models import DeleteResult, KeyValue, OpResult, PutResult, TransactionResu
 from .transactions import Compare, Op
 
 _PAGE_SIZE = 1000
+_COUNT_PAGE_SIZE = 100_000
 
 
 class KeyMethods:
@@ -112,6 +113,7 @@ class KeyMethods:
         end: str | bytes | None = None,
         limit: int | None = None,
         keys_only: bool = False,
+        descending: bool = False,
         snapshot: bool = False,
     ) -> AsyncIterator[KeyValue]:
         """Iterates over keys in order, fetching one page at a time.
@@ -122,11 +124,13 @@ class KeyMethods:
             end: The end of the range, exclusive.
             limit: The maximum total number of keys.
             keys_only: Whether to omit the values.
+            descending: Whether to return the same range from its last key to its first.
             snapshot: Whether all pages show the same state. The scan then raises
                 `PageExpiredError` if its node fails, or if the caller is too slow.
         """
         query = encode("prefix", prefix) | encode("start", start) | encode("end", end)
         query |= {"keys_only": keys_only or None, "snapshot": snapshot or None}
+        query["descending"] = descending or None
         limit = None if limit is None else integer("limit", limit)
         while limit is None or limit > 0:
             query["limit"] = min(limit or _PAGE_SIZE, _PAGE_SIZE)
@@ -138,6 +142,30 @@ class KeyMethods:
             query["page"] = page["next_page"]
             if limit is not None:
                 limit -= len(page["items"])
+
+    async def count_keys(
+        self,
+        prefix: str | bytes | None = None,
+        *,
+        start: str | bytes | None = None,
+        end: str | bytes | None = None,
+    ) -> int:
+        """Counts the keys that `scan` would return, from one snapshot, without transferring them.
+
+        A large range is counted in pages, and the timeout applies to each page.
+
+        Raises:
+            PageExpiredError: The snapshot was lost between two pages. Repeat the call.
+        """
+        query = encode("prefix", prefix) | encode("start", start) | encode("end", end)
+        query |= {"count_only": True, "snapshot": True, "limit": _COUNT_PAGE_SIZE}
+        total = 0
+        while True:
+            page = await self._calls.read("/v1/keys", query, slow=True)
+            total += int(page["count"])
+            if not page.get("next_page"):
+                return total
+            query["page"] = page["next_page"]
 
     async def transaction(
         self,

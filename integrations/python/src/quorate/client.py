@@ -397,6 +397,7 @@ class Client(_Blocking[AsyncClient]):
     delete = _blocking(AsyncClient.delete)
     delete_prefix = _blocking(AsyncClient.delete_prefix)
     scan = _iterating(AsyncClient.scan)
+    count_keys = _blocking(AsyncClient.count_keys)
     transaction = _blocking(AsyncClient.transaction)
     watch = _returning(Watch, AsyncClient.watch)
 

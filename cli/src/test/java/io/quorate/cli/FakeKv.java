@@ -187,6 +187,7 @@ final class FakeKv extends KvGrpc.KvImplBase {
         .limit(limit)
         .map(kv -> request.getKeysOnly() ? kv.toBuilder().clearValue().build() : kv)
         .forEach(page::addKvs);
+    if (request.getCountOnly()) page.setCount(page.getKvsCount()).clearKvs();
     if (all.size() > limit)
       page.setNextPage(
           all.stream().skip(limit).findFirst().map(KeyValue::getKey).orElse(ByteString.EMPTY));

@@ -119,6 +119,9 @@ public interface AsyncKv {
   /** Runs {@link Kv#scanPage(ScanOptions, String)} asynchronously. */
   CompletableFuture<ScanPage> scanPage(ScanOptions options, String page);
 
+  /** Runs {@link Kv#count} asynchronously. */
+  CompletableFuture<CountResult> count(ScanOptions options);
+
   /** Runs {@link Kv#transaction(Transaction)} asynchronously. */
   CompletableFuture<TransactionResult> transaction(Transaction transaction);
 

@@ -292,11 +292,20 @@ public interface Kv {
   /**
    * Reads the next page of a scan, from the same snapshot as the first page.
    *
-   * @param options the scan options, with the same key range as for the first page
+   * @param options the scan options, with the same key range and order as for the first page
    * @param page the {@link ScanPage#next} token of the previous page
    * @throws PageExpiredException if the snapshot is no longer available; restart the scan
    */
   ScanPage scanPage(ScanOptions options, String page);
+
+  /**
+   * Counts the keys in a range from one snapshot, without transferring them. The node visits every
+   * key, so a large range is counted in pages, and the timeout applies to each page.
+   *
+   * @param options the range, and optionally a limit at which to stop counting
+   * @throws PageExpiredException if the snapshot is lost between two pages; repeat the call
+   */
+  CountResult count(ScanOptions options);
 
   /**
    * Prepares a watch on one key, which need not exist. Does not contact the cluster.

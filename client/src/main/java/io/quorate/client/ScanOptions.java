@@ -11,8 +11,10 @@ package io.quorate.client;
  * @param pageBytes the maximum size of a page in bytes, at most 4 MiB; 0 selects the server's
  *     default of 1 MiB
  * @param keysOnly whether to omit the values
+ * @param descending whether to return the records from last to first
  */
-public record ScanOptions(Bytes start, Bytes end, int limit, int pageBytes, boolean keysOnly) {
+public record ScanOptions(
+    Bytes start, Bytes end, int limit, int pageBytes, boolean keysOnly, boolean descending) {
   private static final int MAX_PAGE_BYTES = 4 << 20;
 
   /**
@@ -28,6 +30,11 @@ public record ScanOptions(Bytes start, Bytes end, int limit, int pageBytes, bool
       throw new IllegalArgumentException(
           "page size must be between 0 and 4 MiB; found " + pageBytes);
     }
+  }
+
+  /** Creates options for a scan in ascending order. */
+  public ScanOptions(Bytes start, Bytes end, int limit, int pageBytes, boolean keysOnly) {
+    this(start, end, limit, pageBytes, keysOnly, false);
   }
 
   /** {@return options that scan all keys} */
@@ -80,7 +87,7 @@ public record ScanOptions(Bytes start, Bytes end, int limit, int pageBytes, bool
    * @throws IllegalArgumentException if the number is negative
    */
   public ScanOptions withLimit(int maxRecords) {
-    return new ScanOptions(start, end, maxRecords, pageBytes, keysOnly);
+    return new ScanOptions(start, end, maxRecords, pageBytes, keysOnly, descending);
   }
 
   /**
@@ -90,11 +97,16 @@ public record ScanOptions(Bytes start, Bytes end, int limit, int pageBytes, bool
    * @throws IllegalArgumentException if the size is out of range
    */
   public ScanOptions withPageBytes(int bytes) {
-    return new ScanOptions(start, end, limit, bytes, keysOnly);
+    return new ScanOptions(start, end, limit, bytes, keysOnly, descending);
   }
 
   /** {@return a copy that omits the values} */
   public ScanOptions withKeysOnly() {
-    return new ScanOptions(start, end, limit, pageBytes, true);
+    return new ScanOptions(start, end, limit, pageBytes, true, descending);
+  }
+
+  /** {@return a copy that scans the same range from its last key to its first} */
+  public ScanOptions withDescendingOrder() {
+    return new ScanOptions(start, end, limit, pageBytes, keysOnly, true);
   }
 }

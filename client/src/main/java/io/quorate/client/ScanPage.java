@@ -6,7 +6,7 @@ import java.util.Optional;
 /**
  * Holds one page of a scan. Immutable.
  *
- * @param kvs the records, in key order
+ * @param kvs the records, in the order of the scan
  * @param next the token for the next page of the same snapshot; empty on the last page. The token
  *     is valid only on the node that issued it, for {@code reads.cursor_timeout} (60 seconds by
  *     default).

@@ -13,7 +13,8 @@ import java.util.Objects;
 /**
  * Checks that the pages of a scan come from a single snapshot. Pages belong to the same scan if
  * they have the same source and {@code scan} field. All pages must be read at the same {@code
- * index}, and their keys must be strictly ascending across pages.
+ * index}, and their keys must be strictly ascending across pages, or descending if the first page
+ * was invoked with the value {@code "descending"}.
  */
 public final class ScanSnapshotChecker implements Checker {
   @Override
@@ -40,6 +41,7 @@ public final class ScanSnapshotChecker implements Checker {
     pages.sort(Comparator.comparingLong(Operation::invokedAt));
     var first = pages.get(0);
     var scan = first.details().scan();
+    int order = "descending".equals(first.argument()) ? -1 : 1;
     var last = "";
     var lastPage = first;
     for (var page : pages) {
@@ -60,7 +62,7 @@ public final class ScanSnapshotChecker implements Checker {
       }
       for (var element : page.result() instanceof List<?> keys ? keys : List.of()) {
         var key = String.valueOf(element);
-        if (!last.isEmpty() && BytesEncoder.compare(last, key) >= 0) {
+        if (!last.isEmpty() && order * BytesEncoder.compare(last, key) >= 0) {
           report.violation(
               new Violation(
                   "scan-order",

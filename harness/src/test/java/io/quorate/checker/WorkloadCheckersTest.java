@@ -106,6 +106,16 @@ class WorkloadCheckersTest {
   }
 
   @Test
+  void requiresTheRequestedOrderOfADescendingScan() {
+    var history =
+        new HistoryBuilder()
+            .on(null, OperationKind.SCAN, "descending", List.of("c", "b"), Outcome.OK, 0, 1)
+            .page("s", 7);
+    assertKinds(new ScanSnapshotChecker(), history);
+    assertKinds(new ScanSnapshotChecker(), page(history, 2, 7, "d"), "scan-order");
+  }
+
+  @Test
   void requiresOrderedScanPagesFromOneSnapshot() {
     assertKinds(
         new ScanSnapshotChecker(), page(page(new HistoryBuilder(), 0, 7, "a", "b"), 2, 7, "c"));

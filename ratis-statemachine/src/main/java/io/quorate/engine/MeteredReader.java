@@ -35,14 +35,14 @@ final class MeteredReader implements StateReader {
 
   @Override
   public void scan(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
-    state.scan(
-        columnFamily,
-        start,
-        end,
-        (key, value) -> {
-          meter.work(1);
-          return visitor.visit(key, value);
-        });
+    state.scan(columnFamily, start, end, metered(meter, visitor));
+  }
+
+  static Visitor metered(ReadMeter meter, Visitor visitor) {
+    return (key, value) -> {
+      meter.work(1);
+      return visitor.visit(key, value);
+    };
   }
 
   @Override

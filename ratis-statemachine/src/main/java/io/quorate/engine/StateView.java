@@ -199,7 +199,17 @@ public final class StateView implements AutoCloseable {
    * @param keysOnly whether to return the records with empty values
    */
   public RangeScanPage scan(Bytes start, Bytes end, int limit, long byteBudget, boolean keysOnly) {
-    return KvQuery.scan(reader, head.timeMs(), start, end, limit, byteBudget, keysOnly);
+    return KvQuery.scan(
+        reader, reader::scan, head.timeMs(), start, end, limit, byteBudget, keysOnly);
+  }
+
+  /** Returns the last records in a key range, from last to first. Otherwise like {@link #scan}. */
+  public RangeScanPage scanDescending(
+      Bytes start, Bytes end, int limit, long byteBudget, boolean keysOnly) {
+    StateReader.Scanner scanner =
+        (family, from, to, visitor) ->
+            state.scanDescending(family, from, to, MeteredReader.metered(meter, visitor));
+    return KvQuery.scan(reader, scanner, head.timeMs(), start, end, limit, byteBudget, keysOnly);
   }
 
   public Optional<LeaseInfo> lease(long leaseId) {

@@ -91,6 +91,7 @@ public final class KvQuery {
   /**
    * Returns the first records in [start, end). An empty {@code end} means no upper bound.
    *
+   * @param scanner visits the records of the state, and determines their order
    * @param limit the maximum number of records; 0 means no limit
    * @param byteBudget a soft size limit; the scan stops after the record that reaches it, so it
    *     always makes progress
@@ -98,6 +99,7 @@ public final class KvQuery {
    */
   public static RangeScanPage scan(
       StateReader state,
+      StateReader.Scanner scanner,
       long timeMs,
       Bytes start,
       Bytes end,
@@ -106,7 +108,7 @@ public final class KvQuery {
       boolean keysOnly) {
     var slice =
         new Slice(state, timeMs, limit == 0 ? Integer.MAX_VALUE : limit, byteBudget, keysOnly);
-    state.scan(ColumnFamily.KV, start, end, slice);
+    scanner.scan(ColumnFamily.KV, start, end, slice);
     return new RangeScanPage(slice.records, slice.omittedBytes, slice.resume);
   }
 

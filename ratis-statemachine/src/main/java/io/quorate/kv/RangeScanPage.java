@@ -5,7 +5,7 @@ import io.quorate.command.KeyValue;
 import java.util.List;
 
 /**
- * A page of records from a range scan, in key order.
+ * A page of records from a range scan, in the order of the scan.
  *
  * @param omittedBytes the size of each value if the scan omitted the values, and otherwise empty
  * @param resume the first key of the next page, or empty if the range is exhausted

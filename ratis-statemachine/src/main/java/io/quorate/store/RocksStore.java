@@ -417,7 +417,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
   @Override
   public void scan(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
     use("scanning", this::drainWriteBuffer);
-    scan(columnFamily, start, end, null, true, visitor);
+    scan(columnFamily, start, end, null, true, false, visitor);
   }
 
   /**
@@ -426,7 +426,7 @@ public final class RocksStore implements StateReader, AutoCloseable {
    */
   public void scanOnce(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
     use("scanning", this::drainWriteBuffer);
-    scan(columnFamily, start, end, null, false, visitor);
+    scan(columnFamily, start, end, null, false, false, visitor);
   }
 
   @Nullable Bytes get(ColumnFamily columnFamily, Bytes key, ReadOptions options) {
@@ -468,17 +468,22 @@ public final class RocksStore implements StateReader, AutoCloseable {
       Bytes end,
       org.rocksdb.@Nullable Snapshot snapshot,
       boolean fillCache,
+      boolean descending,
       Visitor visitor) {
     use(
         "scanning",
         database -> {
           try (var options = new ReadOptions().setFillCache(fillCache);
+              var lower = descending && !start.isEmpty() ? new Slice(start.array()) : null;
               var upper = end.isEmpty() ? null : new Slice(end.array())) {
             if (!fillCache) {
               options.setReadaheadSize(READ_AHEAD_BYTES);
             }
             if (snapshot != null) {
               options.setSnapshot(snapshot);
+            }
+            if (lower != null) {
+              options.setIterateLowerBound(lower);
             }
             if (upper != null) {
               options.setIterateUpperBound(upper);
@@ -487,22 +492,32 @@ public final class RocksStore implements StateReader, AutoCloseable {
               var value = new IteratorValue(rows);
               long skippedBefore = skippedTombstones(database);
               long records = 0;
-              Bytes reached = end;
-              for (rows.seek(start.array()); rows.isValid(); rows.next()) {
+              var covered = new KeyRange(start, end);
+              if (descending) {
+                rows.seekToLast();
+              } else {
+                rows.seek(start.array());
+              }
+              while (rows.isValid()) {
                 if (closing) {
                   throw closedException();
                 }
                 records++;
                 Bytes key = value.key();
                 if (!visitor.visit(key, value)) {
-                  reached = key;
+                  covered = descending ? new KeyRange(key, end) : new KeyRange(start, key);
                   break;
+                }
+                if (descending) {
+                  rows.prev();
+                } else {
+                  rows.next();
                 }
               }
               rows.status();
               if (skippedTombstones(database) - skippedBefore
                   >= Math.max(SLOW_SCAN_TOMBSTONES, TOMBSTONES_PER_RECORD * records)) {
-                deletedRanges.put(columnFamily, new KeyRange(start, reached));
+                deletedRanges.put(columnFamily, covered);
               }
             }
           }

@@ -61,7 +61,7 @@ public final class Snapshot implements StateReader, AutoCloseable {
 
   @Override
   public void scan(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
-    scan(columnFamily, start, end, true, visitor);
+    scan(columnFamily, start, end, true, false, visitor);
   }
 
   /**
@@ -69,17 +69,27 @@ public final class Snapshot implements StateReader, AutoCloseable {
    * evicted.
    */
   public void scanOnce(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
-    scan(columnFamily, start, end, false, visitor);
+    scan(columnFamily, start, end, false, false, visitor);
+  }
+
+  /** Visits the records in [start, end) from last to first. */
+  public void scanDescending(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
+    scan(columnFamily, start, end, true, true, visitor);
   }
 
   private void scan(
-      ColumnFamily columnFamily, Bytes start, Bytes end, boolean fillCache, Visitor visitor) {
+      ColumnFamily columnFamily,
+      Bytes start,
+      Bytes end,
+      boolean fillCache,
+      boolean descending,
+      Visitor visitor) {
     store.use(
         "scanning",
         db -> {
           synchronized (this) {
             checkOpen();
-            store.scan(columnFamily, start, end, pinned, fillCache, visitor);
+            store.scan(columnFamily, start, end, pinned, fillCache, descending, visitor);
             return null;
           }
         });

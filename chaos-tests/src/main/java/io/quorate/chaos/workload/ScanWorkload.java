@@ -59,7 +59,7 @@ public final class ScanWorkload implements Workload {
     var kv = context.client(context.node(number)).kv();
     var recorder = context.recorder("scanner-" + number);
     var options = ScanOptions.prefix(context.key("")).withLimit(PAGE_SIZE);
-    return new Scanner(kv, recorder, options);
+    return new Scanner(kv, recorder, number % 2 == 0 ? options.withDescendingOrder() : options);
   }
 
   private static final class Scanner implements Worker {
@@ -85,7 +85,8 @@ public final class ScanWorkload implements Workload {
     }
 
     private ScanPage page(String scan, Supplier<ScanPage> call) {
-      var recorded = recorder.invoke(OperationKind.SCAN, null, null);
+      var recorded =
+          recorder.invoke(OperationKind.SCAN, null, options.descending() ? "descending" : null);
       try {
         var page = call.get();
         recorded.ok(

@@ -157,6 +157,31 @@ class KeyApiIT {
   }
 
   @Test
+  void rangesAreCountedAndListedInDescendingOrder() throws Exception {
+    for (String key : List.of("d.", "d/", "d/1", "d/2", "d0")) {
+      primary.call("putKey", "{'key':'" + key + "','value':'v'}");
+    }
+    JsonNode page = primary.call("listKeys", "{'prefix':'d/','limit':2,'descending':true}");
+    assertEquals(List.of("d/2", "d/1"), page.get("items").findValuesAsText("key"));
+    assertFalse(page.has("count"));
+    String next = "{'prefix':'d/','page':'" + text(page, "next_page") + "','descending':%s}";
+    primary.fail(400, "listKeys", next.formatted(false));
+    page = primary.call("listKeys", next.formatted(true));
+    assertEquals(List.of("d/"), page.get("items").findValuesAsText("key"));
+    assertFalse(page.has("next_page"));
+
+    String count = "{'prefix':'d/','count_only':true%s}";
+    assertFields("{'count':3,'items':[]}", primary.call("listKeys", count.formatted("")));
+    page = primary.call("listKeys", count.formatted(",'limit':2,'snapshot':true"));
+    assertFields("{'count':2}", page);
+    primary.call("deleteKeys", "{'prefix':'d/'}");
+    page = primary.call("listKeys", count.formatted(",'page':'" + text(page, "next_page") + "'"));
+    assertFields("{'count':1}", page);
+    assertFalse(page.has("next_page"));
+    assertFields("{'count':0}", primary.call("listKeys", count.formatted("")));
+  }
+
+  @Test
   void aTransactionRunsOneBranch() throws Exception {
     String transaction =
         """

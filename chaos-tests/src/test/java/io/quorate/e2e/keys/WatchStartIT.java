@@ -18,6 +18,7 @@ import io.quorate.client.Kv;
 import io.quorate.client.Op;
 import io.quorate.client.OpResult;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.ScanOptions;
 import io.quorate.client.Transaction;
 import io.quorate.client.Watch;
 import io.quorate.client.WatchBuilder;
@@ -220,6 +221,31 @@ class WatchStartIT {
     assertEquals(observed.asLong() + 1, firstRevision("start_revision=" + (observed.asLong() + 1)));
     assertEquals(
         observed, call("POST", "/v1/transactions", body, "unchanged").get("observed_revision"));
+  }
+
+  @Test
+  void membersAndMirrorsCountAndScanBackwardAtARevisionThatAWatchContinues() {
+    var keys = List.of("s/2", "s/1\0", "s/1", "s/");
+    keys.forEach(key -> client.kv().withWriteConcern(WriteConcern.COMMITTED).put(key, "v"));
+    for (Kv kv : List.of(client.kv(), mirror.client().kv())) {
+      for (var range : List.of(ScanOptions.prefix("s/"), ScanOptions.range("s/", ""))) {
+        var found = new ArrayList<String>();
+        try (var cursor = kv.scan(range.withDescendingOrder().withKeysOnly().withPageBytes(1))) {
+          cursor.forEach(record -> found.add(record.keyString()));
+        }
+        assertEquals(keys, found);
+        assertEquals(3, kv.async().count(range.withLimit(3)).join().count());
+        var counted = kv.count(range);
+        assertEquals(4, counted.count());
+        long revision = counted.header().revision();
+        try (var watch = kv.watchPrefix("").startAtRevision(revision).open()) {
+          assertEquals(revision, watch.poll(TIMEOUT).orElseThrow().revision());
+        }
+      }
+      var inverted = ScanOptions.range("t", "s").withDescendingOrder();
+      assertEquals(List.of(), kv.scanPage(inverted).kvs());
+      assertEquals(0, kv.count(inverted).count());
+    }
   }
 
   @Test

@@ -104,6 +104,8 @@ final class AccessCases {
     read("scan { start: 'a/' end: 'a0' }", READ_KEYS);
     read("scan { start: 'a/' end: 'a0' keys_only: true pin: true }", READ_KEYS);
     read("scan { start: 'other/' }", ADMIN_CLUSTER);
+    read("scan { start: 'a/' end: 'a0' count_only: true }", READ_KEYS);
+    read("scan { end: 'a0' descending: true limit: 1 }", ADMIN_CLUSTER);
     read("lease_get { lease_id: $LEASE }", WRITE_KEYS);
     read("lease_list {}", WRITE_KEYS);
     read("usage { prefix: 'a/' }", READ_KEYS);

@@ -1,10 +1,14 @@
 package io.quorate.cli.data;
 
 import io.quorate.cli.ClientCommand;
+import io.quorate.cli.CommandFailure;
 import io.quorate.cli.EmptyArgumentCheck;
 import io.quorate.cli.ExitCode;
+import io.quorate.client.CountResult;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ScanOptions;
+import io.quorate.server.http.v1.KeyRoutes.ListKeysResponse;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -43,12 +47,20 @@ final class KvScanCommand extends ClientCommand {
       names = "--page",
       paramLabel = "TOKEN",
       description =
-          "Continues a previous scan of the same prefix, on the same snapshot. A token is valid for"
-              + " about 60 s.")
+          "Continues a previous scan of the same prefix and order, on the same snapshot. A token is"
+              + " valid for about 60 s.")
   private @Nullable String page;
 
   @Option(names = "--keys-only", description = "Prints only the keys.")
   private boolean keysOnly;
+
+  @Option(names = "--descending", description = "Lists the keys from last to first.")
+  private boolean descending;
+
+  @Option(
+      names = "--count-only",
+      description = "Prints only the number of keys, up to --limit. With -o json, it is \"count\".")
+  private boolean countOnly;
 
   @Mixin private ByteEncodingOptions encoding = new ByteEncodingOptions();
   @Mixin private ReadOptions read = new ReadOptions();
@@ -58,7 +70,22 @@ final class KvScanCommand extends ClientCommand {
     var kv = read.applyTo(client.kv());
     var options = ScanOptions.prefix(encoding.key(prefix)).withLimit(limit);
     if (keysOnly) options = options.withKeysOnly();
-    new ScanPrinter(output(), encoding, options).print(kv, page);
+    if (descending) options = options.withDescendingOrder();
+    if (countOnly) {
+      if (page != null) throw CommandFailure.usage("--count-only cannot be combined with --page");
+      print(kv.count(options));
+    } else {
+      new ScanPrinter(output(), encoding, options).print(kv, page);
+    }
     return ExitCode.OK;
+  }
+
+  private void print(CountResult result) {
+    if (output().json()) {
+      var header = ApiRecords.header(result.header());
+      output().response(new ListKeysResponse(List.of(), result.count(), null, header));
+    } else {
+      output().line(Long.toString(result.count()));
+    }
   }
 }

@@ -80,7 +80,7 @@ final class ScanPrinter {
       // The items have been printed, so only the end of the response remains.
       var response =
           ApiJson.toText(
-              new ListKeysResponse(List.of(), next.orElse(null), ApiRecords.header(header)));
+              new ListKeysResponse(List.of(), null, next.orElse(null), ApiRecords.header(header)));
       output.line(response.substring(response.indexOf(']')));
     } else {
       next.ifPresent(token -> output.note("more: --page " + token));

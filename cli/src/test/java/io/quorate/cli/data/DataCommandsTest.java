@@ -61,6 +61,15 @@ class DataCommandsTest {
   }
 
   @Test
+  void scanAddsUpThePagesOfACount() {
+    for (int i = 0; i < 12; i++) runOk("kv", "put", "counted/" + i, "v");
+    assertEquals("12\n", runOk("kv", "scan", "counted/", "--count-only").out());
+    var capped = runOk("kv", "scan", "counted/", "--count-only", "--limit=11", "-o", "json");
+    assertEquals(11L, json(capped).get("count"));
+    assertEquals(ExitCode.USAGE, cluster.run("kv", "scan", "--count-only", "--page=x").code());
+  }
+
+  @Test
   void getPrintsTheValueAndResponseHeader() {
     runOk("kv", "put", "user:1", "Ada");
     assertEquals("Ada\n", runOk("kv", "get", "user:1").out());

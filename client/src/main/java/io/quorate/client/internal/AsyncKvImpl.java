@@ -4,6 +4,7 @@ import io.quorate.client.AsyncKv;
 import io.quorate.client.Bytes;
 import io.quorate.client.Consistency;
 import io.quorate.client.ConsistencyToken;
+import io.quorate.client.CountResult;
 import io.quorate.client.DeleteOptions;
 import io.quorate.client.DeleteRangeResult;
 import io.quorate.client.DeleteResult;
@@ -110,6 +111,11 @@ record AsyncKvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) i
   public CompletableFuture<ScanPage> scanPage(ScanOptions options, String page) {
     var token = PageToken.parse(page);
     return run(options.start().size(), scope -> kv.scanPage(callOptions, options, token, scope));
+  }
+
+  @Override
+  public CompletableFuture<CountResult> count(ScanOptions options) {
+    return run(options.start().size(), scope -> kv.count(callOptions, options, scope));
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.quorate.client.Bytes;
 import io.quorate.client.ConcernNotMetException;
 import io.quorate.client.Consistency;
 import io.quorate.client.ConsistencyToken;
+import io.quorate.client.CountResult;
 import io.quorate.client.DeleteOptions;
 import io.quorate.client.DeleteRangeResult;
 import io.quorate.client.DeleteResult;
@@ -48,6 +49,7 @@ import org.jspecify.annotations.Nullable;
  */
 class KvCalls {
   private static final long RELEASE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final int COUNT_PAGE_KEYS = 100_000;
 
   private final ClientContext context;
 
@@ -322,6 +324,37 @@ class KvCalls {
             raw ->
                 new ScanPage(
                     ProtoDecoder.keyValues(raw.found().getKvsList()), raw.next(), raw.header()));
+  }
+
+  CompletableFuture<CountResult> count(
+      CallOptions callOptions, ScanOptions options, CallScope scope) {
+    return count(callOptions, options, scope, null, 0);
+  }
+
+  private CompletableFuture<CountResult> count(
+      CallOptions callOptions,
+      ScanOptions options,
+      CallScope scope,
+      @Nullable PageToken page,
+      long before) {
+    long limit = options.limit() == 0 ? Long.MAX_VALUE : options.limit();
+    var request =
+        ProtoEncoder.scan(options).toBuilder()
+            .setCountOnly(true)
+            .setLimit((int) Math.min(COUNT_PAGE_KEYS, limit - before))
+            .build();
+    return rawPage(callOptions, request, page, scope)
+        .thenCompose(
+            raw -> {
+              long total = before + raw.found().getCount();
+              var next = raw.next().map(PageToken::parse);
+              if (next.isPresent() && total < limit) {
+                scope.restartTimeout();
+                return count(callOptions, options, scope, next.get(), total);
+              }
+              next.ifPresent(token -> release(callOptions, request, token));
+              return CompletableFuture.completedFuture(new CountResult(total, raw.header()));
+            });
   }
 
   CompletableFuture<RawPage> rawPage(

@@ -4,6 +4,7 @@ import io.quorate.client.AsyncKv;
 import io.quorate.client.Bytes;
 import io.quorate.client.Consistency;
 import io.quorate.client.ConsistencyToken;
+import io.quorate.client.CountResult;
 import io.quorate.client.DeleteOptions;
 import io.quorate.client.DeleteRangeResult;
 import io.quorate.client.DeleteResult;
@@ -129,6 +130,11 @@ record KvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) implem
   public ScanPage scanPage(ScanOptions options, String page) {
     var token = PageToken.parse(page);
     return run(options.start().size(), scope -> kv.scanPage(callOptions, options, token, scope));
+  }
+
+  @Override
+  public CountResult count(ScanOptions options) {
+    return run(options.start().size(), scope -> kv.count(callOptions, options, scope));
   }
 
   @Override

@@ -109,6 +109,7 @@ final class ProtoEncoder {
         .setLimit(options.limit())
         .setPageBytes(options.pageBytes())
         .setKeysOnly(options.keysOnly())
+        .setDescending(options.descending())
         .setPin(true)
         .build();
   }

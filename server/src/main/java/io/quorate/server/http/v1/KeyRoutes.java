@@ -100,11 +100,19 @@ public final class KeyRoutes {
           @Nullable Long limit,
       @JsonPropertyDescription("next_page from the previous response") @Nullable String page,
       @JsonPropertyDescription("whether to omit the values") @Nullable Boolean keysOnly,
+      @JsonPropertyDescription("whether to list the keys from last to first")
+          @Nullable Boolean descending,
+      @JsonPropertyDescription(
+              "whether to return count instead of items; without a limit, it covers the whole"
+                  + " range")
+          @Nullable Boolean countOnly,
       @JsonPropertyDescription("whether all pages show the same state") @Nullable Boolean snapshot)
       implements KeyRange {}
 
   public record ListKeysResponse(
       List<KeyRecord> items,
+      @JsonPropertyDescription("with count_only, the number of keys that this page covers")
+          @Nullable Long count,
       @JsonPropertyDescription("absent on the last page") @Nullable String nextPage,
       ReadHeader header) {}
 
@@ -156,7 +164,11 @@ public final class KeyRoutes {
         Route.v1("DELETE", "/v1/keys/{key}", "deleteKey", "deletes a key")
             .write(DeleteKey.class, DeleteKeyResponse.class, KeyRoutes::delete)
             .asNonBlocking(),
-        Route.v1("GET", "/v1/keys", "listKeys", "lists the keys with a prefix or in a range")
+        Route.v1(
+                "GET",
+                "/v1/keys",
+                "listKeys",
+                "lists or counts the keys with a prefix or in a range")
             .read(ListKeys.class, ListKeysResponse.class, KeyRoutes::list),
         Route.v1("DELETE", "/v1/keys", "deleteKeys", "deletes keys with a prefix or in a range")
             .write(DeleteKeys.class, DeleteKeysResponse.class, KeyRoutes::deleteRange),
@@ -252,14 +264,20 @@ public final class KeyRoutes {
   private static CompletableFuture<ListKeysResponse> list(ListKeys request, ApiCall call) {
     KeyRange.Bounds bounds = request.bounds();
     boolean keysOnly = Boolean.TRUE.equals(request.keysOnly);
-    long limit = request.limit == null ? DEFAULT_PAGE_KEYS : request.limit;
+    boolean countOnly = Boolean.TRUE.equals(request.countOnly);
+    int limit = countOnly ? 0 : DEFAULT_PAGE_KEYS;
+    if (request.limit != null) {
+      limit = (int) JsonFields.inRange("limit", request.limit, 1, Integer.MAX_VALUE);
+    }
     ScanRequest.Builder scan =
         ScanRequest.newBuilder()
             .setStart(bounds.start())
             .setEnd(bounds.end())
-            .setLimit((int) JsonFields.inRange("limit", limit, 1, Integer.MAX_VALUE))
+            .setLimit(limit)
             .setPage(JsonFields.decodeBase64("page", Objects.requireNonNullElse(request.page, "")))
             .setKeysOnly(keysOnly)
+            .setDescending(Boolean.TRUE.equals(request.descending))
+            .setCountOnly(countOnly)
             .setPin(Boolean.TRUE.equals(request.snapshot));
     return call.read(ReadRequest.newBuilder().setScan(scan))
         .thenApply(
@@ -268,6 +286,7 @@ public final class KeyRoutes {
 
               return new ListKeysResponse(
                   page.getKvsList().stream().map(kv -> KeyRecord.of(kv, !keysOnly)).toList(),
+                  countOnly ? page.getCount() : null,
                   JsonFields.pageToken(page.getNextPage()),
                   ReadHeader.of(reply));
             });

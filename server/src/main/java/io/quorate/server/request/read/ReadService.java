@@ -291,8 +291,7 @@ public final class ReadService implements ReadApi, AutoCloseable {
       return serve(
           options,
           call,
-          new FirstPageScan(
-              range, range.start(), request.getPin(), cursors, call.caller().client()));
+          new FirstPageScan(range, Bytes.EMPTY, request.getPin(), cursors, call.caller().client()));
     }
     PageToken token = PageToken.decode(request.getPage(), range);
     if (token.isPinned() && !token.node().equals(source.nodeId())) {

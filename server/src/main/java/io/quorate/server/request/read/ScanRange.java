@@ -14,10 +14,12 @@ import io.quorate.proto.v1.QueryDocuments;
 import io.quorate.proto.v1.ScanPage;
 import io.quorate.proto.v1.ScanRequest;
 import io.quorate.server.api.RequestException;
+import io.quorate.store.StateReader;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
 
 /**
  * The validated parameters of a scan.
@@ -36,7 +38,9 @@ record ScanRange(
     Bytes end,
     int limit,
     int pageBytes,
-    boolean keysOnly) {
+    boolean keysOnly,
+    boolean descending,
+    boolean countOnly) {
   static final int DEFAULT_PAGE_BYTES = 1 << 20;
   static final int MAX_PAGE_BYTES = 4 << 20;
 
@@ -45,6 +49,9 @@ record ScanRange(
    * because their Java objects are then far larger than their encoded size.
    */
   static final int MAX_PAGE_RECORDS = 32_768;
+
+  /** The data that a page of a count covers. RocksDB reads the values along with the keys. */
+  private static final long COUNT_PAGE_BYTES = 256 << 20;
 
   static ScanRange of(String group, ScanRequest request) {
     long budget = Integer.toUnsignedLong(request.getPageBytes());
@@ -56,6 +63,11 @@ record ScanRange(
         && (!request.getStart().isEmpty() || !request.getEnd().isEmpty() || budget != 0)) {
       throw RequestException.invalid("a scan of a collection cannot set start, end or page_bytes");
     }
+    if (!request.getCollection().isEmpty() && (request.getDescending() || request.getCountOnly())) {
+      throw RequestException.invalid(
+          "a scan of a collection cannot set descending or count_only; use query_documents or"
+              + " count_documents");
+    }
     long limit = Integer.toUnsignedLong(request.getLimit());
     return new ScanRange(
         group,
@@ -64,7 +76,9 @@ record ScanRange(
         bound(request.getEnd()),
         (int) Math.min(limit, Integer.MAX_VALUE),
         budget == 0 ? DEFAULT_PAGE_BYTES : (int) budget,
-        request.getKeysOnly());
+        request.getKeysOnly(),
+        request.getDescending() && !request.getCountOnly(),
+        request.getCountOnly());
   }
 
   private static Bytes bound(ByteString wire) {
@@ -80,13 +94,15 @@ record ScanRange(
   }
 
   /**
-   * Returns a hash of the start key, the end key, the collection and the cluster ID. Page tokens
-   * contain this hash, so that a token cannot be used for another key range or another cluster.
+   * Returns a hash of the start key, the end key, the order, the collection and the cluster ID.
+   * Page tokens contain this hash, so that a token cannot be used for another key range or another
+   * cluster.
    */
   long hash() {
     try {
       MessageDigest sha = MessageDigest.getInstance("SHA-256");
       sha.update(group.getBytes(StandardCharsets.UTF_8));
+      sha.update((byte) (descending ? 1 : 0));
       byte[] name = collection.getBytes(StandardCharsets.UTF_8);
       sha.update(ByteBuffer.allocate(8).putInt(name.length).putInt(start.size()).flip());
       sha.update(name);
@@ -104,22 +120,54 @@ record ScanRange(
    */
   record Slice(ScanPage.Builder page, Bytes resume) {}
 
+  /** Reads the page at a position, which is empty for the first page. */
   Slice read(StateView view, Bytes from) {
     return collection.isEmpty() ? keys(view, from) : documents(view, from);
   }
 
   private Slice keys(StateView view, Bytes from) {
     var page = ScanPage.newBuilder();
-    if (!end.isEmpty() && from.compareTo(end) >= 0) {
-      return new Slice(page, Bytes.EMPTY);
+    Bytes lower = from.isEmpty() || descending ? start : from;
+    // Appending a zero byte gives the next possible key, so the page includes its position.
+    Bytes upper =
+        from.isEmpty() || !descending
+            ? end
+            : Bytes.wrap(Arrays.copyOf(from.array(), from.size() + 1));
+    if (!contains(lower)) {
+      return new Slice(countOnly ? page.setCount(0) : page, Bytes.EMPTY);
+    }
+    if (countOnly) {
+      var counter = new KeyCounter();
+      view.sizes("", lower, upper, counter);
+      return new Slice(page.setCount(counter.keys), counter.resume);
     }
     int records = limit == 0 ? MAX_PAGE_RECORDS : Math.min(limit, MAX_PAGE_RECORDS);
-    RangeScanPage found = view.scan(from, end, records, pageBytes, keysOnly);
+    RangeScanPage found =
+        descending
+            ? view.scanDescending(lower, upper, records, pageBytes, keysOnly)
+            : view.scan(lower, upper, records, pageBytes, keysOnly);
     found.records().forEach(record -> page.addKvs(record.toProto()));
     for (int i = 0; i < found.omittedBytes().size(); i++) {
       page.setKvs(i, page.getKvs(i).toBuilder().setValueBytes(found.omittedBytes().get(i)));
     }
     return new Slice(page, found.resume());
+  }
+
+  private final class KeyCounter implements StateReader.SizeVisitor {
+    private long keys;
+    private long totalBytes;
+    private Bytes resume = Bytes.EMPTY;
+
+    @Override
+    public boolean visit(Bytes name, long bytes) {
+      if (limit != 0 && (keys == limit || totalBytes >= COUNT_PAGE_BYTES)) {
+        resume = name;
+        return false;
+      }
+      keys++;
+      totalBytes += bytes;
+      return true;
+    }
   }
 
   /** Reads a page of an unfiltered query. The scan's position is that query's page token. */
