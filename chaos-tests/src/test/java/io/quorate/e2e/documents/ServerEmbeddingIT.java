@@ -270,9 +270,11 @@ class ServerEmbeddingIT {
       collection(model);
       var original = send(write);
       assertTrue(original.getResult().hasPutDocuments(), original::toString);
+      node.client().kv().put("later", "v");
       BROKEN_MODELS.add(model);
       var retry = send(write);
       assertTrue(retry.getDuplicate());
+      assertEquals(original.getToken().getRevision(), retry.getToken().getRevision());
       assertEquals(original.getResult(), retry.getResult());
     }
 

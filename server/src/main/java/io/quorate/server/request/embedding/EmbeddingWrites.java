@@ -92,7 +92,14 @@ public record EmbeddingWrites(
             reply -> {
               ResolveResult resolved = reply.getResult().getResolve();
               if (resolved.getApplied()) {
-                return reply.toBuilder().setResult(resolved.getResult()).setDuplicate(true).build();
+                // A watch that started at the lookup's revision would miss the writes in between.
+                var result = resolved.getResult();
+                long revision = Math.max(result.getRevision(), result.getObservedRevision());
+                return reply.toBuilder()
+                    .setResult(result.toBuilder().setObservedRevision(revision))
+                    .setToken(reply.getToken().toBuilder().setRevision(revision))
+                    .setDuplicate(true)
+                    .build();
               }
               if (reply.getDuplicate() || reply.getResult().hasRejected()) {
                 return reply;
