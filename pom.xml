@@ -30,6 +30,7 @@
     <module>ratis-statemachine</module>
     <module>server</module>
     <module>client</module>
+    <module>integrations/client-shaded</module>
     <module>integrations/embedded</module>
     <module>harness</module>
     <module>cli</module>
@@ -69,6 +70,8 @@
     <japicmp.skip>${skipTests}</japicmp.skip>
     <!-- The modules that support Java 17 set this to a phase, in which the integration profile repeats their tests on JDK 17. -->
     <jdk17.tests.phase>none</jdk17.tests.phase>
+    <!-- The phase in which quorate-client-shaded is shaded. The quick profile skips that step. -->
+    <shade.phase>package</shade.phase>
     <!-- The seed of all randomized tests. -Dquorate.seed=random picks a new one, which the tests print. -->
     <quorate.seed>1</quorate.seed>
     <!-- In the default tier, the slowest randomized tests use smaller counts; see TestScale. -->
@@ -108,6 +111,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-client-shaded</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -459,6 +467,11 @@
           <artifactId>maven-dependency-plugin</artifactId>
           <version>3.11.0</version>
         </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-toolchains-plugin</artifactId>
+          <version>3.3.0</version>
+        </plugin>
         <!-- Enabled by the modules that applications depend on. -->
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -621,7 +634,6 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-toolchains-plugin</artifactId>
-            <version>3.3.0</version>
             <executions>
               <execution>
                 <id>jdk-25</id>
@@ -704,6 +716,7 @@
       <properties>
         <enforcer.skip>true</enforcer.skip>
         <japicmp.skip>true</japicmp.skip>
+        <shade.phase>none</shade.phase>
         <maven.source.skip>true</maven.source.skip>
         <maven.compiler.showWarnings>false</maven.compiler.showWarnings>
         <quorate.aot.skip>true</quorate.aot.skip>

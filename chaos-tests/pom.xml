@@ -66,15 +66,28 @@
       <groupId>com.google.errorprone</groupId>
       <artifactId>error_prone_annotations</artifactId>
     </dependency>
+    <!-- These tests use the unshaded client, because some call its internal classes. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-embedded</artifactId>
       <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>io.quorate</groupId>
+          <artifactId>quorate-client-shaded</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-testkit</artifactId>
       <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>io.quorate</groupId>
+          <artifactId>quorate-client-shaded</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.apache.ratis</groupId>
@@ -157,7 +170,7 @@
       <dependencies>
         <dependency>
           <groupId>io.quorate</groupId>
-          <artifactId>quorate-spring-boot-starter</artifactId>
+          <artifactId>quorate-consumer-tests</artifactId>
           <version>${project.version}</version>
           <type>pom</type>
           <scope>test</scope>

@@ -18,6 +18,7 @@
     <module>langchain4j</module>
     <module>spring-ai</module>
     <module>shedlock</module>
+    <module>consumer-tests</module>
   </modules>
 
   <properties>
@@ -30,7 +31,7 @@
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-client</artifactId>
+      <artifactId>quorate-client-shaded</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

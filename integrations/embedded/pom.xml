@@ -32,7 +32,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-client</artifactId>
+      <artifactId>quorate-client-shaded</artifactId>
     </dependency>
   </dependencies>
   <build>

@@ -20,12 +20,18 @@
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-client</artifactId>
+      <artifactId>quorate-client-shaded</artifactId>
     </dependency>
     <!-- Provides local clusters and fault injection. It also pulls in the server, which nodes need on their class path. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-harness</artifactId>
+      <exclusions>
+        <exclusion>
+          <groupId>io.quorate</groupId>
+          <artifactId>quorate-client</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -3,6 +3,7 @@ package io.quorate.client.internal;
 import static io.quorate.client.internal.ProtoDecoder.instant;
 import static io.quorate.client.internal.ProtoDecoder.nonEmpty;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.client.ArchiveStatus;
 import io.quorate.client.ClusterStatus;
 import io.quorate.client.Election;
@@ -234,8 +235,19 @@ public final class StatusDecoder {
         nonEmpty(security.getReloadError()));
   }
 
-  /** Extracts the replication lag. Public so that an embedded node can decode its own status. */
-  public static ReplicationLag lag(io.quorate.proto.v1.NodeStatus node) {
+  /**
+   * Extracts the replication lag from the serialized status of an embedded node, which does not
+   * share its protobuf classes with the shaded client.
+   */
+  public static ReplicationLag lag(byte[] nodeStatus) {
+    try {
+      return lag(io.quorate.proto.v1.NodeStatus.parseFrom(nodeStatus));
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalArgumentException("cannot parse the status of a node", e);
+    }
+  }
+
+  private static ReplicationLag lag(io.quorate.proto.v1.NodeStatus node) {
     return new ReplicationLag(
         count(node.hasLagEntries(), node.getLagEntries()),
         count(node.hasLagOperations(), node.getLagOperations()),

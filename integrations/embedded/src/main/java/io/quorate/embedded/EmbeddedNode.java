@@ -129,7 +129,7 @@ public final class EmbeddedNode implements AutoCloseable {
    */
   public ReplicationLag replicationLag() {
     NodeStatus status = node.status();
-    return status.getLeaderReady() ? ReplicationLag.ZERO : StatusDecoder.lag(status);
+    return status.getLeaderReady() ? ReplicationLag.ZERO : StatusDecoder.lag(status.toByteArray());
   }
 
   /** Returns the cluster's status, as reported by any reachable node. */

@@ -1,4 +1,4 @@
-package io.quorate.spring.boot;
+package io.quorate.consumer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -23,11 +23,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.util.FileSystemUtils;
 
 /**
  * Builds and runs the example application with each supported Spring Boot version. Every version
- * imposes its own versions of the client's libraries, of which 4.1.0 has the oldest gRPC.
+ * imposes its own versions of SLF4J, OpenTelemetry and Micrometer.
  */
 @QuorateCluster(nodes = 1, settings = "preset=ci")
 class BootVersionsIT {
@@ -43,10 +42,11 @@ class BootVersionsIT {
       String version, ClusterControl cluster, QuorateClient client) throws Exception {
     build(version);
     assertPackagesThisBuildOf(QuorateClient.class);
-    assertPackagesThisBuildOf(QuorateProperties.class);
+    assertPackagesThisBuildOf(Class.forName("io.quorate.spring.boot.QuorateProperties"));
     Process application =
-        start(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        Programs.start(
+            project,
+            Programs.java(),
             "-XX:TieredStopAtLevel=1",
             "-jar",
             "target/application.jar",
@@ -81,22 +81,15 @@ class BootVersionsIT {
   }
 
   private void build(String version) throws IOException, InterruptedException {
-    FileSystemUtils.copyRecursively(EXAMPLE.resolve("src"), project.resolve("src"));
+    try (var files = Files.walk(EXAMPLE.resolve("src"))) {
+      for (Path file : files.toList()) Files.copy(file, project.resolve(EXAMPLE.relativize(file)));
+    }
     // The first version in the file is that of the parent.
     String pom =
         Files.readString(EXAMPLE.resolve("pom.xml"))
             .replaceFirst("<version>[^<]*", "<version>" + version);
     Files.writeString(project.resolve("pom.xml"), pom);
-    Process maven =
-        start(
-            Path.of(System.getProperty("maven.home"), "bin", "mvn").toString(),
-            "--batch-mode",
-            "--quiet",
-            "-Dmaven.repo.local=" + System.getProperty("maven.repo.local"),
-            "-Dmaven.test.skip=true",
-            "package");
-    int status = maven.waitFor();
-    assertThat(status).as(output()).isZero();
+    Programs.maven(project, "-Dmaven.test.skip=true", "package");
   }
 
   /** The local repository may also hold jars from earlier builds, even of the same version. */
@@ -106,20 +99,6 @@ class BootVersionsIT {
       Path packaged = application.getPath("BOOT-INF/lib", jar.getFileName().toString());
       assertThat(Files.mismatch(packaged, jar)).as("first difference from %s", jar).isEqualTo(-1);
     }
-  }
-
-  private Process start(String... command) throws IOException {
-    var builder =
-        new ProcessBuilder(command)
-            .directory(project.toFile())
-            .redirectErrorStream(true)
-            .redirectOutput(project.resolve("output.log").toFile());
-    builder
-        .environment()
-        .put(
-            "MAVEN_OPTS",
-            "-XX:TieredStopAtLevel=1 " + System.getenv().getOrDefault("MAVEN_OPTS", ""));
-    return builder.start();
   }
 
   private String awaitPort(Process application) throws IOException {
@@ -133,7 +112,7 @@ class BootVersionsIT {
   }
 
   private String output() throws IOException {
-    return Files.readString(project.resolve("output.log"));
+    return Programs.output(project);
   }
 
   private static String get(HttpClient http, URI uri) throws IOException, InterruptedException {
