@@ -78,6 +78,15 @@
     <!-- Builds target/quorate.jar and target/lib, which are all that `java -jar` needs. The jar is not shaded: copying is faster,
          service files need no merging, and each library keeps its signature and license. -->
     <finalName>quorate</finalName>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <!-- Only the runnable jar has logback.xml at its root. In a library, the file would configure the application's logging. -->
+      <resource>
+        <directory>../server/src/main/resources/io/quorate/server/logging</directory>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

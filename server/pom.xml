@@ -204,6 +204,16 @@
 
   <build>
     <plugins>
+      <!-- At the root of the jar, this file would configure the logging of an application that embeds a node. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <excludes>
+            <exclude>logback.xml</exclude>
+          </excludes>
+        </configuration>
+      </plugin>
       <!-- git.properties: the commit that status and version output report. -->
       <plugin>
         <groupId>io.github.git-commit-id</groupId>

@@ -79,7 +79,7 @@ final class InProcessLog implements Executor, AutoCloseable {
       }
       var configurator = new JoranConfigurator();
       configurator.setContext(context);
-      configurator.doConfigure(Main.class.getResource("/logback.xml"));
+      configurator.doConfigure(Main.class.getResource("/io/quorate/server/logging/logback.xml"));
     } catch (JoranException e) {
       throw new IllegalStateException(e);
     }

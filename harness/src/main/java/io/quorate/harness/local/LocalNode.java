@@ -84,6 +84,11 @@ public record LocalNode(
     return files().log();
   }
 
+  /** Returns an optional directory of jars that come first on the node's class path. */
+  public Path libraries() {
+    return directory.resolve("lib");
+  }
+
   public LocalNode running(long newPid, long newStartedMs) {
     return new LocalNode(name, intended, basePort, directory, newPid, newStartedMs);
   }

@@ -7,6 +7,7 @@ import io.quorate.server.Main;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -71,6 +72,13 @@ public enum NodeJvmOptions {
           "-XX:+IgnoreUnrecognizedVMOptions",
           "-XX:-AOTReplayTraining",
           "-XX:Tier3LoadFeedback=1");
+
+  /** Selects the server's logging provider and configuration over those on a test class path. */
+  private static final List<String> LOGGING =
+      List.of(
+          "-Dslf4j.provider=ch.qos.logback.classic.spi.LogbackServiceProvider",
+          "-Dslf4j.internal.verbosity=WARN",
+          "-Dlogback.configurationFile=io/quorate/server/logging/logback.xml");
 
   /** The file name of the AOT cache or CDS archive that the build records for these options. */
   private final String cacheName;
@@ -138,11 +146,18 @@ public enum NodeJvmOptions {
     return value.isBlank() ? List.of() : List.of(value.strip().split("\\s+"));
   }
 
-  /** Returns the command with which {@code quorate up} starts a node from this JVM's class path. */
-  List<String> command(Map<String, String> environment) {
+  /**
+   * Returns the command with which {@code quorate up} starts a node from this JVM's class path.
+   *
+   * @param libraries a directory whose jars precede that class path, if it exists
+   */
+  List<String> command(Map<String, String> environment, Path libraries) {
     var classPath = classPath();
+    if (Files.isDirectory(libraries)) {
+      classPath = libraries.toAbsolutePath() + "/*" + File.pathSeparator + classPath;
+    }
     var additions = new ArrayList<>(userOptions(environment));
-    if (!isJar(classPath)) additions.add("-Dlogback.configurationFile=" + loggingConfig());
+    if (!isJar(classPath)) additions.addAll(LOGGING);
     return command(additions, classPath, MAIN);
   }
 
@@ -168,15 +183,6 @@ public enum NodeJvmOptions {
   private static String classPath() {
     var current = System.getProperty("java.class.path");
     return isJar(current) ? Path.of(current).toAbsolutePath().toString() : current;
-  }
-
-  /**
-   * Returns the location of the server's Logback configuration. It must be passed to nodes
-   * explicitly, because a test class path also contains the tests' configuration.
-   */
-  private static String loggingConfig() {
-    var home = Main.class.getProtectionDomain().getCodeSource().getLocation().toString();
-    return home.endsWith(".jar") ? "jar:" + home + "!/logback.xml" : home + "logback.xml";
   }
 
   private static boolean isJar(String classPath) {

@@ -55,7 +55,7 @@ public final class NodeProcess implements AutoCloseable {
   static LocalNode start(LocalNode node, Map<String, String> environment) throws IOException {
     var jvm = NodeJvmOptions.selectedBy(environment);
     var command = new ArrayList<>(detached());
-    command.addAll(jvm.command(environment));
+    command.addAll(jvm.command(environment, node.libraries()));
     command.addAll(List.of("--config", node.config().toString()));
     var variables = new HashMap<>(environment);
     variables.remove(ENDPOINTS_VARIABLE);

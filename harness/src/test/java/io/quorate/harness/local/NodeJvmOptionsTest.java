@@ -44,7 +44,7 @@ class NodeJvmOptionsTest {
     var environment = Map.of("QUORATE_JVM_OPTS", " -Xmx1g  -Xss1m");
     var expected = new ArrayList<>(NodeJvmOptions.PRODUCTION.options());
     expected.addAll(List.of("-Xmx1g", "-Xss1m"));
-    var command = NodeJvmOptions.selectedBy(environment).command(environment);
+    var command = NodeJvmOptions.selectedBy(environment).command(environment, Path.of("lib"));
     assertEquals(expected, command.subList(1, 1 + expected.size()));
   }
 }

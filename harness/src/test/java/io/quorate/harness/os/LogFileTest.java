@@ -70,7 +70,7 @@ class LogFileTest {
     var context = new LoggerContext();
     var configurator = new JoranConfigurator();
     configurator.setContext(context);
-    var layout = LogFileTest.class.getResource("/logback.xml");
+    var layout = LogFileTest.class.getResource("/io/quorate/server/logging/logback.xml");
     configurator.doConfigure(Objects.requireNonNull(layout));
     var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
     var stdout = (OutputStreamAppender<ILoggingEvent>) root.getAppender("STDOUT");

@@ -191,6 +191,20 @@ class ClassPathsIT {
     assertThat(files).isNotEmpty().filteredOn(file -> !seen.add(file)).isEmpty();
   }
 
+  @Test
+  void anEmbeddedNodeWorksAndLeavesLogbackUnconfigured() throws Exception {
+    assertThat(run(Programs.java(), "embedded", "WithEmbeddedNode"))
+        .contains("INFO is enabled: true", "read hello", "lag: OptionalLong");
+  }
+
+  @Test
+  void aTestAndItsNodesUseTheirOwnLoggingProviders() throws Exception {
+    assertThat(run(Programs.java(), "testkit", "WithTestKit"))
+        .contains("[main] INFO application - read hello")
+        .containsPattern("node: \\d{4}-\\S+Z INFO ")
+        .doesNotContain("SLF4J", "INFO org.apache.ratis", "DEBUG");
+  }
+
   private static String connectionString(ClusterControl cluster) {
     Path directory = cluster.certificateDirectory();
     return "quorate://%s/?timeout=30s&cacert=%s&tls-cert=%s&tls-key=%s"

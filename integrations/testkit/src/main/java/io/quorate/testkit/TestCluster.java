@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /** Owns the server processes, the client and the temporary directory of one test class. */
@@ -41,6 +42,7 @@ final class TestCluster implements AutoCloseable {
             PortAllocator.blocks(annotation.nodes() + annotation.learners()),
             settings(annotation));
     var processes = LocalCluster.create(annotation.tls() ? file.withTls() : file, System.getenv());
+    for (var node : processes.nodes()) extractLoggingLibraries(node.libraries());
     var timeout = Duration.ofSeconds(annotation.timeoutSeconds());
     // Child processes outlive the JVM, so kill them if the JVM exits in the middle of a test run.
     Runtime.getRuntime().addShutdownHook(new Thread(() -> killAll(processes), "quorate-testkit"));
@@ -51,6 +53,18 @@ final class TestCluster implements AutoCloseable {
       throw e;
     }
     return new TestCluster(directory, processes, timeout);
+  }
+
+  /** Gives a node its own Logback, which must stay off the class path of the tests. */
+  private static void extractLoggingLibraries(Path directory) throws IOException {
+    Files.createDirectories(directory);
+    for (var name : List.of("logback-classic.jar", "logback-core.jar", "slf4j-api.jar")) {
+      try (var jar = TestCluster.class.getResourceAsStream(name)) {
+        if (jar == null)
+          throw new IOException("the test kit lacks " + name + "; build it with Maven");
+        Files.copy(jar, directory.resolve(name));
+      }
+    }
   }
 
   private static void killAll(LocalCluster processes) {

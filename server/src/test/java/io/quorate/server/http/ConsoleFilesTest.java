@@ -129,7 +129,7 @@ class ConsoleFilesTest {
         "/console/vendor",
         "/console/vendor/",
         "/console//index.html",
-        "/console/../logback.xml",
+        "/console/../io/quorate/server/logging/logback.xml",
         "/console/../console/index.html",
         "/console/styles/../index.html",
         "/console/%2e%2e/console/index.html",
