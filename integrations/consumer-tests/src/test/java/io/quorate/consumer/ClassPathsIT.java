@@ -133,7 +133,7 @@ class ClassPathsIT {
   void theApiMentionsNoShadedType() throws IOException {
     var arguments = new ArrayList<>(List.of("-protected", "-cp", clientJar().toString()));
     for (String file : files(clientJar())) {
-      if (file.matches("io/quorate/client/[\\w$]+\\.class"))
+      if (file.matches("io/quorate/client/(recipes/)?[\\w$]+\\.class"))
         arguments.add(file.replace(".class", ""));
     }
     assertThat(runTool("javap", arguments.toArray(String[]::new)).lines())
