@@ -1,6 +1,7 @@
 package io.quorate.server.peer;
 
 import io.quorate.command.Entry;
+import io.quorate.server.raft.CommitPolicy;
 import io.quorate.server.raft.CommittedEntry;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.raft.GroupSpec;
@@ -25,6 +26,7 @@ public final class FakeGroup implements Consensus {
 
   public volatile Leadership leadership;
   public volatile Membership membership;
+  public volatile CommitPolicy commitPolicy = Consensus.super.commitPolicy();
   public volatile long commitIndex = 10;
   public volatile String groupId = GROUP;
 
@@ -68,6 +70,11 @@ public final class FakeGroup implements Consensus {
     leadership = next;
     listeners.forEach(Runnable::run);
     return this;
+  }
+
+  @Override
+  public CommitPolicy commitPolicy() {
+    return commitPolicy;
   }
 
   @Override

@@ -279,6 +279,11 @@ public final class WriteService implements WriteApi {
       return new CompletionException(failure);
     }
     Error error = unmet.error();
+    if (error.getOutcome() == Outcome.APPLIED && proposal.applied().result().hasRejected()) {
+      // The entry was applied, but the write was not. A retry receives the rejection.
+      return RequestException.timeout(
+          Outcome.UNKNOWN, "too few members stored the write's log entry within the deadline");
+    }
     WriteReply reply = replies.of(proposal, concern, error.getAcknowledgedByList());
     return new RequestException(error.toBuilder().setWrite(reply).build());
   }

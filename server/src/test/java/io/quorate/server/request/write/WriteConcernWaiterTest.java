@@ -23,15 +23,21 @@ import io.quorate.server.TestResults;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.cluster.FakeReplicator;
 import io.quorate.server.concurrent.Ticker;
 import io.quorate.server.peer.FakeGroup;
+import io.quorate.server.raft.AutoFailoverCommitPolicy;
+import io.quorate.server.raft.CommitPolicySelector;
 import io.quorate.server.raft.CommittedEntry;
+import io.quorate.server.raft.EffectiveReplicationMode;
+import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.Membership;
 import io.quorate.server.raft.ReplicationTracker;
 import io.quorate.server.security.Authorizer;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -155,6 +161,23 @@ class WriteConcernWaiterTest {
         7, write(done, ALL, Duration.ofMinutes(5)).get(1, TimeUnit.MINUTES).getToken().getIndex());
     joining.clear();
     assertThrows(ExecutionException.class, () -> write(done, ALL, Duration.ofMillis(10)).get());
+  }
+
+  @Test
+  void aRejectedWriteThatMissesTheDefaultConcernIsNotReportedAsApplied() {
+    var raft = new FakeReplicator("a").voters("a", "b", "c").lead(1).caughtUp("b", "c");
+    raft.origin =
+        new GroupSpec("group", 1, List.of(), null, new EffectiveReplicationMode("sync", 2));
+    var peers = new AutoFailoverCommitPolicy.Peers(_ -> false, _ -> true, _ -> true, _ -> true);
+    group.commitPolicy =
+        new CommitPolicySelector(raft, FakeReplicator.config(Map.of()), peers).get();
+    var rejection = TestResults.rejected(ErrorCode.PRECONDITION_FAILED, "exists", 3, 3);
+
+    var failed =
+        assertThrows(ExecutionException.class, write(rejection, ALL, Duration.ofSeconds(1))::get);
+
+    Error error = assertInstanceOf(RequestException.class, failed.getCause()).error();
+    assertEquals(Outcome.UNKNOWN, error.getOutcome(), error::toString);
   }
 
   @Test
