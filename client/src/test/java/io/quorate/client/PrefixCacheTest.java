@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.quorate.client.recipes.PrefixCache;
+import io.quorate.proto.v1.ErrorCode;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
@@ -62,6 +63,29 @@ class PrefixCacheTest {
         assertEquals(
             List.of("recreated", "same"),
             cache.snapshot().keySet().stream().map(Bytes::utf8).toList());
+      }
+    }
+  }
+
+  @Test
+  void aCacheThatHasWorkedOutlastsRejectedCredentials() {
+    try (var cluster = new FakeCluster(1);
+        var client = cluster.client().build()) {
+      var server = cluster.watch;
+      server.endSnapshot();
+      try (var cache = PrefixCache.start(client, "", listener)) {
+        awaitCurrent(server);
+        server.refusal = node -> ErrorCode.UNAUTHENTICATED;
+        calls.clear();
+        server.failStreams(ErrorCode.UNAUTHENTICATED);
+        await().until(() -> calls.contains("stale"));
+        try (var misconfigured = PrefixCache.start(client, "")) {
+          await().until(() -> misconfigured.completion().isCompletedExceptionally());
+        }
+        assertFalse(cache.completion().isDone());
+
+        server.refusal = node -> null;
+        awaitCurrent(server);
       }
     }
   }

@@ -85,6 +85,27 @@ class RecipesIT {
   }
 
   @Test
+  void aCacheThatReceivesOnlyTransactionsStaysCurrent() throws Exception {
+    var states = new CopyOnWriteArrayList<Boolean>();
+    var listener =
+        new PrefixCache.Listener() {
+          @Override
+          public void onChange(PrefixCache.Change change) {}
+
+          @Override
+          public void onCurrentChanged(boolean current) {
+            states.add(current);
+          }
+        };
+    var pair = Transaction.when().then(Op.put("pairs/a", ""), Op.put("pairs/b", ""));
+    try (var cache = PrefixCache.start(client, "pairs/", listener)) {
+      assertTrue(cache.awaitCurrent(TIMEOUT));
+      await().during(Duration.ofSeconds(4)).until(() -> client.kv().transaction(pair).succeeded());
+      assertEquals(List.of(true), states);
+    }
+  }
+
+  @Test
   void aBlockedListenerMakesTheCacheStaleUntilItHasCaughtUp() throws Exception {
     var permits = new Semaphore(0);
     try (var cache = PrefixCache.start(client, "blocked/", _ -> permits.acquireUninterruptibly())) {

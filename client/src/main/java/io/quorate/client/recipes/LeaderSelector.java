@@ -3,6 +3,7 @@ package io.quorate.client.recipes;
 import io.quorate.client.Elections;
 import io.quorate.client.Leadership;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.WatchBuilder;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +31,7 @@ public final class LeaderSelector extends Recipe {
   }
 
   private final Elections elections;
+  private final WatchBuilder watches;
   private final String name;
   private final String value;
   private final Task task;
@@ -41,6 +43,7 @@ public final class LeaderSelector extends Recipe {
     super(client, "leader selector for " + name);
     this.elections = client.elections().withTtl(Objects.requireNonNull(ttl, "ttl"));
     this.name = Objects.requireNonNull(name, "name");
+    this.watches = client.kv().watchPrefix(name + "/");
     this.value = Objects.requireNonNull(value, "value");
     this.task = Objects.requireNonNull(task, "task");
   }
@@ -67,6 +70,11 @@ public final class LeaderSelector extends Recipe {
 
   @Override
   void attempt() {
+    if (!accepted) {
+      // A campaign does not return while another candidate leads.
+      watches.open().close();
+      accepted = true;
+    }
     try (var leadership = elections.campaign(name, value)) {
       lead(leadership);
     }

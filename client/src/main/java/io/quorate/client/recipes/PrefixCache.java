@@ -108,6 +108,7 @@ public final class PrefixCache extends Recipe {
    * Returns whether the cache is keeping up with the cluster. It is not current while it loads,
    * once it has been disconnected or delayed by its listeners for three seconds, or after it has
    * stopped. Even a current cache receives writes asynchronously, and so can miss the latest ones.
+   * A backlog on the server or in the network is not detected.
    */
   public boolean isCurrent() {
     synchronized (lock) {
@@ -133,9 +134,13 @@ public final class PrefixCache extends Recipe {
     try (var watch = watches.withSnapshot().open()) {
       var pending = new ArrayList<WatchEvent>();
       var loaded = false;
+      var wasIdle = false;
+      accepted = true;
       while (isRunning()) {
         var buffered = watch.poll(Duration.ZERO);
         var event = buffered.or(() -> watch.poll(POLL_INTERVAL)).orElse(null);
+        // The later events of a transaction arrive with its first, so they are always buffered.
+        wasIdle = pending.isEmpty() ? buffered.isEmpty() : wasIdle;
         reportCurrent();
         if (event == null) {
           continue;
@@ -151,7 +156,7 @@ public final class PrefixCache extends Recipe {
           loaded = true;
         }
         if (loaded && pending.isEmpty() && isRunning()) {
-          onProgress(event.revision(), buffered.isEmpty());
+          onProgress(event.revision(), wasIdle);
         }
       }
     } finally {

@@ -16,8 +16,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A recipe runs on its own daemon thread, so it can start while the cluster is unreachable. It
  * retries after a failure, with a delay that grows from about 100 ms to 5 seconds. It stops when it
- * or its client is closed, or after a permanent error: rejected credentials, a missing permission,
- * an invalid argument, a refused request, or a node of another cluster. It cannot be restarted.
+ * or its client is closed, or after a permanent error: a missing permission, an invalid argument or
+ * a refused request. Rejected credentials and a node of another cluster are permanent errors only
+ * until its first successful request. It cannot be restarted.
  */
 public abstract sealed class Recipe implements AutoCloseable
     permits LeaderSelector, PrefixCache, Registration {
@@ -33,6 +34,10 @@ public abstract sealed class Recipe implements AutoCloseable
 
   final Logger log = LoggerFactory.getLogger(getClass());
   final String description;
+
+  /** Whether the cluster has served a request. Only the recipe's thread uses this field. */
+  boolean accepted;
+
   private final QuorateClient client;
   private final Thread thread;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -80,6 +85,15 @@ public abstract sealed class Recipe implements AutoCloseable
     var unused = failure == null ? ended.complete(null) : ended.completeExceptionally(failure);
   }
 
+  /** Once a recipe has worked, a token may be about to be rotated, or an address be reused. */
+  private boolean isPermanent(QuorateException e) {
+    return switch (e.code()) {
+      case PERMISSION_DENIED, INVALID_ARGUMENT, TOO_LARGE, REFUSED -> true;
+      case UNAUTHENTICATED, WRONG_CLUSTER -> !accepted;
+      default -> false;
+    };
+  }
+
   private void retry() {
     long delayMs = 0;
     while (isRunning()) {
@@ -90,11 +104,10 @@ public abstract sealed class Recipe implements AutoCloseable
         if (!isRunning()) {
           return;
         }
-        switch (e.code()) {
-          case UNAUTHENTICATED, PERMISSION_DENIED, WRONG_CLUSTER -> throw e;
-          case INVALID_ARGUMENT, TOO_LARGE, REFUSED -> throw e;
-          default -> log.warn("the {} will retry after an error: {}", description, e.getMessage());
+        if (isPermanent(e)) {
+          throw e;
         }
+        log.warn("the {} will retry after an error: {}", description, e.getMessage());
       }
       var ranLong = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) > MAX_DELAY_MS;
       delayMs = ranLong || delayMs == 0 ? MIN_DELAY_MS : Math.min(2 * delayMs, MAX_DELAY_MS);

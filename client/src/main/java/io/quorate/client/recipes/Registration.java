@@ -91,6 +91,7 @@ public final class Registration extends Recipe {
     if (!hasLease()) {
       stopRenewing();
       var lease = renewOrGrant();
+      accepted = true;
       leaseId = lease.id();
       keepAlive = leases.autoKeepAlive(lease);
     }
