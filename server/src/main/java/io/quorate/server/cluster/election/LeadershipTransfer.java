@@ -84,6 +84,7 @@ public final class LeadershipTransfer {
    *     or {@code NOT_LEADER}
    */
   public LeaderChange stepDown(String trigger, String requestedBy, Deadline deadline) {
+    awaitMembershipChange(trigger, deadline);
     MembershipChanger.requireLeader(replicator);
     LeadershipTransferTargets.Candidates choice = targets.rank();
     if (choice.eligible().isEmpty()) {
@@ -111,6 +112,18 @@ public final class LeadershipTransfer {
     throw failure;
   }
 
+  /** The status lists a new voter before the change commits, and until then none is eligible. */
+  private void awaitMembershipChange(String trigger, Deadline deadline) {
+    if (StepDownAnnouncements.PLANNED.contains(trigger)) {
+      BlockingWaits.until(
+          () ->
+              !replicator.leadership().ready()
+                  || (replicator.membership().previousVoters().isEmpty()
+                      && replicator.commitIndex() >= replicator.configurationIndex()),
+          deadline.atMost(MAX_TRANSFER_TIME));
+    }
+  }
+
   private String promotionAdvice() {
     return replicator.commitPolicy().hasPrimary()
         ? "; to make a replica the primary, use `quorate switchover`"
@@ -129,6 +142,7 @@ public final class LeadershipTransfer {
    */
   public LeaderChange transferTo(
       PeerAddress target, String trigger, String requestedBy, Deadline deadline) {
+    awaitMembershipChange(trigger, deadline);
     requireEligible(target);
     return transferTo(target, List.of(), trigger, requestedBy, deadline);
   }

@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 
 /** Tests leadership transfers and draining on node a, the leader of {a, b, c}. */
@@ -159,6 +160,25 @@ class LeadershipTest {
             .contains("b is 4900 entries behind"));
     assertEquals(List.of(), announced);
     assertEquals(List.of(), raft.transfers);
+  }
+
+  @Test
+  void stepDownWaitsForAMembershipChangeThatIsAboutToCommit() throws Exception {
+    raft.configurationIndex = raft.commitIndex + 1;
+    var change =
+        new FutureTask<>(
+            () ->
+                leadershipTransfer.stepDown(
+                    "step_down", "", Deadline.after(Duration.ofMinutes(1))));
+    Thread caller = Thread.ofPlatform().start(change);
+    await()
+        .pollInterval(Duration.ofMillis(1))
+        .until(() -> change.isDone() || caller.getState() == Thread.State.TIMED_WAITING);
+
+    raft.matchIndexes.put("c", raft.configurationIndex);
+    raft.commitIndex = raft.configurationIndex;
+
+    assertEquals("c", change.get().getLeader());
   }
 
   @Test
