@@ -79,6 +79,8 @@ class FailedApplyTest {
         });
     replicator.start();
     assertTrue(ready.await(30, TimeUnit.SECONDS));
+    // Ratis reports a leader as ready before the leader's first entry has been stored.
+    state.awaitApplied(0).get(30, TimeUnit.SECONDS);
   }
 
   @Test
