@@ -336,6 +336,8 @@ class ReplicationModeIT {
   @Test
   void partitionedReplicaExportsItsLagAndALostLockNamesTheMissingMajority() throws Exception {
     start("async", "n2");
+    // The lag of a replica is unknown until the primary has reported it once.
+    await().until(() -> n2.server().status().hasLagEntries());
     var loss = new CompletableFuture<LockLoss>();
     client.locks().withTtl(Duration.ofSeconds(3)).acquire("job").onLost(loss::complete);
     cluster.network().link("n1", "n2").hold();
@@ -350,7 +352,8 @@ class ReplicationModeIT {
     assertAll(
         () -> assertContains(message, "majority"),
         () -> assertEquals(-1, n1.server().status().getReplicas(0).getCatchUpMs()),
-        () -> assertTrue(status.getLagMs() >= 1000 && metric(n2, "lag_ms") >= status.getLagMs()),
+        () -> assertTrue(status.getLagMs() >= 1000, status::toString),
+        () -> assertTrue(metric(n2, "lag_ms") >= status.getLagMs(), "the exported lag"),
         () -> assertEquals(Double.NaN, metric(n2, "lag_operations")),
         () -> assertFalse(get(n2, "/replication/stats").body().contains("operations_pending\":0")));
     cluster.network().heal();
