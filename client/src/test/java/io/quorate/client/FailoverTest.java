@@ -105,6 +105,22 @@ class FailoverTest {
   }
 
   @Test
+  void completesACommandWhoseNodeIsEjectedBecauseOfAnotherCall() {
+    var stalled = cluster.node(1);
+    var transfer =
+        CompletableFuture.supplyAsync(
+            () -> client.admin().transferLeadership("n2", Duration.ofSeconds(30)));
+    var response = stalled.pendingTransfer.join();
+    var unused = kv.get("a");
+    await().until(() -> stalled.streams() == 0);
+
+    response.onNext(io.quorate.proto.v1.LeaderChange.newBuilder().setLeader("n2").build());
+    response.onCompleted();
+
+    assertEquals("n2", transfer.join().leader());
+  }
+
+  @Test
   void doesNotReconnectToARemovedMember() {
     var former = cluster.node(1);
     former.freeze();

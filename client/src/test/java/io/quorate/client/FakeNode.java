@@ -17,6 +17,7 @@ import io.quorate.proto.v1.Consistency;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.KvGrpc;
+import io.quorate.proto.v1.LeaderChange;
 import io.quorate.proto.v1.MembershipReply;
 import io.quorate.proto.v1.NodeRequest;
 import io.quorate.proto.v1.NodeStatus;
@@ -28,6 +29,7 @@ import io.quorate.proto.v1.ServerFrame;
 import io.quorate.proto.v1.StatusRequest;
 import io.quorate.proto.v1.Topology;
 import io.quorate.proto.v1.TopologyNode;
+import io.quorate.proto.v1.TransferRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -67,6 +69,7 @@ final class FakeNode {
   private volatile @Nullable Topology fixedTopology;
   private volatile int largestFrame;
   private volatile @Nullable SslContext tls;
+  final CompletableFuture<StreamObserver<LeaderChange>> pendingTransfer = new CompletableFuture<>();
   private final List<String> callers = new CopyOnWriteArrayList<>();
   private final List<Integer> frames = new CopyOnWriteArrayList<>();
 
@@ -417,6 +420,13 @@ final class FakeNode {
               },
               500,
               TimeUnit.MILLISECONDS);
+    }
+
+    /** Stalls this node, and leaves the response to the test. */
+    @Override
+    public void transferLeadership(TransferRequest request, StreamObserver<LeaderChange> out) {
+      freeze();
+      pendingTransfer.complete(out);
     }
 
     @Override

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 
 /*
  * Requests are queued and written as one frame whenever the stream is writable. A frame holds a
@@ -83,6 +84,10 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
   private final ChannelSecurity security;
   private final long openedNanos = System.nanoTime();
   private final ManagedChannel channel;
+
+  /** The number of running commands, plus one until the node is ejected. */
+  private final AtomicInteger channelUsers = new AtomicInteger(1);
+
   private final InFlightCallCounter unaryCallsInFlight = new InFlightCallCounter();
   private final Channel unaryChannel;
   private final ClientCall<ClientFrame, ServerFrame> stream;
@@ -431,12 +436,16 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
 
   /** Closes the connection and passes the pending attempts to {@link Events#onDown}. */
   void close(String reason) {
+    close(reason, channel::shutdownNow);
+  }
+
+  private void close(String reason, Runnable closeChannel) {
     if (closed) {
       return;
     }
     closed = true;
     stream.cancel(reason, null);
-    var unused = channel.shutdownNow();
+    closeChannel.run();
     if (node.slowAttempts.remove(this)) {
       // The node has already been reported as down, and this connection never had a request.
       if (node.rejection != null) {
@@ -451,6 +460,33 @@ final class Connection extends ClientCall.Listener<ServerFrame> {
       unsent.clear();
     }
     events.onDown(this, reason, pending);
+  }
+
+  /**
+   * Closes the connection to a node that may only be slow. Unlike {@link #close(String)}, this lets
+   * the calls of {@link #runCommand} finish.
+   */
+  void eject(String reason) {
+    close(reason, this::releaseChannel);
+  }
+
+  /**
+   * Runs a unary call that cannot be repeated on another node, and whose outcome would therefore be
+   * unknown if it were canceled. Thread-safe.
+   */
+  <A> A runCommand(Supplier<A> call) {
+    channelUsers.incrementAndGet();
+    try {
+      return call.get();
+    } finally {
+      releaseChannel();
+    }
+  }
+
+  private void releaseChannel() {
+    if (channelUsers.decrementAndGet() == 0) {
+      var unused = channel.shutdownNow();
+    }
   }
 
   /** Counts the gRPC calls that are in flight on a channel. Thread-safe. */

@@ -393,7 +393,7 @@ final class EndpointManager {
           }
           if (connection.lastReceivedNanos() - pingNanos < 0) {
             node.unansweredPings = Math.min(node.unansweredPings + 1, MAX_PING_DOUBLINGS);
-            connection.close("disconnected because the node did not respond to a ping");
+            connection.eject("disconnected because the node did not respond to a ping");
           } else {
             node.suspect = false;
           }

@@ -37,6 +37,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -109,13 +110,12 @@ final class UnaryRpcClient {
       last = connection.node().address();
       var remaining = scope.deadline() - System.nanoTime();
       try {
-        return callOnce(
-            connection.channel(),
-            method,
-            request,
+        var limit =
             idempotent
                 ? Math.min(FIRST_ATTEMPT_TIMEOUT_NANOS << Math.min(count, 8), remaining)
-                : remaining);
+                : remaining;
+        Supplier<A> attempt = () -> callOnce(connection.channel(), method, request, limit);
+        return idempotent ? attempt.get() : connection.runCommand(attempt);
       } catch (StatusRuntimeException failed) {
         var error = context.channels.security.withHint(StatusDetails.error(failed.getTrailers()));
         attempts.add(
