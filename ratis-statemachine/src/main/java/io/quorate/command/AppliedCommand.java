@@ -19,7 +19,12 @@ public record AppliedCommand(OperationResult result, long index, boolean duplica
 
   /** Returns the revision of the state right after the command took effect. */
   public long stateRevision() {
-    return Math.max(result.getRevision(), result.getObservedRevision());
+    return stateRevision(result);
+  }
+
+  /** Returns the revision of the state that a stored result describes. */
+  public static long stateRevision(OperationResult result) {
+    return result.getObservedRevision() != 0 ? result.getObservedRevision() : result.getRevision();
   }
 
   public AppliedCommand withDenied(String resource) {

@@ -418,7 +418,7 @@ final class CommandApplier {
           request.hasResult()
               ? request.getResult().toBuilder()
                   .setRevision(revision)
-                  .clearObservedRevision()
+                  .setObservedRevision(readRevision(request.getResult()))
                   .build()
               : null;
       RequestId id = request.getId();
@@ -428,6 +428,16 @@ final class CommandApplier {
       } else if (result != null) {
         idempotency.recordIfAbsent(id.getUser(), key, result);
       }
+    }
+
+    /**
+     * Returns the revision at which a transaction read keys, or 0 if it read none. The keys may
+     * have changed before the replay, so a watch must fail instead of continuing from the replay.
+     */
+    private static long readRevision(OperationResult result) {
+      return result.getTransaction().getResultsList().stream().anyMatch(OperationResult::hasGet)
+          ? AppliedCommand.stateRevision(result)
+          : 0;
     }
 
     private static OperationResult done(Runnable effect) {

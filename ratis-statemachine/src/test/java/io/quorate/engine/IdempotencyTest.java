@@ -198,8 +198,12 @@ class IdempotencyTest {
 
   /** Returns a put that restores a rolled-back request, given the change log as of now. */
   private Command replayOf(ProposedCommand lost, long epoch) {
+    return replayOf(lost, epoch, ORIGINAL);
+  }
+
+  private Command replayOf(ProposedCommand lost, long epoch, OperationResult result) {
     var request =
-        RecordedRequest.newBuilder().setId(requireNonNull(lost.requestId())).setResult(ORIGINAL);
+        RecordedRequest.newBuilder().setId(requireNonNull(lost.requestId())).setResult(result);
     if (lost.idempotencyKey() != null) {
       request.setRequestHash(lost.idempotencyKey().requestHash().toByteString());
     }
@@ -228,6 +232,19 @@ class IdempotencyTest {
     }
     assertEquals(2, version());
     assertFalse(run(keyed("a", PUT).by(Requester.of("bob", true))).duplicate());
+  }
+
+  @Test
+  void aReplayedTransactionKeepsTheRevisionAtWhichItRead() {
+    long discarded = run(keyed("earlier", PUT)).result().getRevision();
+    var original = OperationResult.newBuilder().setRevision(discarded);
+    original.getTransactionBuilder().addResultsBuilder().getGetBuilder();
+    var lost = keyed("a", PUT);
+
+    var results = driver.entry(ProposedCommand.of(replayOf(lost, 1, original.build())), lost);
+
+    assertEquals(results.getFirst().stateRevision(), results.getLast().result().getRevision());
+    assertEquals(discarded, results.getLast().stateRevision());
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.quorate.server.request.embedding;
 
+import io.quorate.command.AppliedCommand;
 import io.quorate.command.Limits;
 import io.quorate.proto.v1.Collection;
 import io.quorate.proto.v1.Document;
@@ -94,7 +95,7 @@ public record EmbeddingWrites(
               if (resolved.getApplied()) {
                 // A watch that started at the lookup's revision would miss the writes in between.
                 var result = resolved.getResult();
-                long revision = Math.max(result.getRevision(), result.getObservedRevision());
+                long revision = AppliedCommand.stateRevision(result);
                 return reply.toBuilder()
                     .setResult(result.toBuilder().setObservedRevision(revision))
                     .setToken(reply.getToken().toBuilder().setRevision(revision))
