@@ -15,6 +15,7 @@ import io.quorate.server.raft.Replicator;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -84,7 +85,7 @@ public final class LeadershipTransfer {
    *     or {@code NOT_LEADER}
    */
   public LeaderChange stepDown(String trigger, String requestedBy, Deadline deadline) {
-    awaitMembershipChange(trigger, deadline);
+    awaitMembershipChange(trigger, replicator::commitIndex, deadline);
     MembershipChanger.requireLeader(replicator);
     LeadershipTransferTargets.Candidates choice = targets.rank();
     if (choice.eligible().isEmpty()) {
@@ -112,14 +113,17 @@ public final class LeadershipTransfer {
     throw failure;
   }
 
-  /** The status lists a new voter before the change commits, and until then none is eligible. */
-  private void awaitMembershipChange(String trigger, Deadline deadline) {
+  /**
+   * Waits until {@code index} reaches the entry with the current configuration. The status lists a
+   * new voter or leader before that entry is replicated, and no voter is eligible without it.
+   */
+  private void awaitMembershipChange(String trigger, LongSupplier index, Deadline deadline) {
     if (StepDownAnnouncements.PLANNED.contains(trigger)) {
       BlockingWaits.until(
           () ->
               !replicator.leadership().ready()
                   || (replicator.membership().previousVoters().isEmpty()
-                      && replicator.commitIndex() >= replicator.configurationIndex()),
+                      && index.getAsLong() >= replicator.configurationIndex()),
           deadline.atMost(MAX_TRANSFER_TIME));
     }
   }
@@ -142,7 +146,13 @@ public final class LeadershipTransfer {
    */
   public LeaderChange transferTo(
       PeerAddress target, String trigger, String requestedBy, Deadline deadline) {
-    awaitMembershipChange(trigger, deadline);
+    awaitMembershipChange(
+        trigger,
+        () ->
+            targets.responsiveVoters().contains(target)
+                ? Math.min(replicator.commitIndex(), replicator.matchIndex(target.id()))
+                : replicator.commitIndex(),
+        deadline);
     requireEligible(target);
     return transferTo(target, List.of(), trigger, requestedBy, deadline);
   }
