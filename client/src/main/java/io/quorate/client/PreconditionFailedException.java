@@ -17,18 +17,13 @@ public final class PreconditionFailedException extends QuorateException {
   private final long observedRevision;
 
   /**
-   * Creates an exception with the given details, version and revision.
+   * Creates an exception with the given details, version and revisions.
    *
    * @param currentVersion the key's version when the precondition was evaluated, or 0 if the key
    *     was absent
    * @param currentRevision the key's revision at that time, or 0 if the key was absent
+   * @param observedRevision the cluster's revision at that time, or 0 if it is unknown
    */
-  public PreconditionFailedException(
-      ErrorDetails details, long currentVersion, long currentRevision) {
-    this(details, currentVersion, currentRevision, 0);
-  }
-
-  /** Creates an exception that also has an {@link #observedRevision}. */
   public PreconditionFailedException(
       ErrorDetails details, long currentVersion, long currentRevision, long observedRevision) {
     super(details);

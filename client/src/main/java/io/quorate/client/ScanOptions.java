@@ -32,11 +32,6 @@ public record ScanOptions(
     }
   }
 
-  /** Creates options for a scan in ascending order. */
-  public ScanOptions(Bytes start, Bytes end, int limit, int pageBytes, boolean keysOnly) {
-    this(start, end, limit, pageBytes, keysOnly, false);
-  }
-
   /** {@return options that scan all keys} */
   public static ScanOptions all() {
     return range(Bytes.EMPTY, Bytes.EMPTY);
@@ -67,7 +62,7 @@ public record ScanOptions(
    * @param end the end of the range, exclusive; empty for no upper bound
    */
   public static ScanOptions range(Bytes start, Bytes end) {
-    return new ScanOptions(start, end, 0, 0, false);
+    return new ScanOptions(start, end, 0, 0, false, false);
   }
 
   /**

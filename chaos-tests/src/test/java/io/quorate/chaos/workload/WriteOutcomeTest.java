@@ -59,7 +59,7 @@ class WriteOutcomeTest {
 
   private static QuorateException preconditionFailure(long found) {
     var failure = ErrorDetails.of(ErrorCode.PRECONDITION_FAILED, Outcome.NOT_APPLIED, "refused");
-    return new PreconditionFailedException(failure, found, 0);
+    return new PreconditionFailedException(failure, found, 0, 0);
   }
 
   private static WriteOutcome concernNotMet(Optional<OpResult> result) {

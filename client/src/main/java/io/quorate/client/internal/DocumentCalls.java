@@ -136,7 +136,7 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
     if (!differences.isEmpty()) {
       var message = "collection %s exists with %s".formatted(name, String.join(", ", differences));
       throw new PreconditionFailedException(
-          ErrorDetails.of(ErrorCode.PRECONDITION_FAILED, Outcome.NOT_APPLIED, message), 0, 0);
+          ErrorDetails.of(ErrorCode.PRECONDITION_FAILED, Outcome.NOT_APPLIED, message), 0, 0, 0);
     }
   }
 
