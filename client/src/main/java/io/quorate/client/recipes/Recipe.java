@@ -130,6 +130,9 @@ public abstract sealed class Recipe implements AutoCloseable
         if (failure instanceof RuntimeException e) {
           throw e;
         }
+        if (failure instanceof Error e) {
+          throw e;
+        }
         var remainingNanos = timeoutNanos - (System.nanoTime() - startNanos);
         if (remainingNanos <= 0 || !isRunning()) {
           return false;
