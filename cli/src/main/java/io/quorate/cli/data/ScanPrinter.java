@@ -31,7 +31,6 @@ final class ScanPrinter {
    * first key if the token is null.
    */
   void print(Kv kv, @Nullable String page) {
-    if (output.json()) output.text("{\"items\":[");
     if (options.limit() == 0 && page == null) scanAll(kv);
     else scanPages(kv, page);
   }
@@ -68,7 +67,7 @@ final class ScanPrinter {
     var keysOnly = options.keysOnly();
     if (output.json()) {
       var record = KeyRecord.of(ApiRecords.encode(pair), !keysOnly);
-      output.text((printed == 0 ? "" : ",") + ApiJson.toText(record));
+      output.text((printed == 0 ? "{\"items\":[" : ",") + ApiJson.toText(record));
     } else {
       output.line(keysOnly ? encoding.keyLine(pair.key()) : encoding.line(pair));
     }
@@ -81,7 +80,7 @@ final class ScanPrinter {
       var response =
           ApiJson.toText(
               new ListKeysResponse(List.of(), null, next.orElse(null), ApiRecords.header(header)));
-      output.line(response.substring(response.indexOf(']')));
+      output.line(printed == 0 ? response : response.substring(response.indexOf(']')));
     } else {
       next.ifPresent(token -> output.note("more: --page " + token));
     }

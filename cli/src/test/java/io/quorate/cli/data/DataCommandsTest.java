@@ -171,6 +171,8 @@ class DataCommandsTest {
     assertEquals(5, second.size("items"));
     assertFalse(second.toString().contains("next_page"), second::toString);
     assertEquals(20, json(runOk("kv", "scan", "k", "-o", "json")).size("items"));
+    assertEquals(0, json(runOk("kv", "scan", "absent", "-o", "json")).size("items"));
+    assertEquals("", cluster.run("kv", "scan", "k", "--page", "zzzz", "-o", "json").out());
     assertEquals(0, json(runOk("kv", "scan", "none", "-o", "json")).size("items"));
   }
 
