@@ -116,6 +116,8 @@ final class BackupRestoreCommand extends Subcommand {
       var admin = client.admin().withTimeout(root().timeoutOr(IN_PLACE_TIMEOUT));
       var restore = new InPlaceRestore(admin, repository, progress, terminal(), output());
       var backups = selector.scope(repository.open(progress));
+      // An unreachable cluster must fail within the ordinary timeout, not that of a restore.
+      var _ = client.admin().status();
       var target = restore.select(backups, selector);
       if (plan) restore.dryRun(backups, target);
       else restore.run(backups, target, acceptLoss);
