@@ -132,6 +132,8 @@ class KeyMethods:
         query |= {"keys_only": keys_only or None, "snapshot": snapshot or None}
         query["descending"] = descending or None
         limit = None if limit is None else integer("limit", limit)
+        if limit is not None and limit < 0:
+            raise ValueError(f"limit must not be negative; found {limit}")
         while limit is None or limit > 0:
             query["limit"] = min(limit or _PAGE_SIZE, _PAGE_SIZE)
             page = await self._calls.read("/v1/keys", query)
