@@ -79,8 +79,8 @@ public final class QuorateCommand extends CommandGroup {
       scope = ScopeType.INHERIT,
       paramLabel = "DIR",
       description =
-          "Directory of the local cluster (default: .quorate in the working directory). Client"
-              + " commands take their endpoints and certificates from it.")
+          "Directory of the local cluster (default: .quorate in the working directory). If it is"
+              + " given, client commands take their endpoints and certificates from it.")
   private @Nullable Path data;
 
   @Option(
