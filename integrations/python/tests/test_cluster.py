@@ -233,6 +233,18 @@ def test_search_settings_and_explanations(client: Client, name: str) -> None:
         client.search(name, vector=[1, 0], candidates=10_001)
 
 
+def test_search_offset_and_minimum_score(client: Client, name: str) -> None:
+    client.create_collection(name, dimension=1, metric="dot")
+    client.insert(name, [Document(str(n), {}, [n]) for n in range(-2, 3)])
+    for min_score, scores in (None, [1, 0, -1, -2]), (0, [1, 0]), (-1, [1, 0, -1]):
+        hits = client.search(name, vector=[1], offset=1, min_score=min_score)
+        assert [hit.score for hit in hits] == scores
+    with pytest.raises(quorate.InvalidArgumentError, match="offset must be 0 to 990"):
+        client.search(name, vector=[1], offset=991)
+    with pytest.raises(ValueError, match="min_score must be a finite number"):
+        client.search(name, vector=[1], min_score=float("nan"))
+
+
 def test_a_collection_reports_its_measured_recall(client: Client, name: str) -> None:
     assert client.create_collection(name, dimension=2, metric="euclidean").recall is None
     for y in range(2):

@@ -19,6 +19,7 @@ from ._values import (
     document_id,
     document_ids,
     encode_vector,
+    finite,
     frame_rows,
     integer,
     is_frame,
@@ -403,6 +404,8 @@ class DocumentMethods:
         text: str | None = None,
         text_weight: float = 1,
         limit: int = 10,
+        offset: int = 0,
+        min_score: float | None = None,
         filter: Filter | None = None,
         exact: bool = False,
         candidates: int | None = None,
@@ -422,6 +425,8 @@ class DocumentMethods:
             text_weight: The weight of the text ranking in a hybrid search, above 0 and at most
                 1,000. The vector ranking has the weight 1.
             limit: The maximum number of hits, 1 to 1,000.
+            offset: The number of best hits to skip, at most 1,000 minus `limit`.
+            min_score: The lowest `Hit.score` to return, which may be 0 or negative.
             filter: A filter that the documents must match.
             exact: Whether to compare all vectors instead of using the approximate index.
             candidates: The size of a graph search's candidate list (HNSW's ef), at most 10,000.
@@ -439,6 +444,8 @@ class DocumentMethods:
             "text": text,
             "text_weight": text_weight,
             "limit": limit,
+            "offset": integer("offset", offset) or None,
+            "min_score": None if min_score is None else finite("min_score", min_score),
             "exact": exact,
             "candidates": candidates,
             "explain": explain or None,

@@ -12,7 +12,7 @@ from datetime import UTC, date, datetime
 from decimal import Decimal
 from enum import Enum
 from itertools import compress
-from numbers import Integral
+from numbers import Integral, Real
 from typing import Any, Protocol
 from uuid import UUID
 
@@ -76,6 +76,14 @@ def integer(name: str, value: object) -> int:
     if isinstance(value, bool) or not isinstance(value, Integral):
         raise wrong_type(name, "an integer", value)
     return int(value)
+
+
+def finite(name: str, value: object) -> float:
+    if isinstance(value, bool) or not isinstance(value, Real):
+        raise wrong_type(name, "a number", value)
+    if not math.isfinite(value):
+        raise ValueError(f"{name} must be a finite number; found {value}")
+    return float(value)
 
 
 def document_id(id: object) -> str:

@@ -1,6 +1,8 @@
 package io.quorate.client;
 
 import java.util.List;
+import java.util.OptionalDouble;
+import java.util.function.Consumer;
 
 /**
  * Specifies the options of a vector, full-text or hybrid search. Start from {@link #nearest}.
@@ -20,6 +22,8 @@ import java.util.List;
  * @param candidates the size of a graph search's candidate list, at most 10,000; 0 for the
  *     collection's default
  * @param explain whether the result includes a {@link SearchExplanation}
+ * @param offset the number of best hits to skip, at most 1,000 minus k
+ * @param minScore the lowest score of a hit; empty for no minimum
  */
 public record SearchOptions(
     int k,
@@ -31,12 +35,15 @@ public record SearchOptions(
     double textWeight,
     boolean idsOnly,
     int candidates,
-    boolean explain) {
+    boolean explain,
+    int offset,
+    OptionalDouble minScore) {
   /**
    * Validates the options and copies the list of fields.
    *
-   * @throws IllegalArgumentException if k is less than 1, the weight is not positive, candidates is
-   *     negative, or both vectors and IDs only are requested
+   * @throws IllegalArgumentException if k is less than 1, the weight is not positive, candidates or
+   *     the offset is negative, the minimum score is not finite, or both vectors and IDs only are
+   *     requested
    */
   public SearchOptions {
     if (k < 1) {
@@ -44,6 +51,13 @@ public record SearchOptions(
     }
     if (!(textWeight > 0)) {
       throw new IllegalArgumentException("text weight must be greater than 0; found " + textWeight);
+    }
+    if (offset < 0) {
+      throw new IllegalArgumentException("offset must not be negative; found " + offset);
+    }
+    if (!Double.isFinite(minScore.orElse(0))) {
+      throw new IllegalArgumentException(
+          "the minimum score must be a finite number; found " + minScore.orElse(0));
     }
     CollectionOptions.checkCandidates(candidates);
     if (idsOnly && vectors) {
@@ -59,7 +73,19 @@ public record SearchOptions(
    * @throws IllegalArgumentException if k is less than 1
    */
   public static SearchOptions nearest(int k) {
-    return new SearchOptions(k, Filter.all(), false, false, List.of(), false, 1, false, 0, false);
+    return new SearchOptions(
+        k,
+        Filter.all(),
+        false,
+        false,
+        List.of(),
+        false,
+        1,
+        false,
+        0,
+        false,
+        0,
+        OptionalDouble.empty());
   }
 
   /**
@@ -68,17 +94,7 @@ public record SearchOptions(
    * @param newFilter the filter, which replaces any set earlier
    */
   public SearchOptions where(Filter newFilter) {
-    return new SearchOptions(
-        k,
-        newFilter,
-        vectors,
-        exact,
-        textFields,
-        allTerms,
-        textWeight,
-        idsOnly,
-        candidates,
-        explain);
+    return with(copy -> copy.filter = newFilter);
   }
 
   /**
@@ -87,8 +103,7 @@ public record SearchOptions(
    * @throws IllegalArgumentException if these options request IDs only
    */
   public SearchOptions withVectors() {
-    return new SearchOptions(
-        k, filter, true, exact, textFields, allTerms, textWeight, idsOnly, candidates, explain);
+    return with(copy -> copy.vectors = true);
   }
 
   /**
@@ -96,8 +111,7 @@ public record SearchOptions(
    * collection, but returns the same hits on every node.
    */
   public SearchOptions withExactSearch() {
-    return new SearchOptions(
-        k, filter, vectors, true, textFields, allTerms, textWeight, idsOnly, candidates, explain);
+    return with(copy -> copy.exact = true);
   }
 
   /**
@@ -106,23 +120,12 @@ public record SearchOptions(
    * @param names the names of text fields of the collection, or none for all of them
    */
   public SearchOptions inFields(String... names) {
-    return new SearchOptions(
-        k,
-        filter,
-        vectors,
-        exact,
-        List.of(names),
-        allTerms,
-        textWeight,
-        idsOnly,
-        candidates,
-        explain);
+    return with(copy -> copy.textFields = List.of(names));
   }
 
   /** {@return a copy that matches only documents that contain every search term} */
   public SearchOptions withAllTerms() {
-    return new SearchOptions(
-        k, filter, vectors, exact, textFields, true, textWeight, idsOnly, candidates, explain);
+    return with(copy -> copy.allTerms = true);
   }
 
   /**
@@ -133,8 +136,7 @@ public record SearchOptions(
    * @throws IllegalArgumentException if the weight is not positive
    */
   public SearchOptions withTextWeight(double weight) {
-    return new SearchOptions(
-        k, filter, vectors, exact, textFields, allTerms, weight, idsOnly, candidates, explain);
+    return with(copy -> copy.textWeight = weight);
   }
 
   /**
@@ -145,25 +147,78 @@ public record SearchOptions(
    * @throws IllegalArgumentException if these options request vectors
    */
   public SearchOptions withIdsOnly() {
-    return new SearchOptions(
-        k, filter, vectors, exact, textFields, allTerms, textWeight, true, candidates, explain);
+    return with(copy -> copy.idsOnly = true);
   }
 
   /**
    * Returns a copy with the given size of the candidate list for a graph search (HNSW's ef). More
    * candidates improve recall and take longer. An exact search ignores this option.
    *
-   * @param count at most 10,000, or 0 for the collection's default; values below k count as k
+   * @param count at most 10,000, or 0 for the collection's default; at least the offset plus k are
+   *     used
    * @throws IllegalArgumentException if the count is negative
    */
   public SearchOptions withCandidates(int count) {
-    return new SearchOptions(
-        k, filter, vectors, exact, textFields, allTerms, textWeight, idsOnly, count, explain);
+    return with(copy -> copy.candidates = count);
   }
 
   /** {@return a copy whose result includes an {@linkplain SearchResult#explanation explanation}} */
   public SearchOptions withExplanation() {
+    return with(copy -> copy.explain = true);
+  }
+
+  /**
+   * Returns a copy that skips the best hits, to read a later page. Pages may repeat or miss hits if
+   * the data changes between them, or if the search is not {@linkplain SearchResult#exact exact}.
+   *
+   * @param count the number of hits to skip, at most 1,000 minus k
+   * @throws IllegalArgumentException if the count is negative
+   */
+  public SearchOptions withOffset(int count) {
+    return with(copy -> copy.offset = count);
+  }
+
+  /**
+   * Returns a copy that omits the hits with a lower {@linkplain SearchResult.Hit#score score}. The
+   * result still has at most k hits.
+   *
+   * @param score the lowest score to return, which may be 0 or negative
+   * @throws IllegalArgumentException if the score is infinite or NaN
+   */
+  public SearchOptions withMinScore(double score) {
+    return with(copy -> copy.minScore = OptionalDouble.of(score));
+  }
+
+  private SearchOptions with(Consumer<Copy> change) {
+    var copy = new Copy();
+    change.accept(copy);
     return new SearchOptions(
-        k, filter, vectors, exact, textFields, allTerms, textWeight, idsOnly, candidates, true);
+        k,
+        copy.filter,
+        copy.vectors,
+        copy.exact,
+        copy.textFields,
+        copy.allTerms,
+        copy.textWeight,
+        copy.idsOnly,
+        copy.candidates,
+        copy.explain,
+        copy.offset,
+        copy.minScore);
+  }
+
+  /** A mutable copy of the options. */
+  private final class Copy {
+    Filter filter = filter();
+    boolean vectors = vectors();
+    boolean exact = exact();
+    List<String> textFields = textFields();
+    boolean allTerms = allTerms();
+    double textWeight = textWeight();
+    boolean idsOnly = idsOnly();
+    int candidates = candidates();
+    boolean explain = explain();
+    int offset = offset();
+    OptionalDouble minScore = minScore();
   }
 }

@@ -14,9 +14,9 @@ import io.quorate.proto.v1.SearchResult;
 import io.quorate.store.StateReader;
 import java.util.Collection;
 import java.util.List;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.ObjDoubleConsumer;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * comparable.
  */
 public final class DocumentSearch {
-  /** The minimum number of top results requested from each of the two searches for rank fusion. */
+  /** The number of top ranks of each of the two searches that rank fusion adds up. */
   private static final int FUSION_WINDOW = 100;
 
   /**
@@ -46,6 +46,19 @@ public final class DocumentSearch {
           "k must be 1 to %s; found %s"
               .formatted(Limits.DOCUMENTS, Integer.toUnsignedString(request.getK())));
     }
+    if (Integer.toUnsignedLong(request.getOffset()) + request.getK() > Limits.DOCUMENTS) {
+      throw new InvalidCommandException(
+          "offset must be 0 to %s, because a search ranks at most %s hits and this one requests %s; found %s"
+              .formatted(
+                  Limits.DOCUMENTS - request.getK(),
+                  Limits.DOCUMENTS,
+                  request.getK(),
+                  request.getOffset()));
+    }
+    if (!Double.isFinite(request.getMinScore())) {
+      throw new InvalidCommandException(
+          "the minimum score must be a finite number; found " + request.getMinScore());
+    }
     if (!(request.getTextWeight() >= 0 && request.getTextWeight() <= 1_000)) {
       throw new InvalidCommandException(
           "text weight must be 0 to 1000; found " + request.getTextWeight());
@@ -57,7 +70,8 @@ public final class DocumentSearch {
   }
 
   /**
-   * Returns the {@code k} best documents that match the request's filter.
+   * Returns the {@code k} best documents that match the request's filter, after skipping {@code
+   * offset} of them, and without those that score below the minimum.
    *
    * @param pause a callback that is invoked periodically and may throw to cancel the search
    * @throws InvalidCommandException if the request is invalid
@@ -68,10 +82,11 @@ public final class DocumentSearch {
   public static SearchResult search(
       StateReader state, SearchDocuments request, SearchIndexSet indexes, Runnable pause) {
     var search = new DocumentSearch(state, request);
+    int depth = request.getOffset() + request.getK();
     if (request.getText().isEmpty()) {
       var vectors = search.vectors(indexes, pause);
       return search.buildResult(
-          vectors.find(request.getK()),
+          vectors.find(depth),
           vectors.isExact(),
           vectors::explain,
           vectors::distance,
@@ -81,29 +96,18 @@ public final class DocumentSearch {
     try (var textSearch = new TextSearch(state, search.collection, request, indexes, pause)) {
       if (request.getVectorCount() == 0) {
         return search.buildResult(
-            textSearch.find(request.getK()),
+            textSearch.find(depth),
             true,
             DocumentSearch::explainText,
             hit -> -hit.score(),
             id -> search.collection.record(state, id),
             textSearch);
       }
-      int limit = Math.max(FUSION_WINDOW, request.getK());
+      int limit = Math.max(FUSION_WINDOW, depth);
       var vectors = search.vectors(indexes, pause);
-      var ranks = new TreeMap<Bytes, Double>();
-      fuseRanks(ranks, vectors.find(limit), 1);
-      fuseRanks(
-          ranks,
-          textSearch.find(limit),
-          request.getTextWeight() == 0 ? 1 : request.getTextWeight());
-      List<SearchHit> best =
-          ranks.entrySet().stream()
-              .map(hit -> new SearchHit(hit.getValue(), hit.getKey()))
-              .sorted(SearchHit.ORDER)
-              .limit(request.getK())
-              .toList();
+      double textWeight = request.getTextWeight() == 0 ? 1 : request.getTextWeight();
       return search.buildResult(
-          best,
+          fuse(vectors.find(limit), textSearch.find(limit), textWeight),
           vectors.isExact(),
           () -> explainHybrid(vectors.explain(), limit),
           hit -> -hit.score(),
@@ -124,12 +128,35 @@ public final class DocumentSearch {
     return vectors.toBuilder().setReason(vectors.getReason() + fusion).build();
   }
 
-  private static void fuseRanks(
-      SortedMap<Bytes, Double> ranks, Collection<SearchHit> list, double weight) {
-    int rank = 0;
-    for (SearchHit hit : list) {
-      ranks.merge(hit.id(), weight / (RANK_CONSTANT + ++rank), Double::sum);
-    }
+  /**
+   * Merges two rankings. Ranks within {@link #FUSION_WINDOW} add up, and a later rank counts only
+   * if it alone gives the document a higher score. A rank beyond both n and the window thus cannot
+   * affect the n best hits, so the longer rankings that a later page needs do not reorder the
+   * earlier pages.
+   */
+  private static List<SearchHit> fuse(
+      Collection<SearchHit> byVector, Collection<SearchHit> byText, double textWeight) {
+    var sums = new TreeMap<Bytes, Double>();
+    var scores = new TreeMap<Bytes, Double>();
+    ObjDoubleConsumer<Collection<SearchHit>> add =
+        (ranking, weight) -> {
+          int rank = 0;
+          for (SearchHit hit : ranking) {
+            double score = weight / (RANK_CONSTANT + ++rank);
+            if (rank <= FUSION_WINDOW) {
+              sums.merge(hit.id(), score, Double::sum);
+            } else {
+              scores.merge(hit.id(), score, Math::max);
+            }
+          }
+        };
+    add.accept(byVector, 1);
+    add.accept(byText, textWeight);
+    sums.forEach((id, sum) -> scores.merge(id, sum, Math::max));
+    return scores.entrySet().stream()
+        .map(hit -> new SearchHit(hit.getValue(), hit.getKey()))
+        .sorted(SearchHit.ORDER)
+        .toList();
   }
 
   private VectorSearch vectors(SearchIndexSet indexes, Runnable pause) {
@@ -137,7 +164,7 @@ public final class DocumentSearch {
   }
 
   private SearchResult buildResult(
-      Collection<SearchHit> found,
+      Collection<SearchHit> ranking,
       boolean exact,
       Supplier<SearchExplanation> explanation,
       ToDoubleFunction<SearchHit> distance,
@@ -147,6 +174,12 @@ public final class DocumentSearch {
     if (request.getExplain()) {
       result.setExplanation(explanation.get());
     }
+    List<SearchHit> found =
+        ranking.stream()
+            .skip(request.getOffset())
+            .limit(request.getK())
+            .filter(hit -> !request.hasMinScore() || hit.score() >= request.getMinScore())
+            .toList();
     var size = new ReplySizeLimit();
     for (SearchHit match : found) {
       List<Highlight> excerpts =

@@ -140,6 +140,24 @@ class SearchExplanationTest extends EngineFixture {
   }
 
   @Test
+  void aGraphSearchCoversTheOffsetAndIsNotWidenedByTheMinimumScore() {
+    create(100);
+    request.setOffset(20).setCandidates(1);
+    assertEquals(30, candidates());
+    assertEquals(10, search(index).getHitsCount());
+    request.setMinScore(1);
+    assertEquals(0, search(index).getHitsCount());
+    assertFalse(search(index).getExact());
+    request.setMinScore(Double.NaN);
+    assertThrows(InvalidCommandException.class, () -> search(index));
+    request.clearMinScore();
+    for (int invalid : new int[] {991, -1, Integer.MAX_VALUE}) {
+      request.setOffset(invalid);
+      assertThrows(InvalidCommandException.class, () -> search(index));
+    }
+  }
+
+  @Test
   void alterKeepsTheSettingsThatItOmits() {
     var created =
         Collection.newBuilder()

@@ -77,7 +77,7 @@ final class GrpcSeeds {
       get_documents {collection: 'NAME' ids: 'a' vectors: true}
       query_documents {collection: 'NAME' order_by: 'n' limit: 1 FILTER}
       search_documents {collection: 'NAME' vector: [1, 0] k: 2 candidates: 5 explain: true FILTER}
-      search_documents {collection: 'NAME' text: 'word' text_fields: 't' k: 2}
+      search_documents {collection: 'NAME' text: 'word' text_fields: 't' k: 2 offset: 1 min_score: 0.1}
       search_documents {collection: 'app3' embed_text: 'word' k: 2}
       count_documents {collection: 'NAME' FILTER}
       get {key: 'NAME/a'} options {consistency: AT_LEAST token {term: 1 index: 1}} TRACE

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -266,6 +267,38 @@ class TextSearchIT {
     assertEquals("both", ids(documents.search(query, "quick fox", all)).get(0));
     assertEquals("near", ids(documents.search(query, "fox", all.withTextWeight(0.01))).get(0));
     assertEquals("words", ids(documents.search(query, "fox", all.withTextWeight(100))).get(0));
+  }
+
+  @Test
+  void offsetAndMinimumScoreSelectFromOneRanking() {
+    documents.create(CollectionOptions.vectors(1, DistanceMetric.DOT).withTextFields("body"));
+    var batch = new ArrayList<Document>();
+    for (var n = 0; n < 300; n++) {
+      var body = "fox " + "filler ".repeat(n * 7 % 23);
+      batch.add(Document.of("d" + n, new float[] {n % 140 - 70}, Map.of("body", body)));
+    }
+    documents.upsert(batch);
+    var query = new float[] {1};
+    assertOneRanking(options -> documents.search(query, options));
+    assertOneRanking(options -> documents.search("fox", options));
+    for (var weight : new double[] {0.1, 1, 10}) {
+      assertOneRanking(options -> documents.search(query, "fox", options.withTextWeight(weight)));
+    }
+  }
+
+  private static void assertOneRanking(Function<SearchOptions, SearchResult> search) {
+    var all = search.apply(SearchOptions.nearest(1000).withIdsOnly()).hits();
+    assertEquals(300, all.size());
+    var page = SearchOptions.nearest(60).withIdsOnly();
+    for (var offset = 0; offset < 300; offset += 60) {
+      assertEquals(all.subList(offset, offset + 60), search.apply(page.withOffset(offset)).hits());
+    }
+    assertEquals(List.of(), search.apply(page.withOffset(940)).hits());
+    for (var minimum : new double[] {0, all.get(160).score()}) {
+      assertEquals(
+          all.subList(120, 180).stream().filter(hit -> hit.score() >= minimum).toList(),
+          search.apply(page.withMinScore(minimum).withOffset(120)).hits());
+    }
   }
 
   @Test

@@ -105,6 +105,13 @@ class HttpDocumentsAndAdminIT {
         "{'method':'exact_scan','reason':'The request asked for an exact"
             + " search.','vectors_compared':0,'candidates':0}",
         call(200, search.formatted("'exact':true,'explain':true")).get("explanation"));
+
+    call(200, "POST" + path + "/documents {'documents':[{'id':'a','vector':[-1,0]}]}");
+    assertEquals(1, call(200, search.formatted("'offset':0")).get("hits").size());
+    assertJson("[]", call(200, search.formatted("'offset':1")).get("hits"));
+    assertJson("[]", call(200, search.formatted("'min_score':0")).get("hits"));
+    call(400, search.formatted("'offset':-1"));
+    call(400, search.formatted("'min_score':1e999"));
   }
 
   @Test

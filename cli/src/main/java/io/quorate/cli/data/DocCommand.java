@@ -34,6 +34,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -433,6 +434,18 @@ public final class DocCommand extends CommandGroup {
     private int k = 10;
 
     @Option(
+        names = "--offset",
+        paramLabel = "N",
+        description = "Number of best results to skip, at most 1000 minus K (default: 0).")
+    private int offset;
+
+    @Option(
+        names = "--min-score",
+        paramLabel = "SCORE",
+        description = "Omits the results with a lower score (default: no minimum).")
+    private @Nullable Double minScore;
+
+    @Option(
         names = "--filter",
         paramLabel = "JSON",
         description = "Metadata filter (default: all documents).")
@@ -511,7 +524,9 @@ public final class DocCommand extends CommandGroup {
               textWeight,
               idsOnly,
               candidates,
-              explain);
+              explain,
+              offset,
+              minScore == null ? OptionalDouble.empty() : OptionalDouble.of(minScore));
       var found =
           serverText != null
               ? target.searchSimilar(serverText.text(), text, options)

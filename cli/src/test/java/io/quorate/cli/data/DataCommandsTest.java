@@ -276,6 +276,20 @@ class DataCommandsTest {
   }
 
   @Test
+  void searchesSkipHitsAndOmitLowScores() {
+    runOk("collection", "create", "c", "--dimension=1", "--metric=euclidean");
+    for (var n = 0; n < 3; n++) {
+      runOk("doc", "insert", "c", "d" + n, "--vector=[" + n + "]");
+    }
+    var found = runOk("doc", "search", "c", "--vector=[0]", "--offset=1", "--min-score", "-1.5");
+    assertEquals(List.of("ID", "d1"), found.out().lines().map(row -> row.substring(0, 2)).toList());
+    for (var invalid : List.of("--offset=-1", "--offset=991", "--min-score=NaN")) {
+      assertEquals(
+          ExitCode.USAGE, cluster.run("doc", "search", "c", "--vector=[0]", invalid).code());
+    }
+  }
+
+  @Test
   void nestedDocumentsAreUpdatedCountedAndIndexed() {
     runOk("collection", "create", "c", "--dimension", "2", "--embedder", "http://localhost:1/v1");
     runOk(

@@ -177,7 +177,9 @@ record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions ca
               1,
               true,
               options.candidates(),
-              options.explain());
+              options.explain(),
+              options.offset(),
+              options.minScore());
       return withDocuments(search(vector, idsOnly));
     }
   }

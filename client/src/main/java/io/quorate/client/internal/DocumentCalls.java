@@ -399,6 +399,7 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
     search
         .setCollection(name)
         .setK(options.k())
+        .setOffset(options.offset())
         .setFilter(DocumentCodec.fields(options.filter().json()))
         .setVectors(options.vectors())
         .setIdsOnly(options.idsOnly())
@@ -408,6 +409,7 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
         .addAllTextFields(options.textFields())
         .setMatchAllTerms(options.allTerms())
         .setTextWeight(options.textWeight());
+    options.minScore().ifPresent(search::setMinScore);
     return kv.read(callOptions, ReadRequest.newBuilder().setSearchDocuments(search), scope)
         .thenApply(
             reply ->

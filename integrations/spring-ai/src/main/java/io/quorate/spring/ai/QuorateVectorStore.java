@@ -155,12 +155,10 @@ public final class QuorateVectorStore extends AbstractObservationVectorStore
     if (request.hasFilterExpression()) {
       options = options.where(FilterConverter.convert(request.getFilterExpression()));
     }
-    double threshold = request.getSimilarityThreshold();
+    if (request.getSimilarityThreshold() != SearchRequest.SIMILARITY_THRESHOLD_ACCEPT_ALL) {
+      options = options.withMinScore(request.getSimilarityThreshold());
+    }
     return collection.searchAll(embeddingModel.embed(request.getQuery()), options).hits().stream()
-        .filter(
-            hit ->
-                threshold == SearchRequest.SIMILARITY_THRESHOLD_ACCEPT_ALL
-                    || hit.score() >= threshold)
         .map(this::toSpring)
         .toList();
   }

@@ -125,6 +125,11 @@ public final class DocumentReadRoutes {
           @Nullable Double textWeight,
       @JsonPropertyDescription("the maximum number of hits, 1 to 1000; default: 10")
           @Nullable Integer limit,
+      @JsonPropertyDescription(
+              "the number of best hits to skip, at most 1000 minus limit; default: 0")
+          @Nullable Integer offset,
+      @JsonPropertyDescription("hits with a lower score are omitted; default: no minimum")
+          @Nullable Double minScore,
       @JsonPropertyDescription(FILTER) @Nullable ObjectNode filter,
       @JsonPropertyDescription(VECTORS) @Nullable Boolean vectors,
       @JsonPropertyDescription(ENCODING) @Nullable VectorEncoding vectorEncoding,
@@ -143,23 +148,27 @@ public final class DocumentReadRoutes {
         throw HttpException.invalid("\"text_weight\" must be greater than 0");
       }
       checkContent(idsOnly, vectors);
-      return ReadRequest.newBuilder()
-          .setSearchDocuments(
-              SearchDocuments.newBuilder()
-                  .setCollection(collection)
-                  .addAllVector(DocumentFields.vector(vector, vectorBase64))
-                  .setEmbedText(orEmpty(query))
-                  .setK(limit == null ? 10 : limit)
-                  .setFilter(fields(filter))
-                  .setVectors(isTrue(vectors))
-                  .setIdsOnly(isTrue(idsOnly))
-                  .setExact(isTrue(exact))
-                  .setCandidates(candidates == null ? 0 : candidates)
-                  .setExplain(isTrue(explain))
-                  .setText(orEmpty(text))
-                  .addAllTextFields(orEmpty(textFields))
-                  .setMatchAllTerms(isTrue(allTerms))
-                  .setTextWeight(textWeight == null ? 1 : textWeight));
+      var search =
+          SearchDocuments.newBuilder()
+              .setCollection(collection)
+              .addAllVector(DocumentFields.vector(vector, vectorBase64))
+              .setEmbedText(orEmpty(query))
+              .setK(limit == null ? 10 : limit)
+              .setOffset(offset == null ? 0 : offset)
+              .setFilter(fields(filter))
+              .setVectors(isTrue(vectors))
+              .setIdsOnly(isTrue(idsOnly))
+              .setExact(isTrue(exact))
+              .setCandidates(candidates == null ? 0 : candidates)
+              .setExplain(isTrue(explain))
+              .setText(orEmpty(text))
+              .addAllTextFields(orEmpty(textFields))
+              .setMatchAllTerms(isTrue(allTerms))
+              .setTextWeight(textWeight == null ? 1 : textWeight);
+      if (minScore != null) {
+        search.setMinScore(minScore);
+      }
+      return ReadRequest.newBuilder().setSearchDocuments(search);
     }
   }
 
