@@ -148,9 +148,8 @@ final class FakeKv extends KvGrpc.KvImplBase {
       case LIST_COLLECTIONS ->
           reply.setCollections(view.collections(request.getListCollections(), SearchIndex.NONE));
       case GET_DOCUMENTS -> reply.setDocuments(view.documents(request.getGetDocuments()));
-      case QUERY_DOCUMENTS ->
-          reply.setDocuments(view.documents(request.getQueryDocuments(), () -> {}));
-      case COUNT_DOCUMENTS -> reply.setCount(view.count(request.getCountDocuments(), () -> {}));
+      case QUERY_DOCUMENTS -> reply.mergeFrom(view.query(request.getQueryDocuments(), () -> {}));
+      case COUNT_DOCUMENTS -> reply.mergeFrom(view.count(request.getCountDocuments(), () -> {}));
       default ->
           reply.setSearch(view.search(request.getSearchDocuments(), SearchIndex.NONE, () -> {}));
     };

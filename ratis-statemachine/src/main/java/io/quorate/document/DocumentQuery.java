@@ -3,7 +3,6 @@ package io.quorate.document;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.command.Bytes;
-import io.quorate.command.Filter;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.Limits;
 import io.quorate.command.MetadataPaths;
@@ -17,6 +16,7 @@ import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.GetDocuments;
 import io.quorate.proto.v1.ListCollections;
 import io.quorate.proto.v1.QueryDocuments;
+import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.Value;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
@@ -233,17 +233,17 @@ public final class DocumentQuery {
    *
    * @param pause a callback that is invoked periodically and may throw to cancel the query
    */
-  public static DocumentList query(StateReader state, QueryDocuments request, Runnable pause) {
+  public static ReadReply query(StateReader state, QueryDocuments request, Runnable pause) {
     int limit = limit(request.getLimit(), DEFAULT_LIMIT);
-    Filter filter = Filter.of(request.getFilter());
     StoredCollection collection = collection(state, request.getCollection());
+    var context = new QueryContext(state, collection, request.getFilter(), pause);
     Order order = new Order(request.getOrderBy(), request.getDescending());
     ByteString query = fingerprint(collection, request);
     Field after = request.getPage().isEmpty() ? null : parsePageToken(query, request.getPage());
     List<Field> found =
         order.isIdOrder()
-            ? firstSortKeys(state, collection, filter, after, limit, pause)
-            : firstSortKeys(state, collection, filter, order, after, limit, pause);
+            ? firstSortKeys(state, collection, context, after, limit, pause)
+            : firstSortKeys(state, collection, context, order, after, limit, pause);
     var list = DocumentList.newBuilder();
     var size = new ReplySizeLimit();
     for (Field sortKey : found) {
@@ -262,7 +262,12 @@ public final class DocumentQuery {
       size.add(document, document);
       list.addDocuments(document);
     }
-    return list.build();
+    return reply(context, request.getExplain()).setDocuments(list).build();
+  }
+
+  private static ReadReply.Builder reply(QueryContext context, boolean explain) {
+    var reply = ReadReply.newBuilder();
+    return explain ? reply.setExplanation(context.explain()) : reply;
   }
 
   /**
@@ -270,24 +275,25 @@ public final class DocumentQuery {
    *
    * @param pause a callback that is invoked periodically and may throw to cancel the query
    */
-  public static long count(StateReader state, CountDocuments request, Runnable pause) {
-    Filter filter = Filter.of(request.getFilter());
+  public static ReadReply count(StateReader state, CountDocuments request, Runnable pause) {
     StoredCollection collection = collection(state, request.getCollection());
+    var context = new QueryContext(state, collection, request.getFilter(), pause);
     if (request.getFilter().getFieldsCount() == 0) {
-      return collection.documents(state);
+      context.setPlan("stored document count");
+      return reply(context, request.getExplain()).setCount(collection.documents(state)).build();
     }
     long[] count = {0};
     visit(
         state,
         collection,
-        filter,
+        context,
         Bytes.EMPTY,
         pause,
         (id, document, metadata) -> {
           count[0]++;
           return true;
         });
-    return count[0];
+    return reply(context, request.getExplain()).setCount(count[0]).build();
   }
 
   static int limit(int requested, int defaultLimit) {
@@ -332,7 +338,7 @@ public final class DocumentQuery {
   private static List<Field> firstSortKeys(
       StateReader state,
       StoredCollection collection,
-      Filter filter,
+      QueryContext context,
       @Nullable Field after,
       int limit,
       Runnable pause) {
@@ -340,7 +346,7 @@ public final class DocumentQuery {
     visit(
         state,
         collection,
-        filter,
+        context,
         after == null ? Bytes.EMPTY : Bytes.utf8(after.getName() + "\0"),
         pause,
         (id, document, metadata) -> {
@@ -357,7 +363,7 @@ public final class DocumentQuery {
   private static List<Field> firstSortKeys(
       StateReader state,
       StoredCollection collection,
-      Filter filter,
+      QueryContext context,
       Order order,
       @Nullable Field after,
       int limit,
@@ -366,7 +372,7 @@ public final class DocumentQuery {
     visit(
         state,
         collection,
-        filter,
+        context,
         Bytes.EMPTY,
         pause,
         (id, document, metadata) -> {
@@ -432,23 +438,24 @@ public final class DocumentQuery {
   private static void visit(
       StateReader state,
       StoredCollection collection,
-      Filter filter,
+      QueryContext context,
       Bytes from,
       Runnable pause,
       Visitor visitor) {
-    SortedSet<Bytes> indexed = new FieldIndex(collection).find(state, filter);
+    SortedSet<Bytes> indexed = new FieldIndex(collection).find(context);
     Bytes prefix = Keyspace.documents(collection.number());
     if (indexed != null) {
       int visited = 0;
       for (Bytes id : indexed.tailSet(from)) {
         pausePeriodically(++visited, pause);
         DocumentRecord document = DocumentRecord.find(state, prefix.concat(id));
-        if (document != null && !visitIfMatching(state, id, document, filter, visitor)) {
+        if (document != null && !visitIfMatching(state, id, document, context, visitor)) {
           return;
         }
       }
       return;
     }
+    context.setPlan("collection scan");
     int[] visited = {0};
     state.scan(
         ColumnFamily.DOCUMENT,
@@ -460,7 +467,7 @@ public final class DocumentQuery {
               state,
               key.from(prefix.size()),
               DocumentRecord.decode(value.bytes()),
-              filter,
+              context,
               visitor);
         });
   }
@@ -472,8 +479,9 @@ public final class DocumentQuery {
   }
 
   private static boolean visitIfMatching(
-      StateReader state, Bytes id, DocumentRecord document, Filter filter, Visitor visitor) {
+      StateReader state, Bytes id, DocumentRecord document, QueryContext context, Visitor visitor) {
+    context.countDocument();
     Fields metadata = document.fields(state);
-    return !filter.matches(metadata) || visitor.visit(id, document, metadata);
+    return !context.filter.matches(metadata) || visitor.visit(id, document, metadata);
   }
 }

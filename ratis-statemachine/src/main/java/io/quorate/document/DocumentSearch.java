@@ -39,8 +39,9 @@ public final class DocumentSearch {
   private final StateReader state;
   private final StoredCollection collection;
   private final SearchDocuments request;
+  private final QueryContext context;
 
-  private DocumentSearch(StateReader state, SearchDocuments request) {
+  private DocumentSearch(StateReader state, SearchDocuments request, Runnable pause) {
     if (request.getK() < 1 || request.getK() > Limits.DOCUMENTS) {
       throw new InvalidCommandException(
           "k must be 1 to %s; found %s"
@@ -67,6 +68,7 @@ public final class DocumentSearch {
     this.state = state;
     this.collection = DocumentQuery.collection(state, request.getCollection());
     this.request = request;
+    this.context = new QueryContext(state, collection, request.getFilter(), pause);
   }
 
   /**
@@ -81,7 +83,7 @@ public final class DocumentSearch {
    */
   public static SearchResult search(
       StateReader state, SearchDocuments request, SearchIndexSet indexes, Runnable pause) {
-    var search = new DocumentSearch(state, request);
+    var search = new DocumentSearch(state, request, pause);
     int depth = request.getOffset() + request.getK();
     if (request.getText().isEmpty()) {
       var vectors = search.vectors(indexes, pause);
@@ -93,7 +95,7 @@ public final class DocumentSearch {
           vectors::record,
           null);
     }
-    try (var textSearch = new TextSearch(state, search.collection, request, indexes, pause)) {
+    try (var textSearch = new TextSearch(search.context, request, indexes, pause)) {
       if (request.getVectorCount() == 0) {
         return search.buildResult(
             textSearch.find(depth),
@@ -160,7 +162,7 @@ public final class DocumentSearch {
   }
 
   private VectorSearch vectors(SearchIndexSet indexes, Runnable pause) {
-    return new VectorSearch(state, collection, request, indexes, pause);
+    return new VectorSearch(context, request, indexes, pause);
   }
 
   private SearchResult buildResult(
@@ -173,6 +175,9 @@ public final class DocumentSearch {
     var result = SearchResult.newBuilder().setExact(exact);
     if (request.getExplain()) {
       result.setExplanation(explanation.get());
+      if (context.isFiltered) {
+        result.getExplanationBuilder().setFilter(context.explain());
+      }
     }
     List<SearchHit> found =
         ranking.stream()

@@ -2,7 +2,6 @@ package io.quorate.document;
 
 import io.quorate.command.Bytes;
 import io.quorate.command.DecodedSizeEstimator;
-import io.quorate.command.Filter;
 import io.quorate.command.Filter.Comparison;
 import io.quorate.command.Limits;
 import io.quorate.command.MetadataPaths;
@@ -13,7 +12,6 @@ import io.quorate.store.Batch;
 import io.quorate.store.BigEndianLongs;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
-import io.quorate.store.StateReader;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -109,12 +107,13 @@ final class FieldIndex {
    * Returns the IDs of all documents that may match the filter. Returns null if no index applies or
    * there are too many candidates.
    */
-  @Nullable SortedSet<Bytes> find(StateReader state, Filter filter) {
-    for (Comparison comparison : filter.requiredComparisons()) {
+  @Nullable SortedSet<Bytes> find(QueryContext query) {
+    for (Comparison comparison : query.filter.requiredComparisons()) {
       int field = collection.options().getIndexesList().indexOf(comparison.field());
       if (field >= 0 && !collection.isBuilding(comparison.field())) {
-        SortedSet<Bytes> found = find(state, field, comparison);
+        SortedSet<Bytes> found = find(query, field, comparison);
         if (found != null) {
+          query.setPlan("index scan on " + comparison.field());
           return found;
         }
       }
@@ -122,48 +121,49 @@ final class FieldIndex {
     return null;
   }
 
-  private @Nullable SortedSet<Bytes> find(StateReader state, int field, Comparison comparison) {
+  private @Nullable SortedSet<Bytes> find(QueryContext query, int field, Comparison comparison) {
     var found = new TreeSet<Bytes>();
     boolean isUseful =
         switch (comparison.operator()) {
           case EQ, IN ->
               comparison.values().stream()
-                  .allMatch(value -> collectEqual(state, field, value, found));
+                  .allMatch(value -> collectEqual(query, field, value, found));
           case ALL ->
               !comparison.values().isEmpty()
-                  && collectEqual(state, field, comparison.values().getFirst(), found);
+                  && collectEqual(query, field, comparison.values().getFirst(), found);
           case GT, GTE -> {
             Value value = comparison.values().getFirst();
             yield collectRange(
-                state, prefix(field, value), typePrefix(field, value).prefixEnd(), found);
+                query, prefix(field, value), typePrefix(field, value).prefixEnd(), found);
           }
           case LT, LTE -> {
             Value value = comparison.values().getFirst();
             yield collectRange(
-                state, typePrefix(field, value), prefix(field, value).prefixEnd(), found);
+                query, typePrefix(field, value), prefix(field, value).prefixEnd(), found);
           }
           case NE, NIN, EXISTS, CONTAINS -> false;
         };
     Bytes overflow = typePrefix(field, OVERFLOW);
-    return isUseful && collectRange(state, overflow, overflow.prefixEnd(), found) ? found : null;
+    return isUseful && collectRange(query, overflow, overflow.prefixEnd(), found) ? found : null;
   }
 
-  private boolean collectEqual(StateReader state, int field, Value value, SortedSet<Bytes> found) {
+  private boolean collectEqual(QueryContext query, int field, Value value, SortedSet<Bytes> found) {
     Bytes start = prefix(field, value);
-    return collectRange(state, start, start.prefixEnd(), found);
+    return collectRange(query, start, start.prefixEnd(), found);
   }
 
   /** Adds the document IDs in a key range to the set, and returns false if there are too many. */
   private static boolean collectRange(
-      StateReader state, Bytes start, Bytes end, SortedSet<Bytes> found) {
-    state.scan(
+      QueryContext query, Bytes start, Bytes end, SortedSet<Bytes> found) {
+    query.state.scan(
         ColumnFamily.DOCUMENT,
         start,
         end,
         (key, value) -> {
+          query.countIndexEntry();
           Bytes id = value.bytes();
           if (found.add(id)) {
-            state.retain(DecodedSizeEstimator.OBJECT_BYTES + id.size());
+            query.state.retain(DecodedSizeEstimator.OBJECT_BYTES + id.size());
           }
           return found.size() <= MAX_CANDIDATES;
         });

@@ -1,7 +1,6 @@
 package io.quorate.document;
 
 import io.quorate.command.Bytes;
-import io.quorate.command.Filter;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.Limits;
 import io.quorate.proto.v1.Highlight;
@@ -41,24 +40,18 @@ final class TextSearch implements AutoCloseable {
   private final StoredCollection collection;
   private final TextFields texts;
   private final TextQuery query;
-  private final Filter filter;
-  private final boolean isFiltered;
+  private final QueryContext context;
   private final Runnable pause;
   private final SearchIndex.TextSnapshot index;
   private final SortedSet<String> changed;
 
   TextSearch(
-      StateReader state,
-      StoredCollection collection,
-      SearchDocuments request,
-      SearchIndexSet indexes,
-      Runnable pause) {
-    this.state = state;
-    this.collection = collection;
+      QueryContext context, SearchDocuments request, SearchIndexSet indexes, Runnable pause) {
+    this.state = context.state;
+    this.collection = context.collection;
     this.texts = TextFields.of(collection, state);
     this.query = buildQuery(request);
-    this.filter = Filter.of(request.getFilter());
-    this.isFiltered = request.getFilter().getFieldsCount() > 0;
+    this.context = context;
     this.pause = pause;
     IndexWithPendingUpdates<SearchIndex.TextSnapshot> found =
         indexes.textIndex(collection.options().getName(), collection.number());
@@ -111,9 +104,11 @@ final class TextSearch implements AutoCloseable {
   /** Returns the best matches, ordered by descending score. */
   List<SearchHit> find(int limit) {
     checkUnindexedText();
-    SortedSet<Bytes> matching = new FieldIndex(collection).find(state, filter);
+    SortedSet<Bytes> matching = new FieldIndex(collection).find(context);
     Predicate<Bytes> accepts =
-        isFiltered ? id -> (matching == null || matching.contains(id)) && matches(id) : id -> true;
+        context.isFiltered
+            ? id -> (matching == null || matching.contains(id)) && matches(id)
+            : id -> true;
     return index.search(query, changed, this::textsToIndex, limit, accepts, pause);
   }
 
@@ -149,7 +144,7 @@ final class TextSearch implements AutoCloseable {
   }
 
   private boolean matches(Bytes id) {
-    return filter.matches(record(id).fields(state));
+    return context.matches(record(id));
   }
 
   private DocumentRecord record(Bytes id) {

@@ -1,7 +1,6 @@
 package io.quorate.document;
 
 import io.quorate.command.Bytes;
-import io.quorate.command.Filter;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.Limits;
 import io.quorate.document.SearchIndex.QuantizationUse;
@@ -61,8 +60,7 @@ final class VectorSearch {
   private final StateReader state;
   private final StoredCollection collection;
   private final Similarity similarity;
-  private final Filter filter;
-  private final boolean isFiltered;
+  private final QueryContext context;
   private final boolean mustBeExact;
 
   /** The number of candidates that the request or the collection specifies, or 0. */
@@ -86,18 +84,13 @@ final class VectorSearch {
   private int candidates;
 
   VectorSearch(
-      StateReader state,
-      StoredCollection collection,
-      SearchDocuments request,
-      SearchIndexSet indexes,
-      Runnable pause) {
+      QueryContext context, SearchDocuments request, SearchIndexSet indexes, Runnable pause) {
     float[] vector = Similarity.toFloats(request.getVectorList());
-    validate(collection, vector);
-    this.state = state;
-    this.collection = collection;
+    validate(context.collection, vector);
+    this.state = context.state;
+    this.collection = context.collection;
     this.similarity = new Similarity(collection.options().getMetric(), vector);
-    this.filter = Filter.of(request.getFilter());
-    this.isFiltered = request.getFilter().getFieldsCount() > 0;
+    this.context = context;
     this.mustBeExact = request.getExact();
     this.configuredCandidates =
         request.getCandidates() > 0
@@ -136,7 +129,7 @@ final class VectorSearch {
   /** Returns the nearest documents, nearest first. May be called only once. */
   SortedSet<SearchHit> find(int k) {
     limit = k;
-    SortedSet<Bytes> indexed = new FieldIndex(collection).find(state, filter);
+    SortedSet<Bytes> indexed = new FieldIndex(collection).find(context);
     if (indexed != null) {
       path = Path.FIELD_INDEX;
       indexed.forEach(id -> consider(id));
@@ -163,7 +156,8 @@ final class VectorSearch {
   }
 
   private RecallSample sample(long revision) {
-    return new RecallSample(collection, revision, similarity, isFiltered ? filter : null, nearest);
+    return new RecallSample(
+        collection, revision, similarity, context.isFiltered ? context.filter : null, nearest);
   }
 
   /** Returns whether the result is exact, meaning that no closer document was missed. */
@@ -200,7 +194,7 @@ final class VectorSearch {
               : "The node's vector index is still being built, or is too far behind the writes.";
       case UNREADABLE_INDEX -> "The node's vector index could not be read, and will be rebuilt.";
       case FILTER_TOO_SELECTIVE ->
-          isFiltered
+          context.isFiltered
               ? "The graph search had to test so many documents against the filter that a scan is"
                   + " faster."
               : "The graph search met so many recently removed vectors that a scan is faster.";
@@ -276,7 +270,7 @@ final class VectorSearch {
                 similarity.normalize(),
                 limit,
                 new SearchIndex.Effort(candidates, maxCandidates, mayQuantize()),
-                isFiltered || !snapshot.removedVectors().isEmpty()
+                context.isFiltered || !snapshot.removedVectors().isEmpty()
                     ? new CandidateFilter(snapshot.removedVectors())
                     : null,
                 pause);
@@ -343,7 +337,7 @@ final class VectorSearch {
 
     @Override
     public boolean test(Hash128 vector) {
-      if (!isFiltered && !removedVectors.contains(vector)) {
+      if (!context.isFiltered && !removedVectors.contains(vector)) {
         return true;
       }
       DocumentQuery.pausePeriodically(++evaluations, pause);
@@ -353,7 +347,7 @@ final class VectorSearch {
           collection.number(),
           vector,
           id -> {
-            found[0] = !isFiltered || filter.matches(record(id).fields(state));
+            found[0] = !context.isFiltered || context.matches(record(id));
             return !found[0];
           });
       if (!found[0] && ++rejections > limit) {
@@ -381,7 +375,7 @@ final class VectorSearch {
     if (nearest.size() == limit && SearchHit.ORDER.compare(candidate, nearest.last()) >= 0) {
       return false;
     }
-    if (!isFiltered || filter.matches(record(id).fields(state))) {
+    if (!context.isFiltered || context.matches(record(id))) {
       nearest.add(candidate);
       if (nearest.size() > limit) {
         nearest.removeLast();

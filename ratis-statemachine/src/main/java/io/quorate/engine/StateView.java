@@ -36,6 +36,7 @@ import io.quorate.proto.v1.GetDocuments;
 import io.quorate.proto.v1.ListChanges;
 import io.quorate.proto.v1.ListCollections;
 import io.quorate.proto.v1.QueryDocuments;
+import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.SearchDocuments;
 import io.quorate.proto.v1.SearchResult;
 import io.quorate.session.SessionInfo;
@@ -272,11 +273,13 @@ public final class StateView implements AutoCloseable {
     return DocumentQuery.get(reader, request);
   }
 
-  public DocumentList documents(QueryDocuments request, Runnable pause) {
+  /** Returns a reply with one page of documents and, if requested, the explanation. */
+  public ReadReply query(QueryDocuments request, Runnable pause) {
     return DocumentQuery.query(reader, request, pause);
   }
 
-  public long count(CountDocuments request, Runnable pause) {
+  /** Returns a reply with the count and, if requested, the explanation. */
+  public ReadReply count(CountDocuments request, Runnable pause) {
     return DocumentQuery.count(reader, request, pause);
   }
 

@@ -476,7 +476,7 @@ class DocumentModelTest {
             .toList();
     var found = new ArrayList<Document>();
     do {
-      var page = view.documents(request.build(), () -> {});
+      var page = view.query(request.build(), () -> {}).getDocuments();
       found.addAll(page.getDocumentsList());
       request.setPage(page.getNextPage());
     } while (!request.getPage().equals(ByteString.EMPTY));

@@ -238,7 +238,7 @@ class IndexBuildTest extends EngineFixture {
   private List<String> query(String collection, Fields filter) {
     var query = QueryDocuments.newBuilder().setCollection(collection).setFilter(filter).build();
     try (StateView view = driver.engine.view()) {
-      return view.documents(query, () -> {}).getDocumentsList().stream()
+      return view.query(query, () -> {}).getDocuments().getDocumentsList().stream()
           .map(Document::getId)
           .toList();
     }
@@ -247,7 +247,8 @@ class IndexBuildTest extends EngineFixture {
   private long count(Fields filter) {
     try (StateView view = driver.engine.view()) {
       return view.count(
-          CountDocuments.newBuilder().setCollection("c").setFilter(filter).build(), () -> {});
+              CountDocuments.newBuilder().setCollection("c").setFilter(filter).build(), () -> {})
+          .getCount();
     }
   }
 

@@ -185,9 +185,9 @@ interface ReadQuery {
               reply.setCollections(view.collections(request.getListCollections(), indexes));
           case GET_DOCUMENTS -> reply.setDocuments(view.documents(request.getGetDocuments()));
           case QUERY_DOCUMENTS ->
-              reply.setDocuments(view.documents(request.getQueryDocuments(), this::checkDeadline));
+              reply.mergeFrom(view.query(request.getQueryDocuments(), this::checkDeadline));
           case COUNT_DOCUMENTS ->
-              reply.setCount(view.count(request.getCountDocuments(), this::checkDeadline));
+              reply.mergeFrom(view.count(request.getCountDocuments(), this::checkDeadline));
           default ->
               reply.setSearch(
                   view.search(request.getSearchDocuments(), indexes, this::checkDeadline));

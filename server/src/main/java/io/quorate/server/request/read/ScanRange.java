@@ -180,7 +180,7 @@ record ScanRange(
             .setVectors(true)
             .setIdsOnly(keysOnly);
     try {
-      DocumentList found = view.documents(query.build(), () -> {});
+      DocumentList found = view.query(query.build(), () -> {}).getDocuments();
       var lookup = ListCollections.newBuilder().setName(collection).build();
       return new Slice(
           ScanPage.newBuilder()
