@@ -300,3 +300,11 @@ def test_credentials(endpoints: list[str], name: str) -> None:
     with Client(endpoints[0], ssl_context=ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)) as client:
         with pytest.raises(quorate.UnauthenticatedError, match="CERTIFICATE_VERIFY_FAILED"):
             client.get(name)
+
+
+def test_nested_names_may_begin_with_a_dollar_sign(client: Client, name: str) -> None:
+    client.create_collection(name, indexes=["a.$gt"], text_fields=["a.$ref"])
+    client.upsert(name, [Document("x", {"a": {"$gt": 1, "$ref": "cat"}}), Document("y", {"a": 2})])
+    assert [found.id for found in client.query(name, {"a.$gt": 1}, order_by="a.$gt")] == ["x"]
+    assert [found.id for found in client.query(name, {"a": {"$gt": 1}})] == ["y"]
+    assert [hit.document.id for hit in client.search(name, text="cat")] == ["x"]

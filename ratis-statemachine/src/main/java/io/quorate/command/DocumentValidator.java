@@ -168,7 +168,7 @@ public final class DocumentValidator {
       checkText("embedder model", embedder.getModel(), Limits.FIELD_NAME_BYTES);
     }
     String field = embedder.getField().isEmpty() ? "text" : embedder.getField();
-    checkStoredName(field);
+    checkTopLevelName(field);
     return EmbedderConfig.newBuilder()
         .setUrl(embedder.getUrl())
         .setModel(embedder.getModel())
@@ -191,10 +191,10 @@ public final class DocumentValidator {
     var normalized = Fields.newBuilder();
     for (Field field : set.getFieldsList()) {
       String path = field.getName();
-      checkFieldName(path);
+      checkTopLevelName(path);
       String[] names = path.split("\\.", -1);
       for (String name : names) {
-        checkStoredName(name);
+        checkFieldName(name);
       }
       if (!paths.add(path)) {
         throw new InvalidCommandException("update changes field \"" + path + "\" twice");
@@ -214,14 +214,13 @@ public final class DocumentValidator {
     return normalized.build();
   }
 
-  private static void checkStoredName(String name) {
+  /** Nested names need no such check, because a filter addresses them by paths, such as a.$ref. */
+  private static void checkTopLevelName(String name) {
     checkFieldName(name);
     if (name.startsWith("$")) {
       throw new InvalidCommandException(
-          "a metadata field name must not begin with $, which is reserved for filter operators;"
-              + " found \""
-              + name
-              + "\"");
+          "a top-level field name must not begin with $, which is reserved for filter operators; found \"%s\""
+              .formatted(name));
     }
   }
 
@@ -281,10 +280,10 @@ public final class DocumentValidator {
   private static Fields normalize(Fields fields, boolean isFilter, int depth) {
     var sorted = new TreeMap<String, Field>();
     for (Field field : fields.getFieldsList()) {
-      if (isFilter) {
+      if (isFilter || depth > 0) {
         checkFieldName(field.getName());
       } else {
-        checkStoredName(field.getName());
+        checkTopLevelName(field.getName());
       }
       Value value = normalize(field.getName(), field.getValue(), isFilter, depth);
       Field normalized = Field.newBuilder().setName(field.getName()).setValue(value).build();

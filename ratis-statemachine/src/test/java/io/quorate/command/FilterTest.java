@@ -350,7 +350,6 @@ class FilterTest {
 
   @Test
   void rejectsInvalidDocumentsWithAnExplanation() {
-    assertTrue(documentError(document(Map.of("a", Map.of("$b", 1)))).contains("begin with $"));
     assertTrue(documentError(document(Map.of("$a", 1))).contains("must not begin with $"));
     assertTrue(documentError(document(Map.of("a", Double.NaN))).contains("finite"));
     assertTrue(

@@ -65,6 +65,14 @@ class DocumentUpdateTest extends EngineFixture {
   }
 
   @Test
+  void nestedNamesMayBeginWithADollarSign() {
+    create(Map.of("a", Map.of("$ref", 1, "$old", 1)));
+    var list = List.of(Map.of("$gt", 3));
+    driver.run(update(Map.of("a.$ref", 2, "b", list), "a.$old"));
+    assertEquals(fields(Map.of("a", Map.of("$ref", 2), "b", list)), stored().getMetadata());
+  }
+
+  @Test
   void rejectedUpdateChangesNothing() {
     create(Map.of("list", List.of(Map.of("n", 1))));
     Document before = stored();
@@ -123,7 +131,7 @@ class DocumentUpdateTest extends EngineFixture {
 
   @Test
   void rejectsInvalidPaths() {
-    for (String path : List.of("a..b", "a.", "a.$b", "a.".repeat(17) + "a", "x", "x.y")) {
+    for (String path : List.of("a..b", "a.", "$a.b", "a.".repeat(17) + "a", "x", "x.y")) {
       assertThrows(InvalidCommandException.class, () -> update(Map.of(path, 1), "x"), path);
     }
   }
