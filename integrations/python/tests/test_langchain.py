@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 from typing import Any, Literal
 
 import pytest
-from frameworks import embed, run_guide_example
+from frameworks import LOADED, STORED, embed, run_guide_example
 from langchain_core.documents import Document
 from langchain_core.embeddings import Embeddings
 from langchain_core.indexing import InMemoryRecordManager, aindex, index
@@ -29,6 +29,18 @@ class Words(Embeddings):
 
     def embed_query(self, text: str) -> list[float]:
         return embed(text)
+
+
+class Recording(Words):
+    """Records the size of each call, and returns the given vectors for some texts."""
+
+    def __init__(self, **vectors: list[float]) -> None:
+        self.calls: list[int] = []
+        self.vectors = vectors
+
+    def embed_documents(self, texts: list[str]) -> list[list[float]]:
+        self.calls.append(len(texts))
+        return [self.vectors.get(text, [1, 0]) for text in texts]
 
 
 class AsyncOnly(Words):
@@ -260,7 +272,19 @@ def test_misuse_is_rejected_and_changes_nothing(store: QuorateVectorStore, name:
         ("either ids or", lambda: store.delete(filter={})),
         ("either ids or", lambda: store.delete(["a"], filter={"year": 1})),
         ("'filters'", lambda: store.similarity_search("cat", filters={"year": 1})),
-        ("must be a dict", lambda: store.similarity_search("cat", filter=lambda _: True)),
+        ("must be a dict", lambda: unchecked.similarity_search("cat", filter=lambda _: True)),
+        ("found Pattern", lambda: store.delete(filter={"a": {"$ne": re.compile("a")}})),
+        ("exceeds 64 bits", lambda: store.delete(filter={"a": {"$lt": 2**64}})),
+        ("$like supports", lambda: store.delete(filter={"a": {"$like": "a%"}})),
+        ("found $regex", lambda: store.delete(where_document={"$regex": "a"})),
+        ("two names", lambda: store.delete(filter={"a": 1}, where={"b": 1})),
+        ("either ids or", lambda: store.delete(filter={}, delete_all=True)),
+        ("'namespace'", lambda: store.delete(delete_all=True, namespace="other")),
+        ("'namespace'", lambda: store.add_texts(["dog"], namespace="other")),
+        ("batch_size must", lambda: store.add_texts(["dog"], batch_size=0)),
+        ('stored as "_"', lambda: store.add_texts(["dog"], [{"": 1, "_": 2}])),
+        ("found object", lambda: store.add_texts(["dog"], [{"a": object()}])),
+        ("offset must", lambda: store.similarity_search("cat", offset=-1)),
         ("requires query", lambda: store.similarity_search_by_vector([1], hybrid=True)),
         ("found AsyncClient", lambda: type(unchecked)(AsyncClient(), name, Words())),
     ]
@@ -276,3 +300,103 @@ def test_sends_candidates(store: QuorateVectorStore) -> None:
         assert ids(store.search("cat", kind, candidates=50)) == ["cat"]
         with pytest.raises(quorate.InvalidArgumentError, match="candidates must be"):
             store.search("cat", kind, candidates=10_001)
+
+
+def test_converts_the_metadata_of_loaders(store: QuorateVectorStore) -> None:
+    store.add_texts(["cat", "dog"], [LOADED | {"": {"": 1}, "$id": 2}, {}], ids=["a", "b"])
+    assert store.get_by_ids(["a"])[0].metadata == STORED | {"_": {"_": 1}, "_$id": 2}
+    filter = {key: LOADED[key] for key in ("hash", "source", "title", "length", "infinite")}
+    assert ids(store.similarity_search("cat", filter=filter | {"items.parent.$ref": "#/body"})) == [
+        "a"
+    ]
+
+
+def test_an_invalid_batch_is_neither_embedded_nor_written(client: Client, name: str) -> None:
+    model = Recording()
+    store = QuorateVectorStore(client, name, model)
+    documents = [Document("cat") for _ in range(2000)]
+    documents[1500].metadata["words"] = [1] * 1001
+    with pytest.raises(ValueError, match='index 1500 .* "words" has 1001 values'):
+        store.add_documents(documents, batch_size=10)
+    with pytest.raises(ValueError, match="index 1500"):
+        asyncio.run(store.aadd_documents(documents))
+    assert (model.calls, client.get_collection(name)) == ([], None)
+
+
+@pytest.mark.parametrize("vector", [[0, 1e-20], [1, float("nan")], [1, 1e39], [1], [1] * 4097])
+def test_an_invalid_embedding_writes_nothing(
+    client: Client, name: str, vector: list[float]
+) -> None:
+    store = QuorateVectorStore(client, name, Recording(dog=vector))
+    with pytest.raises(ValueError, match="index 1 .* the embedding"):
+        store.add_texts(["cat", "dog"], batch_size=1)
+    assert client.get_collection(name) is None
+
+
+def test_limits_equal_those_of_the_server(client: Client, name: str) -> None:
+    def documents(excess: int) -> list[tuple[str, dict[str, Any]]]:
+        deep: Any = 1
+        for level in range(16 + excess):
+            deep = [deep] if level % 2 else {"a": deep}
+        mixed: Any = [None, True, 0, -64, 64, -(2**63), 0.5, "é", {}, [], {"a": ""}]
+        return [
+            ("é" * 256 + "x" * excess, {}),
+            ("name", {"a": {"é" * 128 + "x" * excess: 1}}),
+            ("list", {"a": [1] * (1000 + excess)}),
+            ("depth", {"a": deep}),
+            ("values", {"a": [[1] * 999] * 99, "b": [1] * (997 + excess)}),
+            ("indexed", {"i": [{"j": [1, None, [2], {}]}] * 100, "i.j": [1] * (56 + excess)}),
+            ("size", {"a": mixed, "b": "x" * (1_048_447 + excess)}),
+        ]
+
+    client.create_collection(name, dimension=2, indexes=["i.j"])
+    model = Recording()
+    store = QuorateVectorStore(client, name, model)
+    for id, metadata in documents(excess=1):
+        with pytest.raises((quorate.InvalidArgumentError, quorate.TooLargeError)):
+            client.upsert(name, [quorate.Document(id, metadata | {"text": "cat"}, [1, 0])])
+        with pytest.raises(ValueError, match="was not written"):
+            store.add_texts(["cat"], [metadata], ids=[id])
+    assert model.calls == []
+    for id, metadata in documents(excess=0):
+        assert store.add_texts(["cat"], [metadata], ids=[id]) == [id]
+
+
+def test_batch_size_limits_the_calls_of_the_model(client: Client, name: str) -> None:
+    model = Recording()
+    options: dict[str, Any] = {"client": client, "collection": name, "batch_size": 2}
+    QuorateVectorStore.from_texts(["cat"] * 3, model, **options)
+    asyncio.run(QuorateVectorStore.afrom_texts(["cat"] * 3, model, **options))
+    assert (model.calls, client.count(name)) == ([2, 1, 2, 1], 6)
+
+
+def test_options_of_other_stores(store: QuorateVectorStore) -> None:
+    metadatas: Any = [{"year": 1, "file": "a_b"}, {"year": 2, "file": "ab"}, {"year": 3}]
+    store.add_texts(["cat", "cat dog", "bird"], metadatas, ids=[*"abc"], wait=True)
+    cases: list[tuple[dict[str, Any], str]] = [
+        ({"score_threshold": 0.5}, "ab"),
+        ({"score_threshold": 0.9, "alpha": 0.5}, "ab"),
+        ({"score_threshold": 0.9, "alpha": 1}, "a"),
+        ({"offset": 1, "k": 1}, "b"),
+        ({"fetch_k": 50, "namespace": None, "ef_search": 50}, "abc"),
+        ({"exact": True}, "abc"),
+        ({"pre_filter": {"year": [1, 3]}}, "ac"),
+        ({"filter": {"year": {"$between": [2, 3], "$neq": 3}}}, "b"),
+        ({"filter": {"year": {"$not": {"$gt": 2}}, "$nor": [{"year": 1}]}}, "b"),
+        ({"filter": {"$not": [{"year": 1}, {"year": 2}]}}, "c"),
+        ({"filter": {"file": {"$like": r"%\_%"}}}, "a"),
+        ({"where_document": {"$contains": "cat"}, "where": {"year": {"$gt": 1}}}, "b"),
+        ({"where_document": {"$or": [{"$not_contains": "cat"}, {"$contains": "dog"}]}}, "bc"),
+    ]
+    for options, expected in cases:
+        for kind in "similarity", "mmr":
+            retriever = store.as_retriever(
+                search_type=kind, search_kwargs=options | {"lambda_mult": 1}
+            )
+            assert ids(retriever.invoke("cat")) == [*expected], options
+            assert ids(asyncio.run(retriever.ainvoke("cat"))) == [*expected], options
+    assert ids(store.similarity_search("cat", 4, {"year": 3})) == ["c"]
+    store.delete(where={"year": [2, 3]}, where_document={"$contains": "cat"})
+    assert ids(store.similarity_search("cat")) == ["a", "c"]
+    asyncio.run(store.adelete(delete_all=True))
+    assert store.similarity_search("cat") == []

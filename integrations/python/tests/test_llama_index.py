@@ -1,6 +1,7 @@
 """Tests the LlamaIndex vector store against a cluster, and compares it with the in-memory store."""
 
 import asyncio
+import pickle
 import random
 import re
 from collections.abc import Callable, Sequence
@@ -8,10 +9,12 @@ from datetime import UTC, datetime
 from typing import Any
 
 import pytest
-from frameworks import embed, run_guide_example
+from frameworks import LOADED, STORED, embed, run_guide_example
 from llama_index.core import Document, StorageContext, VectorStoreIndex
 from llama_index.core.embeddings import BaseEmbedding
+from llama_index.core.ingestion import DocstoreStrategy, IngestionPipeline
 from llama_index.core.llms import MockLLM
+from llama_index.core.node_parser import SentenceSplitter
 from llama_index.core.schema import (
     BaseNode,
     ImageNode,
@@ -35,7 +38,7 @@ from llama_index.core.vector_stores.types import (
 
 import quorate
 from quorate import Client
-from quorate.llama_index import QuorateVectorStore
+from quorate.llama_index import QuorateDocumentStore, QuorateKVStore, QuorateVectorStore
 
 
 class Words(BaseEmbedding):
@@ -80,11 +83,28 @@ def ids(nodes: Sequence[BaseNode]) -> list[str]:
     return [each.node_id for each in nodes]
 
 
-def test_guide_example(client: Client) -> None:
-    variables = run_guide_example("LlamaIndex", client=client, embed_model=Words(), llm=MockLLM())
+def test_guide_example_refreshes_without_duplicates(client: Client) -> None:
+    def run() -> dict[str, Any]:
+        """Creates all stores again, as a new process does."""
+        return run_guide_example("LlamaIndex", client=client, embed_model=Words(), llm=MockLLM())
+
+    first = run()
     # This model answers with its prompt.
-    answer = str(variables["answer"])
+    answer = str(first["answer"])
     assert "Backups run every night." in answer and "Certificates" not in answer
+    store = first["store"]
+    nodes = store.get_nodes()
+    index = run()["index"]
+    assert ids(store.get_nodes()) == ids(nodes)
+
+    changed = [Document(id_="backups", text="Backups run hourly."), *first["documents"][1:]]
+    assert asyncio.run(index.arefresh_ref_docs(changed)) == [True, False, False]
+    assert client.count("manual") == 3
+    index.delete_ref_doc("tls", delete_from_docstore=True)
+    # A process that stops after it has added the nodes leaves no hash.
+    assert client.delete("manual/docstore/metadata:invoices").deleted
+    run()
+    assert sorted(each.text for each in store.get_nodes()) == sorted(each.text for each in nodes)
 
 
 WORDS = ["a", "ab", "b", "B", ""]
@@ -326,7 +346,11 @@ def test_misuse_is_rejected_and_changes_nothing(store: QuorateVectorStore) -> No
         ("alpha must be", lambda: search(store, "a", mode="hybrid", alpha=2)),
         ("requires query_str", lambda: search(store, "a", mode="hybrid")),
         ("requires query_embedding", lambda: store.query(VectorStoreQuery())),
-        ("'where'", lambda: search(store, "a", kwargs={"where": {"year": 1}})),
+        ("'expr'", lambda: search(store, "a", kwargs={"expr": "year == 1"})),
+        ("embedding_field", lambda: search(store, "a", embedding_field="title")),
+        ("'namespace'", lambda: store.add([node("b")], namespace="other")),
+        ("'namespace'", lambda: store.delete("source", namespace="other")),
+        ("'namespace'", lambda: store.delete_nodes(["a"], namespace="other")),
     ]
     for message, mistake in mistakes:
         with pytest.raises((TypeError, ValueError, NotImplementedError), match=re.escape(message)):
@@ -340,3 +364,104 @@ def test_sends_candidates(store: QuorateVectorStore, mode: str) -> None:
     assert [*search(store, "cat", mode=mode, query_str="cat", kwargs={"candidates": 50})] == ["cat"]
     with pytest.raises(quorate.InvalidArgumentError, match="candidates must be"):
         search(store, "cat", mode=mode, query_str="cat", kwargs={"candidates": 10_001})
+
+
+def test_converts_the_metadata_of_loaders(store: QuorateVectorStore) -> None:
+    names = {"": [1], "$id": 2}
+    index = VectorStoreIndex.from_vector_store(store, Words())
+    index.insert(Document(text="cat", metadata=LOADED | names))
+    for filters in (
+        where("items.parent.$ref", "==", "#/body"),
+        where("hash", "in", [LOADED["hash"]]),
+        where("title", "==", LOADED["title"]),
+        where("", "contains", 1),
+        where("$id", ">", 1),
+    ):
+        [found] = store.get_nodes(filters=filters)
+        assert found.metadata == STORED | names | {"hash": LOADED["hash"]}
+
+
+def test_an_invalid_batch_is_not_written(
+    store: QuorateVectorStore, client: Client, name: str
+) -> None:
+    nodes = [node("a")] * 1001 + [node("b", year=list(range(255)))]
+    with pytest.raises(ValueError, match="index 1001 .* 257 values in indexed fields"):
+        store.add(nodes)
+    with pytest.raises(ValueError, match="index 1 "):
+        asyncio.run(store.async_add(nodes[-2:]))
+    assert client.get_collection(name) is None
+
+
+def test_the_validator_rejects_a_batch_before_it_is_embedded(store: QuorateVectorStore) -> None:
+    class Unused(Words):
+        def _get_text_embedding(self, text: str) -> list[float]:
+            raise AssertionError("the model was called")
+
+    documents = [Document(text="cat"), Document(id_="b", text="dog", metadata={"x" * 257: 1})]
+    steps = [SentenceSplitter(), pickle.loads(pickle.dumps(store.validator()))]
+    with pytest.raises(ValueError, match="ID 'b'.* 257 bytes"):
+        VectorStoreIndex.from_documents(documents, transformations=steps, embed_model=Unused())
+    with pytest.raises(ValueError, match="257 bytes"):
+        asyncio.run(IngestionPipeline(transformations=[*steps, Unused()]).arun(documents=documents))
+
+
+def test_options_of_other_stores(client: Client, name: str) -> None:
+    store = QuorateVectorStore(client, name, batch_size=20, enable_hybrid=True)
+    store.add([node("cat", year=1, lang="en"), node("cat dog", year=2), node("dog", year=3)])
+
+    def find(mode: str = "default", k: int = 3, **kwargs: Any) -> list[str]:
+        return list(search(store, "cat", k, mode=mode, kwargs=kwargs))
+
+    assert find(score_threshold=0.5) == find("mmr", similarity_cutoff=0.5) == ["cat", "cat dog"]
+    assert find(where={"year": [2, 3]}, where_document={"$contains": "cat"}) == ["cat dog"]
+    assert find(hnsw_ef_search=50) == find(exact=True) == ["cat", "cat dog", "dog"]
+    assert find("mmr", 2, mmr_threshold=0) == ["cat", "dog"]
+    assert find("mmr", 2, mmr_threshold=0, mmr_prefetch_factor=1) == ["cat", "cat dog"]
+    hybrid: dict[str, Any] = {"mode": "hybrid", "query_str": "dog", "hybrid_top_k": 3}
+    assert search(store, "cat", 1, sparse_top_k=1, **hybrid) == {"cat": 0.5, "dog": 0.5}
+    result = store.query(VectorStoreQuery(filters=where("year", "<", 3), output_fields=["lang"]))
+    assert [each.metadata for each in result.nodes or []] == [{"lang": "en"}]
+    assert result.similarities is None
+
+
+@pytest.mark.parametrize("split", [True, False])
+def test_a_pipeline_skips_unchanged_documents(
+    store: QuorateVectorStore, client: Client, name: str, split: bool
+) -> None:
+    def run(**texts: str) -> list[str]:
+        pipeline = IngestionPipeline(
+            transformations=[SentenceSplitter(), Words()] if split else [Words()],
+            vector_store=store,
+            docstore=QuorateDocumentStore(client, f"{name}/", vector_store=store),
+            docstore_strategy=DocstoreStrategy.UPSERTS,
+            disable_cache=True,
+        )
+        documents = [Document(id_=id, text=text, metadata=LOADED) for id, text in texts.items()]
+        return [each.get_content() for each in pipeline.run(documents=documents)]
+
+    assert run(a="cat", b="dog") == ["cat", "dog"]
+    assert run(a="cat", b="bird") == ["bird"]
+    assert sorted(each.get_content() for each in store.get_nodes()) == ["bird", "cat"]
+
+
+def test_the_document_store_returns_nodes_unchanged(client: Client, name: str) -> None:
+    nodes = [node("a", year=1), Document(id_="b", text="dog"), IndexNode(id_="c", index_id="i")]
+    asyncio.run(QuorateDocumentStore(client, f"{name}/").async_add_documents(nodes))
+    docstore = QuorateDocumentStore(client, f"{name}/")
+    assert docstore.docs == {each.node_id: each for each in nodes}
+    assert docstore.get_document_hash("b") == nodes[1].hash
+    asyncio.run(docstore.adelete_ref_doc("source"))
+    assert [*docstore.docs] == ["b", "c"]
+
+
+def test_the_key_value_store(client: Client, name: str, rng: random.Random) -> None:
+    store = QuorateKVStore(client, f"{name}/")
+    values = {str(number): {"text": ""} for number in range(600)}
+    values |= {f"large{size}": {"text": "x" * size * 100_000} for size in (7, 8, 9, 20)}
+    store.put_all([("0", {"replaced": True}), *values.items()], "a")
+    asyncio.run(store.aput("c", {}, "a:b"))
+    with pytest.raises(ValueError, match="store_doc_text=False"):
+        store.put_all([("new", {}), ("random", {"data": rng.randbytes(1_100_000)})], "a")
+    assert asyncio.run(store.aget_all("a")) == values
+    assert (store.get("c", "a:b"), store.get("b:c", "a")) == ({}, None)
+    assert [store.delete("0", "a"), store.delete("0", "a")] == [True, False]

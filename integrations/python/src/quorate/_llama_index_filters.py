@@ -10,6 +10,8 @@ from llama_index.core.vector_stores.types import (
     MetadataFilters,
 )
 
+from ._metadata import field_name, operand
+
 # Quorate's filters test the elements of a list, and cannot tell it from a single value. This field
 # of each document therefore maps the keys of its lists to their lengths.
 _LIST_LENGTHS = "_list_lengths"
@@ -17,7 +19,9 @@ _LIST_LENGTHS = "_list_lengths"
 
 def filter_fields(metadata: Mapping[str, Any]) -> dict[str, Any]:
     """Returns the additional fields that the converted filters need in a document."""
-    lengths = {key: len(value) for key, value in metadata.items() if isinstance(value, list)}
+    lengths = {
+        field_name(key): len(value) for key, value in metadata.items() if isinstance(value, list)
+    }
     return {_LIST_LENGTHS: lengths}
 
 
@@ -35,7 +39,7 @@ def convert(filters: MetadataFilters | None) -> dict[str, Any]:
 
 
 def _comparison(filter: MetadataFilter) -> dict[str, Any]:
-    key, operator, value = filter.key, filter.operator, filter.value
+    key, operator, value = field_name(filter.key), filter.operator, operand(filter.value)
     length = f"{_LIST_LENGTHS}.{key}"
 
     def single(condition: dict[str, Any]) -> dict[str, Any]:
@@ -59,7 +63,7 @@ def _comparison(filter: MetadataFilter) -> dict[str, Any]:
         case FilterOperator.NE | FilterOperator.NIN:
             return {key: {"$exists": True}, "$not": single({"$in": [None, *equal]})}
         case FilterOperator.GT | FilterOperator.GTE | FilterOperator.LT | FilterOperator.LTE:
-            return {key: {f"${operator.name.lower()}": value}}
+            return {key: {f"${operator.name.lower()}": filter.value}}
         case FilterOperator.CONTAINS if isinstance(value, str):
             return {"$or": [{key: value}, single({"$contains": value})]}
         case FilterOperator.CONTAINS | FilterOperator.ANY:

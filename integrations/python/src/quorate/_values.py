@@ -20,7 +20,7 @@ DocumentId = str | int | UUID
 """The ID of a document. An integer or a UUID stands for its string form."""
 
 # Stops the recursion into a value that contains itself. The server's limits are lower.
-_MAX_DEPTH = 32
+MAX_DEPTH = 32
 _BINARY = (bytes, bytearray, memoryview)
 
 
@@ -165,8 +165,8 @@ def json_value(field: str, value: Any, depth: int = 0) -> Any:
         if math.isinf(value):
             raise ValueError(f"{name} must be a finite number or None; found {value}")
         return float(value)
-    if depth > _MAX_DEPTH:
-        raise ValueError(f"{name} is nested more than {_MAX_DEPTH} levels deep")
+    if depth > MAX_DEPTH:
+        raise ValueError(f"{name} is nested more than {MAX_DEPTH} levels deep")
     if isinstance(value, Mapping):
         return json_object(name, value, f"{field}.", depth + 1)
     if pandas := sys.modules.get("pandas"):

@@ -1,17 +1,19 @@
 """The behavior that the LangChain and LlamaIndex vector stores share."""
 
 import logging
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from typing import Any
 
 from ._documents import Filter
+from ._metadata import well_formed
+from ._schema import MAX_INDEXES, Schema, check_limit
 from ._values import strings
 from .client import Client
 from .errors import BulkWriteError, InvalidArgumentError, NotFoundError, QuorateError
 from .models import CollectionInfo, Document, Hit
 
-_MAX_HITS = 1000
+MAX_HITS = 1000
 _MAX_TEXT_WEIGHT = 1000
 # The server's rank fusion scores the first hit of a ranking with this value times its weight.
 _FIRST_RANK_SCORE = 1 / 61
@@ -25,14 +27,9 @@ class TextCollection:
     def __init__(
         self, client: Client, name: str, text_field: str, indexes: Sequence[str], full_text: bool
     ) -> None:
-        if not isinstance(client, Client):
-            raise TypeError(
-                "client must be a quorate.Client, which also serves the asynchronous methods;"
-                f" found {type(client).__name__}"
-            )
-        self.client = client
+        self.client = blocking(client)
         self._name = name
-        self._text_field = text_field
+        self.text_field = text_field
         self._indexes = list(dict.fromkeys(strings("indexes", indexes)))
         self._full_text = full_text
         if existing := self._describe():
@@ -53,34 +50,32 @@ class TextCollection:
                 # Filters also work without indexes.
                 _log.warning("cannot index %s in collection %s: %s", missing, self._name, error)
 
-    def to_fields(self, text: str, metadata: Mapping[str, Any]) -> dict[str, Any]:
-        """Returns the fields of the document that stores a text and its metadata."""
-        if self._text_field in metadata:
-            raise ValueError(
-                f'metadata key "{self._text_field}" is reserved for the text; rename it, or set'
-                " another text_field"
-            )
-        return {**metadata, self._text_field: text}
+    def schema(self) -> Schema:
+        """Returns the settings that the collection has, or that the first write will give it."""
+        if info := self._describe():
+            indexes = sorted({*info.indexes, *info.building_indexes})
+            return Schema(self.text_field, indexes, info.dimension)
+        check_limit(f'collection "{self._name}"', len(self._indexes), "indexes", MAX_INDEXES)
+        return Schema(self.text_field, self._indexes, 0)
 
     def from_fields(self, document: Document) -> tuple[str, dict[str, Any]]:
         """Returns the text and metadata of a document, which another client may have written."""
         metadata = dict(document.metadata)
-        text = metadata.pop(self._text_field, None)
+        text = metadata.pop(self.text_field, None)
         return "" if text is None else str(text), metadata
 
-    def upsert(self, documents: Sequence[Document]) -> list[str]:
-        """Writes documents that have vectors, and returns their IDs."""
+    def upsert(self, schema: Schema, documents: Sequence[Document]) -> list[str]:
+        """Writes documents from `schema.document` with added vectors, and returns their IDs."""
         if not documents:
             return []
-        for document in documents:
-            if document.vector is None or (dimension := len(document.vector)) == 0:
-                raise ValueError(f'the embedding of "{document.id}" is empty')
-        if self._describe() is None:
+        dimension = schema.check_vectors(documents)
+        # Another client may have created the collection while the texts were embedded.
+        if not schema.dimension and self._describe() is None:
             self.client.create_collection(
                 self._name,
                 dimension=dimension,
                 indexes=self._indexes,
-                text_fields=[self._text_field] if self._full_text else [],
+                text_fields=[self.text_field] if self._full_text else [],
             )
         self.client.upsert_all(self._name, documents)
         return [document.id for document in documents]
@@ -90,9 +85,9 @@ class TextCollection:
             return self.client.get_all(self._name, ids)
         return []
 
-    def query(self, filter: Filter) -> list[Document]:
+    def query(self, filter: Filter, limit: int | None = None) -> list[Document]:
         with suppress(NotFoundError):
-            return list(self.client.query(self._name, filter, vectors=True))
+            return list(self.client.query(self._name, filter, limit=limit, vectors=True))
         return []
 
     def delete(self, ids: Sequence[str]) -> None:
@@ -107,7 +102,7 @@ class TextCollection:
             self.client.delete_where(self._name, filter)
 
     def clear(self) -> None:
-        self.delete_where({"$or": [{self._text_field: {"$exists": b}} for b in (True, False)]})
+        self.delete_where({"$or": [{self.text_field: {"$exists": b}} for b in (True, False)]})
 
     def search(
         self,
@@ -118,6 +113,7 @@ class TextCollection:
         text_weight: float = 1,
         vectors: bool = False,
         candidates: int | None = None,
+        exact: bool = False,
     ) -> list[Hit]:
         """Returns at most 1,000 hits. Hybrid scores are scaled, so that the best possible is 1."""
         if limit == 0:
@@ -130,9 +126,10 @@ class TextCollection:
                 # With an empty text, the server would return cosines instead of hybrid scores.
                 text=None if text is None else well_formed(text) or " ",
                 text_weight=text_weight,
-                limit=min(limit, _MAX_HITS),
+                limit=min(limit, MAX_HITS),
                 filter=filter,
                 candidates=candidates,
+                exact=exact,
                 vectors=vectors,
                 atomic=False,
             )
@@ -159,6 +156,22 @@ def fuse(by_vector: list[Hit], by_text: list[Hit], text_weight: float) -> list[H
     return [Hit(documents[id], score) for id, score in scores.items()]
 
 
-def well_formed(text: str) -> str:
-    """Replaces unpaired surrogates, which are common in text that was extracted from a PDF."""
-    return text.encode("utf-16", "surrogatepass").decode("utf-16", "replace")
+def at_least(score: float | None, hits: list[Hit]) -> list[Hit]:
+    """Applies a threshold. The server cannot, because the stores scale hybrid scores."""
+    return hits if score is None else [hit for hit in hits if hit.score >= score]
+
+
+def text_weight_of(alpha: float) -> float:
+    """Converts the vector ranking's share of a hybrid search to the weight of the text ranking."""
+    if not 0 <= alpha <= 1:
+        raise ValueError(f"alpha must be 0 to 1; found {alpha}")
+    return (1 - alpha) / alpha if alpha else _MAX_TEXT_WEIGHT
+
+
+def blocking(client: Client) -> Client:
+    if not isinstance(client, Client):
+        raise TypeError(
+            "client must be a quorate.Client, which also serves the asynchronous methods;"
+            f" found {type(client).__name__}"
+        )
+    return client
