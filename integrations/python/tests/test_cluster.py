@@ -233,6 +233,17 @@ def test_search_settings_and_explanations(client: Client, name: str) -> None:
         client.search(name, vector=[1, 0], candidates=10_001)
 
 
+def test_query_explanations(client: Client, name: str) -> None:
+    client.create_collection(name, dimension=1, indexes=["n"])
+    client.insert(name, [Document(str(n), {"n": n, "m": n}, [1]) for n in range(200)])
+    scan = quorate.QueryExplanation("collection scan", 200, 0)
+    assert client.explain_count(name, {"m": 1}) == client.explain_query(name, {"m": 1}) == scan
+    assert client.explain_query(name, {"m": {"$gte": 0}}, limit=1).documents_examined < 10
+    assert client.explain_query(name, order_by="m", limit=1).documents_examined >= 200
+    search = client.search(name, vector=[1], filter={"n": 1}, explain=True).explanation
+    assert search and search.filter and search.filter.index_entries_examined > 0
+
+
 def test_search_offset_and_minimum_score(client: Client, name: str) -> None:
     client.create_collection(name, dimension=1, metric="dot")
     client.insert(name, [Document(str(n), {}, [n]) for n in range(-2, 3)])

@@ -35,6 +35,7 @@ from .models import (
     Embedder,
     Hit,
     InsertTextResult,
+    QueryExplanation,
     SearchExplanation,
     SearchResult,
     WriteResult,
@@ -394,6 +395,32 @@ class DocumentMethods:
             body["page"] = page["next_page"]
             if limit is not None:
                 limit -= len(page["documents"])
+
+    async def explain_count(
+        self, collection: str, filter: Filter | None = None
+    ) -> QueryExplanation:
+        """Runs `count`, and returns how the node found the documents."""
+        return await self._explain(f"{_path(collection)}/count", _filter(filter))
+
+    async def explain_query(
+        self,
+        collection: str,
+        filter: Filter | None = None,
+        *,
+        order_by: str | None = None,
+        descending: bool = False,
+        limit: int | None = None,
+    ) -> QueryExplanation:
+        """Runs `query` for its first page of up to 100 documents, and returns how it was found."""
+        limit = _PAGE_SIZE if limit is None else min(integer("limit", limit), _PAGE_SIZE)
+        if limit < 1:
+            raise ValueError(f"limit must be at least 1; found {limit}")
+        body = _filter(filter) | {"order_by": order_by, "descending": descending, "limit": limit}
+        return await self._explain(f"{_path(collection)}/query", body)
+
+    async def _explain(self, path: str, body: Json) -> QueryExplanation:
+        found = await self._calls.read(path, body=body | {"explain": True}, slow=True)
+        return QueryExplanation._from_json(found["explanation"])
 
     async def search(
         self,

@@ -427,6 +427,8 @@ class Client(_Blocking[AsyncClient]):
     delete_where = _blocking(AsyncClient.delete_where)
     count = _blocking(AsyncClient.count)
     query = _iterating(AsyncClient.query)
+    explain_count = _blocking(AsyncClient.explain_count)
+    explain_query = _blocking(AsyncClient.explain_query)
     search = _blocking(AsyncClient.search)
 
     status = _blocking(AsyncClient.status)

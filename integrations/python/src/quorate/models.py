@@ -269,6 +269,25 @@ class Hit:
 
 
 @dataclass(frozen=True)
+class QueryExplanation:
+    """How a node found the documents that match a filter.
+
+    Attributes:
+        plan: The plan, such as "collection scan". The wording may change.
+        documents_examined: The number of documents read to evaluate the filter and the order.
+        index_entries_examined: The number of index entries read, including abandoned plans.
+    """
+
+    plan: str
+    documents_examined: int
+    index_entries_examined: int
+
+    @classmethod
+    def _from_json(cls, fields: Json) -> Self:
+        return cls(fields["plan"], fields["documents_examined"], fields["index_entries_examined"])
+
+
+@dataclass(frozen=True)
 class SearchExplanation:
     """How a node executed a search.
 
@@ -277,17 +296,23 @@ class SearchExplanation:
         reason: Why the node chose that method. The wording may change.
         vectors_compared: The number of comparisons, including those of an abandoned graph search.
         candidates: The initial size of the candidate list, or 0 if no graph was searched.
+        filter: How the filter was evaluated, or None if the search had no filter.
     """
 
     method: str
     reason: str
     vectors_compared: int
     candidates: int
+    filter: QueryExplanation | None
 
     @classmethod
     def _from_json(cls, fields: Json) -> Self:
         return cls(
-            fields["method"], fields["reason"], fields["vectors_compared"], fields["candidates"]
+            fields["method"],
+            fields["reason"],
+            fields["vectors_compared"],
+            fields["candidates"],
+            QueryExplanation._from_json(fields["filter"]) if "filter" in fields else None,
         )
 
 

@@ -108,6 +108,9 @@ public interface AsyncDocumentCollection {
   /** Runs {@link DocumentCollection#count(Filter)} asynchronously. */
   CompletableFuture<Long> count(Filter filter);
 
+  /** Runs {@link DocumentCollection#explainCount(Filter)} asynchronously. */
+  CompletableFuture<ExplainedCount> explainCount(Filter filter);
+
   /**
    * Runs {@link DocumentCollection#searchSimilar(String, String, SearchOptions)} asynchronously.
    */

@@ -391,6 +391,13 @@ public interface DocumentCollection {
   long count(Filter filter);
 
   /**
+   * Runs {@link #count(Filter)}, and reports how the node found the documents.
+   *
+   * @return the count and its explanation
+   */
+  ExplainedCount explainCount(Filter filter);
+
+  /**
    * Finds the documents whose vectors are nearest to a query vector. The search may be approximate
    * in a large collection; see {@link SearchResult#exact}.
    *

@@ -11,6 +11,7 @@ package io.quorate.client;
  * @param page the {@link DocumentPage#next} token of the previous page; empty for the first page
  * @param vectors whether to return the documents' vectors
  * @param idsOnly whether to omit the documents' metadata and vectors
+ * @param explain whether the page includes a {@link QueryExplanation}
  */
 public record DocumentQuery(
     Filter filter,
@@ -19,7 +20,8 @@ public record DocumentQuery(
     int limit,
     String page,
     boolean vectors,
-    boolean idsOnly) {
+    boolean idsOnly,
+    boolean explain) {
   /**
    * Validates the query.
    *
@@ -40,7 +42,7 @@ public record DocumentQuery(
    * without vectors.
    */
   public static DocumentQuery where(Filter filter) {
-    return new DocumentQuery(filter, "", false, 100, "", false, false);
+    return new DocumentQuery(filter, "", false, 100, "", false, false, false);
   }
 
   /**
@@ -48,12 +50,12 @@ public record DocumentQuery(
    * first, followed by null, false, true, numbers and strings. A list sorts by its first element.
    */
   public DocumentQuery ascending(String field) {
-    return new DocumentQuery(filter, field, false, limit, page, vectors, idsOnly);
+    return new DocumentQuery(filter, field, false, limit, page, vectors, idsOnly, explain);
   }
 
   /** Returns a copy that sorts by a field in descending order. */
   public DocumentQuery descending(String field) {
-    return new DocumentQuery(filter, field, true, limit, page, vectors, idsOnly);
+    return new DocumentQuery(filter, field, true, limit, page, vectors, idsOnly, explain);
   }
 
   /**
@@ -63,7 +65,8 @@ public record DocumentQuery(
    * @throws IllegalArgumentException if the page size is less than 1
    */
   public DocumentQuery withLimit(int maxDocuments) {
-    return new DocumentQuery(filter, orderBy, descending, maxDocuments, page, vectors, idsOnly);
+    return new DocumentQuery(
+        filter, orderBy, descending, maxDocuments, page, vectors, idsOnly, explain);
   }
 
   /**
@@ -72,16 +75,22 @@ public record DocumentQuery(
    * @param pageToken the {@link DocumentPage#next} token of that page
    */
   public DocumentQuery after(String pageToken) {
-    return new DocumentQuery(filter, orderBy, descending, limit, pageToken, vectors, idsOnly);
+    return new DocumentQuery(
+        filter, orderBy, descending, limit, pageToken, vectors, idsOnly, explain);
   }
 
   /** {@return a copy that also returns the documents' vectors} */
   public DocumentQuery withVectors() {
-    return new DocumentQuery(filter, orderBy, descending, limit, page, true, idsOnly);
+    return new DocumentQuery(filter, orderBy, descending, limit, page, true, idsOnly, explain);
   }
 
   /** {@return a copy whose documents have neither metadata nor vectors} */
   public DocumentQuery withIdsOnly() {
-    return new DocumentQuery(filter, orderBy, descending, limit, page, vectors, true);
+    return new DocumentQuery(filter, orderBy, descending, limit, page, vectors, true, explain);
+  }
+
+  /** {@return a copy whose page includes an {@linkplain DocumentPage#explanation explanation}} */
+  public DocumentQuery withExplanation() {
+    return new DocumentQuery(filter, orderBy, descending, limit, page, vectors, idsOnly, true);
   }
 }

@@ -1,5 +1,7 @@
 package io.quorate.client;
 
+import java.util.Optional;
+
 /**
  * Describes how a node executed a search. Request it with {@link SearchOptions#withExplanation}.
  * Immutable.
@@ -9,9 +11,14 @@ package io.quorate.client;
  * @param vectorsCompared the number of vector comparisons, including those of an abandoned graph
  *     search
  * @param candidates the initial size of the candidate list, or 0 if no graph was searched
+ * @param filter how the filter was evaluated; empty if the search had no filter
  */
 public record SearchExplanation(
-    Method method, String reason, long vectorsCompared, int candidates) {
+    Method method,
+    String reason,
+    long vectorsCompared,
+    int candidates,
+    Optional<QueryExplanation> filter) {
   /** Identifies a way to find the nearest vectors. */
   public enum Method {
     /** No vectors were searched, because the request was a pure full-text search. */

@@ -115,6 +115,21 @@ class HttpDocumentsAndAdminIT {
   }
 
   @Test
+  void explainsQueriesCountsAndSearchFilters() throws Exception {
+    String path = " /v1/collections/explained";
+    call(201, "PUT" + path + " {'dimension':1}");
+    call(200, "PUT" + path + "/documents/a {'vector':[1],'metadata':{'n':1}}");
+    for (String read : List.of("POST" + path + "/query", "POST" + path + "/count")) {
+      assertFalse(call(200, read + " {}").has("explanation"));
+      assertJson(
+          "{'plan':'collection scan','documents_examined':1,'index_entries_examined':0}",
+          call(200, read + " {'filter':{'n':1},'explain':true}").get("explanation"));
+    }
+    String search = "POST" + path + "/search {'vector':[1],'filter':{'n':1},'explain':true}";
+    assertJson("1", call(200, search).at("/explanation/filter/documents_examined"));
+  }
+
+  @Test
   void rejectsNamesThatAPathCannotContain() throws Exception {
     for (String name : List.of(".", "..")) {
       call(400, "PUT /v1/collections/" + name.replace(".", "%2E") + " {}");

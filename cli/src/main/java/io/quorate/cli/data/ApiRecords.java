@@ -14,6 +14,7 @@ import io.quorate.proto.v1.KeyValue;
 import io.quorate.proto.v1.RecallEstimate;
 import io.quorate.server.http.v1.CollectionRoutes;
 import io.quorate.server.http.v1.CollectionRoutes.CollectionInfo;
+import io.quorate.server.http.v1.DocumentReadRoutes.QueryExplanation;
 import io.quorate.server.http.v1.DocumentReadRoutes.SearchExplanation;
 import io.quorate.server.http.v1.DocumentReadRoutes.SearchHit;
 import io.quorate.server.http.v1.DocumentReadRoutes.SearchMethod;
@@ -71,7 +72,13 @@ final class ApiRecords {
         SearchMethod.valueOf(explanation.method().name()),
         explanation.reason(),
         explanation.vectorsCompared(),
-        explanation.candidates());
+        explanation.candidates(),
+        explanation.filter().map(ApiRecords::explanation).orElse(null));
+  }
+
+  static QueryExplanation explanation(io.quorate.client.QueryExplanation explanation) {
+    return new QueryExplanation(
+        explanation.plan(), explanation.documentsExamined(), explanation.indexEntriesExamined());
   }
 
   static CollectionInfo collection(io.quorate.client.CollectionInfo collection) {

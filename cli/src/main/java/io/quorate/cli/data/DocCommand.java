@@ -21,6 +21,7 @@ import io.quorate.client.WriteDocumentsResult;
 import io.quorate.harness.text.Table;
 import io.quorate.json.Json;
 import io.quorate.server.http.v1.DocumentReadRoutes.DocumentPage;
+import io.quorate.server.http.v1.DocumentReadRoutes.QueryExplanation;
 import io.quorate.server.http.v1.DocumentReadRoutes.SearchHits;
 import io.quorate.server.http.v1.DocumentWriteRoutes.DocumentWritten;
 import io.quorate.server.http.v1.TransactionRoutes.DeletedDocumentCount;
@@ -59,6 +60,8 @@ import picocli.CommandLine.Parameters;
     })
 public final class DocCommand extends CommandGroup {
   private static final ByteEncodingOptions ENCODING = new ByteEncodingOptions();
+  private static final String EXPLAIN =
+      "Reports the plan, and the number of documents and index entries examined.";
 
   /**
    * The options that supply a vector. The vector can be given inline, read from a file, or computed
@@ -167,6 +170,17 @@ public final class DocCommand extends CommandGroup {
       }
       return ExitCode.OK;
     }
+  }
+
+  private static String summarize(QueryExplanation explanation) {
+    long entries = explanation.indexEntriesExamined();
+    return String.format(
+        Locale.ROOT,
+        "%s; examined %s and %,d index %s",
+        explanation.plan(),
+        PluralFormatter.of(explanation.documentsExamined(), "document"),
+        entries,
+        entries == 1 ? "entry" : "entries");
   }
 
   private static void print(Output output, String id, WriteDocumentsResult written) {
@@ -384,6 +398,9 @@ public final class DocCommand extends CommandGroup {
     @Option(names = "--vectors", description = "Includes vectors in the output.")
     private boolean vectors;
 
+    @Option(names = "--explain", description = EXPLAIN)
+    private boolean explain;
+
     @Mixin private ReadOptions read = new ReadOptions();
 
     @Override
@@ -392,14 +409,18 @@ public final class DocCommand extends CommandGroup {
       var found =
           read.applyTo(client.collection(collection))
               .query(
-                  new DocumentQuery(predicate, orderBy, descending, limit, page, vectors, false));
+                  new DocumentQuery(
+                      predicate, orderBy, descending, limit, page, vectors, false, explain));
+      var explanation = found.explanation().map(ApiRecords::explanation).orElse(null);
       var documents = found.documents().stream().map(ApiRecords::document).toList();
       if (output().json()) {
         var header = ApiRecords.header(found.header());
-        output().response(new DocumentPage(documents, found.next().orElse(null), header));
+        output()
+            .response(new DocumentPage(documents, found.next().orElse(null), explanation, header));
       } else {
         documents.forEach(output()::response);
         found.next().ifPresent(token -> output().note("more: --page " + token));
+        if (explanation != null) output().note("plan: " + summarize(explanation));
       }
       return ExitCode.OK;
     }
@@ -495,7 +516,9 @@ public final class DocCommand extends CommandGroup {
                 + " recall and take longer (default: the collection's).")
     private int candidates;
 
-    @Option(names = "--explain", description = "Reports how the vectors were searched, and why.")
+    @Option(
+        names = "--explain",
+        description = "Reports how the search and its filter were executed.")
     private boolean explain;
 
     @Option(names = "--ids-only", description = "Returns only IDs and scores.")
@@ -571,6 +594,10 @@ public final class DocCommand extends CommandGroup {
                           : ", " + PluralFormatter.of(explanation.candidates(), "candidate"),
                       PluralFormatter.of(explanation.vectorsCompared(), "vector")));
       output().line("reason: " + explanation.reason());
+      explanation
+          .filter()
+          .map(ApiRecords::explanation)
+          .ifPresent(plan -> output().line("filter: " + summarize(plan)));
     }
 
     private static String id(SearchResult.Hit hit) {
@@ -603,6 +630,8 @@ public final class DocCommand extends CommandGroup {
         "  quorate doc count articles --filter '{\"author.name\": \"Ada\"}'"
       })
   static final class DocCountCommand extends ClientCommand {
+    record Count(long count, @Nullable QueryExplanation explanation) {}
+
     @Parameters(paramLabel = "COLLECTION", description = "Collection name.")
     private String collection = "";
 
@@ -612,13 +641,24 @@ public final class DocCommand extends CommandGroup {
         description = "Metadata filter (default: all documents).")
     private String filter = "{}";
 
+    @Option(names = "--explain", description = EXPLAIN)
+    private boolean explain;
+
     @Mixin private ReadOptions read = new ReadOptions();
 
     @Override
     protected int run(QuorateClient client) {
-      long count = read.applyTo(client.collection(collection)).count(DocumentParser.filter(filter));
-      if (output().json()) output().document(Json.fields().add("count", count));
-      else output().line(Long.toString(count));
+      var target = read.applyTo(client.collection(collection));
+      var predicate = DocumentParser.filter(filter);
+      var explained = explain ? target.explainCount(predicate) : null;
+      long count = explained == null ? target.count(predicate) : explained.count();
+      var explanation = explained == null ? null : ApiRecords.explanation(explained.explanation());
+      if (output().json()) {
+        output().response(new Count(count, explanation));
+      } else {
+        output().line(Long.toString(count));
+        if (explanation != null) output().note("plan: " + summarize(explanation));
+      }
       return ExitCode.OK;
     }
   }

@@ -276,6 +276,27 @@ class DataCommandsTest {
   }
 
   @Test
+  void queriesCountsAndSearchFiltersAreExplained() {
+    runOk("collection", "create", "c", "--dimension=1");
+    runOk("doc", "insert", "c", "a", "--vector=[1]", "--metadata={\"n\":1}");
+    var filter = "--filter={\"n\":1}";
+    for (var command : List.of("query", "count")) {
+      var explained = runOk("doc", command, "c", filter, "--explain");
+      assertEquals(runOk("doc", command, "c", filter).out(), explained.out());
+      assertEquals(
+          "plan: collection scan; examined 1 document and 0 index entries",
+          explained.err().strip());
+      assertEquals(
+          1L,
+          json(runOk("doc", command, "c", filter, "--explain", "-o", "json"))
+              .get("explanation.documents_examined"));
+      assertFalse(runOk("doc", command, "c", "-o", "json").out().contains("explanation"));
+    }
+    var search = runOk("doc", "search", "c", "--vector=[1]", filter, "--explain").out();
+    assertTrue(search.contains("\nfilter: "), search);
+  }
+
+  @Test
   void searchesSkipHitsAndOmitLowScores() {
     runOk("collection", "create", "c", "--dimension=1", "--metric=euclidean");
     for (var n = 0; n < 3; n++) {

@@ -46,7 +46,9 @@ class RecallMeasurementTest {
     return new SearchResult(
         Stream.of(hits.split(" ", -1)).map(RecallMeasurementTest::hit).toList(),
         method == Method.EXACT_SCAN,
-        Optional.of(new SearchExplanation(method, "", 1, method == Method.EXACT_SCAN ? 0 : 30)),
+        Optional.of(
+            new SearchExplanation(
+                method, "", 1, method == Method.EXACT_SCAN ? 0 : 30, Optional.empty())),
         header);
   }
 

@@ -10,6 +10,7 @@ import io.quorate.client.DeleteDocumentsResult;
 import io.quorate.client.Document;
 import io.quorate.client.DocumentPage;
 import io.quorate.client.DocumentQuery;
+import io.quorate.client.ExplainedCount;
 import io.quorate.client.Filter;
 import io.quorate.client.Op;
 import io.quorate.client.Precondition;
@@ -124,6 +125,11 @@ record AsyncCollectionImpl(ClientContext context, DocumentCalls calls, CallOptio
   @Override
   public CompletableFuture<Long> count(Filter filter) {
     return run(0, scope -> calls.count(callOptions, filter, scope));
+  }
+
+  @Override
+  public CompletableFuture<ExplainedCount> explainCount(Filter filter) {
+    return run(0, scope -> calls.explainCount(callOptions, filter, scope));
   }
 
   @Override

@@ -167,6 +167,7 @@ final class BatchSplitter<T, R> {
     return new DocumentPage(
         parts.stream().flatMap(part -> part.documents().stream()).toList(),
         Optional.empty(),
+        Optional.empty(),
         last(parts).header());
   }
 

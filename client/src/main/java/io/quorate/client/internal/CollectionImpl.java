@@ -12,6 +12,7 @@ import io.quorate.client.DocumentCollection;
 import io.quorate.client.DocumentCursor;
 import io.quorate.client.DocumentPage;
 import io.quorate.client.DocumentQuery;
+import io.quorate.client.ExplainedCount;
 import io.quorate.client.Filter;
 import io.quorate.client.Op;
 import io.quorate.client.Precondition;
@@ -152,6 +153,11 @@ record CollectionImpl(ClientContext context, DocumentCalls calls, CallOptions ca
   @Override
   public long count(Filter filter) {
     return run(0, scope -> calls.count(callOptions, filter, scope));
+  }
+
+  @Override
+  public ExplainedCount explainCount(Filter filter) {
+    return run(0, scope -> calls.explainCount(callOptions, filter, scope));
   }
 
   @Override

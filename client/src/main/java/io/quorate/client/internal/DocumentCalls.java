@@ -11,6 +11,7 @@ import io.quorate.client.DocumentPage;
 import io.quorate.client.DocumentQuery;
 import io.quorate.client.ErrorCode;
 import io.quorate.client.ErrorDetails;
+import io.quorate.client.ExplainedCount;
 import io.quorate.client.Filter;
 import io.quorate.client.OpResult;
 import io.quorate.client.Outcome;
@@ -231,12 +232,22 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
   }
 
   CompletableFuture<Long> count(CallOptions callOptions, Filter filter, CallScope scope) {
-    var count =
-        CountDocuments.newBuilder()
-            .setCollection(name)
-            .setFilter(DocumentCodec.fields(filter.json()));
-    return kv.read(callOptions, ReadRequest.newBuilder().setCountDocuments(count), scope)
-        .thenApply(ReadReply::getCount);
+    return kv.read(callOptions, countRequest(filter, false), scope).thenApply(ReadReply::getCount);
+  }
+
+  CompletableFuture<ExplainedCount> explainCount(
+      CallOptions callOptions, Filter filter, CallScope scope) {
+    return kv.read(callOptions, countRequest(filter, true), scope)
+        .thenApply(
+            reply ->
+                new ExplainedCount(
+                    reply.getCount(), DocumentCodec.explanation(reply.getExplanation())));
+  }
+
+  private ReadRequest.Builder countRequest(Filter filter, boolean explain) {
+    var count = CountDocuments.newBuilder().setCollection(name).setExplain(explain);
+    return ReadRequest.newBuilder()
+        .setCountDocuments(count.setFilter(DocumentCodec.fields(filter.json())));
   }
 
   private static DocumentPage page(ReadReply reply) {
@@ -247,6 +258,9 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
         next.length == 0
             ? Optional.empty()
             : Optional.of(Base64.getUrlEncoder().withoutPadding().encodeToString(next)),
+        reply.hasExplanation()
+            ? Optional.of(DocumentCodec.explanation(reply.getExplanation()))
+            : Optional.empty(),
         ProtoDecoder.header(reply.getHeader()));
   }
 
@@ -364,7 +378,8 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
             .setLimit(query.limit())
             .setPage(ByteString.copyFrom(Base64.getUrlDecoder().decode(query.page())))
             .setVectors(query.vectors())
-            .setIdsOnly(query.idsOnly());
+            .setIdsOnly(query.idsOnly())
+            .setExplain(query.explain());
     return kv.read(callOptions, ReadRequest.newBuilder().setQueryDocuments(message), scope)
         .thenApply(DocumentCalls::page);
   }

@@ -8,6 +8,7 @@ import io.quorate.client.Document;
 import io.quorate.client.EmbedderConfig;
 import io.quorate.client.Op;
 import io.quorate.client.Quantization;
+import io.quorate.client.QueryExplanation;
 import io.quorate.client.ResponseHeader;
 import io.quorate.client.SearchExplanation;
 import io.quorate.client.SearchResult;
@@ -288,7 +289,17 @@ public final class DocumentCodec {
         },
         explanation.getReason(),
         explanation.getVectorsCompared(),
-        explanation.getCandidates());
+        explanation.getCandidates(),
+        explanation.hasFilter()
+            ? Optional.of(explanation(explanation.getFilter()))
+            : Optional.empty());
+  }
+
+  static QueryExplanation explanation(io.quorate.proto.v1.QueryExplanation explanation) {
+    return new QueryExplanation(
+        explanation.getPlan(),
+        explanation.getDocumentsExamined(),
+        explanation.getIndexEntriesExamined());
   }
 
   private static SearchResult.Highlight excerpt(Highlight excerpt) {

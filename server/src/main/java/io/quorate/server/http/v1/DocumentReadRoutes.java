@@ -39,6 +39,8 @@ public final class DocumentReadRoutes {
   private static final String ENCODING =
       "float (default) returns vectors in \"vector\", and base64 in \"vector_base64\"";
   private static final String IDS_ONLY = "if true, the results contain no metadata or vectors";
+  private static final String EXPLAIN = "if true, the response has an \"explanation\"";
+  private static final String EXPLANATION = "how the documents were found, if requested";
 
   private DocumentReadRoutes() {}
 
@@ -85,7 +87,8 @@ public final class DocumentReadRoutes {
       @JsonPropertyDescription(DocumentFields.PAGE) @Nullable String page,
       @JsonPropertyDescription(VECTORS) @Nullable Boolean vectors,
       @JsonPropertyDescription(ENCODING) @Nullable VectorEncoding vectorEncoding,
-      @JsonPropertyDescription(IDS_ONLY) @Nullable Boolean idsOnly) {
+      @JsonPropertyDescription(IDS_ONLY) @Nullable Boolean idsOnly,
+      @JsonPropertyDescription(EXPLAIN) @Nullable Boolean explain) {
     ReadRequest.Builder toRead() {
       checkContent(idsOnly, vectors);
       return ReadRequest.newBuilder()
@@ -98,11 +101,15 @@ public final class DocumentReadRoutes {
                   .setLimit(limit == null ? 0 : limit)
                   .setPage(JsonFields.decodeBase64("page", orEmpty(page)))
                   .setVectors(isTrue(vectors))
-                  .setIdsOnly(isTrue(idsOnly)));
+                  .setIdsOnly(isTrue(idsOnly))
+                  .setExplain(isTrue(explain)));
     }
   }
 
-  record Count(String collection, @JsonPropertyDescription(FILTER) @Nullable ObjectNode filter) {}
+  record Count(
+      String collection,
+      @JsonPropertyDescription(FILTER) @Nullable ObjectNode filter,
+      @JsonPropertyDescription(EXPLAIN) @Nullable Boolean explain) {}
 
   record Search(
       String collection,
@@ -141,8 +148,7 @@ public final class DocumentReadRoutes {
               "the size of a graph search's candidate list (HNSW's ef), at most 10000; more improve"
                   + " recall and take longer; default: the collection's")
           @Nullable Integer candidates,
-      @JsonPropertyDescription("if true, the response has an \"explanation\"")
-          @Nullable Boolean explain) {
+      @JsonPropertyDescription(EXPLAIN) @Nullable Boolean explain) {
     ReadRequest.Builder toRead() {
       if (textWeight != null && !(textWeight > 0)) {
         throw HttpException.invalid("\"text_weight\" must be greater than 0");
@@ -209,9 +215,29 @@ public final class DocumentReadRoutes {
 
   record DocumentResponse(@JsonUnwrapped StoredDocument document, ReadHeader header) {}
 
+  public record QueryExplanation(
+      @JsonPropertyDescription("the plan, such as \"collection scan\"; the wording may change")
+          String plan,
+      @JsonPropertyDescription("the number of documents read to evaluate the filter and the order")
+          long documentsExamined,
+      @JsonPropertyDescription("the number of index entries read, including abandoned plans")
+          long indexEntriesExamined) {
+    static @Nullable QueryExplanation of(ReadReply reply) {
+      return reply.hasExplanation() ? of(reply.getExplanation()) : null;
+    }
+
+    static QueryExplanation of(io.quorate.proto.v1.QueryExplanation explanation) {
+      return new QueryExplanation(
+          explanation.getPlan(),
+          explanation.getDocumentsExamined(),
+          explanation.getIndexEntriesExamined());
+    }
+  }
+
   public record DocumentPage(
       List<StoredDocument> documents,
       @JsonPropertyDescription(DocumentFields.NEXT_PAGE) @Nullable String nextPage,
+      @JsonPropertyDescription(EXPLANATION) @Nullable QueryExplanation explanation,
       ReadHeader header) {
     static DocumentPage of(ReadReply reply, @Nullable VectorEncoding encoding) {
       return new DocumentPage(
@@ -219,11 +245,15 @@ public final class DocumentReadRoutes {
               .map(document -> StoredDocument.of(document, encoding))
               .toList(),
           JsonFields.pageToken(reply.getDocuments().getNextPage()),
+          QueryExplanation.of(reply),
           ReadHeader.of(reply));
     }
   }
 
-  record DocumentCount(long count, ReadHeader header) {}
+  record DocumentCount(
+      long count,
+      @JsonPropertyDescription(EXPLANATION) @Nullable QueryExplanation explanation,
+      ReadHeader header) {}
 
   public record SearchHit(
       @JsonUnwrapped StoredDocument document,
@@ -255,13 +285,16 @@ public final class DocumentReadRoutes {
           long vectorsCompared,
       @JsonPropertyDescription(
               "the initial size of the candidate list, or 0 if no graph was searched")
-          int candidates) {
+          int candidates,
+      @JsonPropertyDescription("how the filter was evaluated, if there was one")
+          @Nullable QueryExplanation filter) {
     static SearchExplanation of(io.quorate.proto.v1.SearchExplanation explanation) {
       return new SearchExplanation(
           SearchMethod.valueOf(explanation.getMethod().name().replace("SEARCH_METHOD_", "")),
           explanation.getReason(),
           explanation.getVectorsCompared(),
-          explanation.getCandidates());
+          explanation.getCandidates(),
+          explanation.hasFilter() ? QueryExplanation.of(explanation.getFilter()) : null);
     }
   }
 
@@ -333,8 +366,12 @@ public final class DocumentReadRoutes {
     var count =
         CountDocuments.newBuilder()
             .setCollection(request.collection)
-            .setFilter(fields(request.filter));
+            .setFilter(fields(request.filter))
+            .setExplain(isTrue(request.explain));
     return call.read(ReadRequest.newBuilder().setCountDocuments(count))
-        .thenApply(reply -> new DocumentCount(reply.getCount(), ReadHeader.of(reply)));
+        .thenApply(
+            reply ->
+                new DocumentCount(
+                    reply.getCount(), QueryExplanation.of(reply), ReadHeader.of(reply)));
   }
 }
