@@ -37,6 +37,7 @@ test("browses the documents of a collection with a filter", async (open) => {
   await page.getByText("3 documents, read from").waitFor();
   const ids = await page.locator("tbody a").allTextContents();
   assert.deepEqual(ids, ["order/129", "order/128", "order/127"]);
+  await page.getByText(/Plan: .*index.* on total/).waitFor();
   await assertAccessible(page);
 
   await page.getByRole("link", { name: "order/128" }).click();
@@ -84,6 +85,18 @@ test("runs vector, text and hybrid searches", async (open) => {
   await button(page, "Run search").click();
   assert.equal((await request).postDataJSON().candidates, 50);
 
+  await page.getByLabel("Offset").fill("1");
+  await button(page, "Run search").click();
+  await expectHits(/^3 hits.*cosine/, ["quorum"]);
+  assert.deepEqual(await hits.locator(".data-rank").allTextContents(), ["2", "3", "4"]);
+  await page.getByLabel("Minimum score").fill("1");
+  await button(page, "Run search").click();
+  await page.getByText("No hits").waitFor();
+  await page.getByLabel("Offset").fill("");
+  await page.getByLabel("Minimum score").fill("-1");
+  await button(page, "Run search").click();
+  await expectHits(/^4 hits.*cosine/, ["election"]);
+
   await page.getByRole("link", { name: "Find similar to backup" }).click();
   await expectHits(/^3 hits.*cosine/, ["quorum"]);
 
@@ -98,6 +111,7 @@ test("runs vector, text and hybrid searches", async (open) => {
   await page.getByLabel("Filter").fill('{"lang": "en"}');
   await button(page, "Run search").click();
   await expectHits(/^3 hits.*rank fusion/, ["backup", "election", "quorum"]);
+  await page.getByText(/Plan: .* Examined \d+ documents and \d+ index entries/).waitFor();
   await assertAccessible(page);
 
   await page.reload();

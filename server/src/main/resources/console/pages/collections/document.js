@@ -117,3 +117,11 @@ function DocumentContent({ collection, document }) {
     />
   `;
 }
+
+/** Shows how a node found the documents that match a filter. */
+export function Plan({ plan, documents_examined: documents, index_entries_examined: entries }) {
+  const examined = [plural(documents, "document"), plural(entries, "index entry", "index entries")];
+  return html`<p class="data-explanation muted">
+    Plan: ${plan}. Examined ${examined.join(" and ")}.
+  </p>`;
+}

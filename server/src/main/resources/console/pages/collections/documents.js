@@ -18,6 +18,7 @@ import {
   exampleFilter,
   MetadataSummary,
   parseFilter,
+  Plan,
   SimilarLink,
 } from "./document.js";
 
@@ -36,7 +37,13 @@ export function Documents({ collection, params, linkTo }) {
   const [id, setId] = useState("");
   const { data, error, loading, reload, pager } = usePages((read, page) => {
     const ordering = { order_by: sort.trim(), descending: order === "descending" };
-    const body = { filter: parseFilter(filter), ...ordering, limit: PAGE_SIZE, page };
+    const body = {
+      filter: parseFilter(filter),
+      ...ordering,
+      limit: PAGE_SIZE,
+      page,
+      explain: true,
+    };
     return read(`${collectionPath(name)}/query`, { body });
   }, JSON.stringify(values));
 
@@ -113,6 +120,7 @@ export function Documents({ collection, params, linkTo }) {
     >
       <${ErrorBanner} title="Cannot list the documents" error=${error} />
       ${!data && !error && html`<${Loading} />`}
+      ${data && !error && (filter || sort) && html`<${Plan} ...${data.explanation} />`}
       ${
         data &&
         html`

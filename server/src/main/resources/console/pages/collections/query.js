@@ -35,6 +35,8 @@ export function fieldsOf(collection, params) {
     source: choose("source", sourcesOf(collection)),
     ...Object.fromEntries(texts.map((field) => [field, params.get(field) ?? ""])),
     candidates: params.get("candidates") ?? "",
+    offset: params.get("offset") ?? "",
+    min_score: params.get("min_score") ?? "",
     weight: params.get("weight") ?? "1",
     limit: params.get("limit") ?? "10",
   };
@@ -53,6 +55,8 @@ export function searchOf(fields) {
     ...(mode === "hybrid" ? ["weight"] : []),
     "filter",
     "limit",
+    "offset",
+    "min_score",
   ];
   return Object.fromEntries(used.map((field) => [field, fields[field] || undefined]));
 }
@@ -61,6 +65,13 @@ export function searchOf(fields) {
 export async function runSearch(read, collection, search) {
   const limit = Number(search.limit ?? 10);
   if (!(limit >= 1)) throw new Error("the maximum number of hits must be at least 1");
+  const offset = Number(search.offset ?? 0);
+  if (!(offset >= 0)) throw new Error("the offset must be at least 0");
+  if (!Number.isFinite(Number(search.min_score ?? 0))) {
+    throw new Error("the minimum score must be a number");
+  }
+  // A document is not its own neighbor. Its rank is unknown, so it is removed before skipping hits.
+  const skip = search.similar ? offset : 0;
   const body = {
     text: search.text,
     query: search.query,
@@ -71,14 +82,15 @@ export async function runSearch(read, collection, search) {
     candidates: search.candidates && Number(search.candidates),
     explain: true,
     text_weight: search.weight && Number(search.weight),
-    // A document is its own nearest neighbor, and is removed from the hits.
-    limit: search.similar ? limit + 1 : limit,
+    min_score: search.min_score && Number(search.min_score),
+    offset: offset - skip || undefined,
+    limit: search.similar ? skip + limit + 1 : limit,
   };
   const query = { timeout_ms: SEARCH_TIMEOUT_MS };
   const started = performance.now();
   const response = await read(`${collectionPath(collection.name)}/search`, { query, body });
-  const hits = response.hits.filter((hit) => hit.id !== search.similar).slice(0, limit);
-  return { ...response, hits, search, body, elapsedMs: performance.now() - started };
+  const hits = response.hits.filter((hit) => hit.id !== search.similar).slice(skip, skip + limit);
+  return { ...response, hits, offset, search, body, elapsedMs: performance.now() - started };
 }
 
 async function queryVector(read, collection, { similar, vector }) {

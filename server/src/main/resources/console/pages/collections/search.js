@@ -15,7 +15,7 @@ import { html } from "../../lib/html.js";
 import { navigate } from "../../lib/router.js";
 import { CopyButton } from "../data/content.js";
 import { useDraft, useRead } from "../data/reads.js";
-import { exampleFilter, MetadataSummary, SimilarLink } from "./document.js";
+import { exampleFilter, MetadataSummary, Plan, SimilarLink } from "./document.js";
 import { fieldsOf, modesOf, runSearch, searchOf, sourcesOf } from "./query.js";
 
 const SCORES = {
@@ -71,7 +71,12 @@ export function Search({ collection, params, linkTo }) {
   `;
   if (error) results = html`<${ErrorBanner} title="The search failed" error=${error} />`;
   else if (data)
-    results = html`<${Hits} collection=${collection} hits=${data.hits} linkTo=${linkTo} />`;
+    results = html`<${Hits}
+      collection=${collection}
+      hits=${data.hits}
+      offset=${data.offset}
+      linkTo=${linkTo}
+    />`;
   else if (search) results = html`<${Loading} label="Searching…" />`;
   return html`
     <div class="data-search" ref=${layout}>
@@ -95,7 +100,9 @@ export function Search({ collection, params, linkTo }) {
         description=${html`<span role="status">${data && summarize(collection, data)}</span>`}
         actions=${data && html`<${CopyButton} label="Copy request" text=${() => JSON.stringify(data.body)} />`}
       >
-        ${data && !error && html`<${Explanation} ...${data.explanation} />`} ${results}
+        ${data && !error && html`<${Explanation} ...${data.explanation} />`}
+        ${data?.explanation.filter && !error && html`<${Plan} ...${data.explanation.filter} />`}
+        ${results}
       <//>
     </div>
   `;
@@ -163,6 +170,8 @@ function SearchFields({ collection, draft, setter }) {
     ${field("filter", "Filter", { mono: true, placeholder: exampleFilter(collection) })}
     <div class="data-pair">
       ${field("limit", "Maximum hits", { ...number, min: 1, max: 100 })}
+      ${field("offset", "Offset", { type: "number", min: 0, max: 999, placeholder: "0" })}
+      ${field("min_score", "Minimum score", { type: "number", step: "any", placeholder: "None" })}
       ${mode !== "text" && field("candidates", "Candidates", candidates)}
       ${mode === "hybrid" && field("weight", "Text weight", { ...number, min: 0.01, step: "any" })}
     </div>
@@ -173,9 +182,11 @@ function SearchFields({ collection, draft, setter }) {
   `;
 }
 
-function Hits({ collection, hits, linkTo }) {
+function Hits({ collection, hits, offset, linkTo }) {
   if (hits.length === 0) {
-    return html`<${Empty} icon="search" title="No hits">Try other terms or a wider filter.<//>`;
+    return html`<${Empty} icon="search" title="No hits"
+      >Try other terms, a wider filter, or a lower offset or minimum score.<//
+    >`;
   }
   // Scores can be negative, in which case the bars start at the lowest score instead of at zero.
   const floor = Math.min(0, hits.at(-1).score);
@@ -187,7 +198,7 @@ function Hits({ collection, hits, linkTo }) {
   const item = (hit, index) => html`
     <li key=${hit.id}>
       <div class="row">
-        <span class="data-rank muted">${index + 1}</span>
+        <span class="data-rank muted">${offset + index + 1}</span>
         <span class="grow"><a class="link data-name" href=${linkTo(hit.id)}>${hit.id}</a></span>
         <span class="data-score-bar"
           ><span style=${{ width: `${100 * share(hit.score)}%` }}
