@@ -261,6 +261,11 @@
         <artifactId>lucene-analysis-icu</artifactId>
         <version>10.6.0</version>
       </dependency>
+      <dependency>
+        <groupId>com.fasterxml.jackson.dataformat</groupId>
+        <artifactId>jackson-dataformat-csv</artifactId>
+        <version>${jackson.version}</version>
+      </dependency>
       <!-- Reads Parquet for `doc import` without Hadoop. The next two libraries are the most common Parquet compression codecs. -->
       <dependency>
         <groupId>dev.hardwood</groupId>

@@ -29,6 +29,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -169,6 +170,23 @@ class DocumentExportIT {
     load(ExitCode.OK, "target", export("source"));
     assertEquals(options, target.describe().orElseThrow().options());
     assertEquals(3, target.count(Filter.all()));
+  }
+
+  @Test
+  void anExportIsCompressedAsItsNameIndicates(@TempDir Path directory) throws IOException {
+    numbered("gzip", 3);
+    var file = directory.resolve("a.jsonl.gz");
+    var out = OutputStream.nullOutputStream();
+    run(ExitCode.OK, "", out, "doc", "export", "gzip", file.toString());
+    run(ExitCode.OK, "", out, "doc", "import", "gzip-copy", file.toString());
+    var expected = documentLines(export("gzip"));
+    assertEquals(expected, documentLines(export("gzip-copy")));
+    try (var in = new GZIPInputStream(Files.newInputStream(file))) {
+      assertEquals(expected, documentLines(new String(in.readAllBytes(), UTF_8)));
+    }
+    for (var name : List.of("a.jsonl.zst", "a.csv.gz")) {
+      run(ExitCode.USAGE, "", out, "doc", "export", "gzip", directory.resolve(name).toString());
+    }
   }
 
   @Test

@@ -96,8 +96,9 @@ final class CollectionRecallCommand extends ClientCommand {
 
   @Option(
       names = "--format",
-      paramLabel = "jsonl|parquet|npy|fvecs|idx",
-      description = "Format of --queries (default: inferred from the file name).")
+      paramLabel = "FORMAT",
+      description =
+          "Format of --queries, as for `doc import` (default: inferred from the file name).")
   private DocumentSource.@Nullable Format format;
 
   @Option(

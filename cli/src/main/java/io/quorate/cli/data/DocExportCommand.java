@@ -41,7 +41,7 @@ final class DocExportCommand extends ClientCommand {
       index = "1",
       arity = "0..1",
       paramLabel = "FILE",
-      description = "Output file (default: -, for stdout).")
+      description = "Output file, compressed if its name ends with .gz (default: -, for stdout).")
   private @Nullable Path file;
 
   @Mixin private ReadOptions read = new ReadOptions();

@@ -3,6 +3,7 @@ package io.quorate.cli.data;
 import io.quorate.cli.ClientCommand;
 import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
+import io.quorate.cli.data.DocumentSource.Format;
 import io.quorate.cli.output.PluralFormatter;
 import io.quorate.cli.output.ProgressBar;
 import io.quorate.cli.output.ProgressLine;
@@ -37,6 +38,7 @@ import picocli.CommandLine.Parameters;
       "  quorate doc import articles articles.jsonl",
       "  quorate doc import articles articles.parquet --id-column url --vector-column embedding",
       "  quorate doc import articles shards/ --id-prefix train- --exclude-column image",
+      "  quorate doc import shops shops.csv.gz --string-column zip",
       "  quorate doc import images train-images-idx3-ubyte"
     })
 final class DocImportCommand extends ClientCommand {
@@ -48,16 +50,19 @@ final class DocImportCommand extends ClientCommand {
       arity = "1..*",
       paramLabel = "FILE",
       description =
-          "Input files or directories, or - for stdin. Accepts JSONL and Parquet with id and vector"
-              + " columns, where all other columns become metadata; or vectors in .npy, .fvecs or"
-              + " IDX format.")
+          "Input files or directories, or - for stdin. Accepts JSONL, JSON arrays, CSV, TSV and"
+              + " Parquet with id and vector columns, where all other columns become metadata; or"
+              + " vectors in .npy, .fvecs or IDX format. All but Parquet may be compressed with"
+              + " gzip.")
   private List<String> files = new ArrayList<>();
 
   @Option(
       names = "--format",
-      paramLabel = "jsonl|parquet|npy|fvecs|idx",
-      description = "Input format (default: inferred from the file name).")
-  private DocumentSource.@Nullable Format format;
+      paramLabel = "FORMAT",
+      description =
+          "Input format: jsonl, json, csv, tsv, parquet, npy, fvecs or idx (default: inferred from"
+              + " the file name).")
+  private @Nullable Format format;
 
   @Option(
       names = "--window",
@@ -135,14 +140,14 @@ final class DocImportCommand extends ClientCommand {
             format,
             file -> output().note("ignoring " + file + ", which has no known format"));
     for (var input : inputs) {
-      var hasColumns =
-          input.format() == DocumentSource.Format.JSONL
-              || input.format() == DocumentSource.Format.PARQUET;
+      var isCsv = input.format() == Format.CSV || input.format() == Format.TSV;
+      if (!options.stringColumns.isEmpty() && !isCsv) {
+        throw usage("--string-column applies only to CSV and TSV, not to " + input.name());
+      }
+      var hasColumns = isCsv || input.format() == Format.JSONL || input.format() == Format.PARQUET;
       if (!options.namedColumns().isEmpty() && !hasColumns) {
         throw usage(
-            "--id-column, --vector-column and --exclude-column apply only to JSONL and Parquet, not"
-                + " to "
-                + input.name());
+            input.name() + " has no columns for --id-column, --vector-column or --exclude-column");
       }
     }
     DocumentFiles.checkColumns(inputs, options);

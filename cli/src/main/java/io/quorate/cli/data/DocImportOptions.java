@@ -28,6 +28,13 @@ final class DocImportOptions {
   List<String> excluded = new ArrayList<>();
 
   @Option(
+      names = "--string-column",
+      paramLabel = "NAME",
+      description =
+          "A CSV or TSV column to import as strings, even if it looks numeric. May be repeated.")
+  List<String> stringColumns = new ArrayList<>();
+
+  @Option(
       names = "--id-prefix",
       paramLabel = "TEXT",
       description = "Prepends TEXT to every ID, whether it is read or generated.")
@@ -48,6 +55,7 @@ final class DocImportOptions {
   /** Returns a new set of the columns that the user has named. */
   Set<String> namedColumns() {
     var named = new LinkedHashSet<>(excluded);
+    named.addAll(stringColumns);
     if (idColumn != null) named.add(idColumn);
     if (vectorColumn != null) named.add(vectorColumn);
     return named;

@@ -117,6 +117,7 @@ final class DocumentFiles implements DocumentSource {
 
   private static Input input(String name, @Nullable Format given) throws IOException {
     var format = given == null ? Format.of(name).orElse(Format.JSONL) : given;
+    if (format == Format.JSON) format = Format.JSONL;
     if (name.equals(STDIN)) return new Input(name, format, Double.NaN);
     var size = (double) Files.size(Path.of(name));
     return new Input(name, format, ExportOutput.isOrdinaryFile(Path.of(name)) ? size : Double.NaN);
@@ -161,7 +162,7 @@ final class DocumentFiles implements DocumentSource {
   void checkColumnsOfPipe() throws IOException {
     if (inputs.size() == 1
         && Double.isNaN(totalBytes)
-        && current instanceof JsonlDocumentReader reader) {
+        && current instanceof JsonDocumentReader reader) {
       reader.readAhead();
     }
   }

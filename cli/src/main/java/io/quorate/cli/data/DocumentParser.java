@@ -115,7 +115,11 @@ final class DocumentParser {
     var length = 0;
     for (var token = parser.nextToken(); token != JsonToken.END_ARRAY; token = parser.nextToken()) {
       if (!token.isNumeric()) {
-        throw invalid(label, "the vector must be a list of numbers; found " + parser.getText());
+        var found = parser.getText();
+        if (JsonDialects.hasMongoDbType(Json.read(parser))) {
+          throw invalid(label, JsonDialects.MONGODB_ADVICE);
+        }
+        throw invalid(label, "the vector must be a list of numbers; found " + found);
       }
       if (length == vector.length) vector = Arrays.copyOf(vector, 2 * length);
       vector[length++] = parser.getFloatValue();

@@ -8,11 +8,14 @@ import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Locale;
 import java.util.Optional;
 
 /** Reads documents sequentially from a file or stream. Not thread-safe. */
 interface DocumentSource extends Closeable {
+  // The limits on the rows that a source keeps in memory to examine their columns.
+  int MAX_ROWS_AHEAD = 1_000;
+  int MAX_CHARS_AHEAD = 16 << 20;
+
   /**
    * A document read from the input.
    *
@@ -60,8 +63,14 @@ interface DocumentSource extends Closeable {
 
   /** The supported input formats. */
   enum Format {
-    /** One JSON object per line. */
+    /** One JSON object per line, or an array of objects. */
     JSONL,
+    /** A synonym of {@link #JSONL} for {@code --format}. */
+    JSON,
+    /** Comma-separated values (RFC 4180) with a header. */
+    CSV,
+    /** Like {@link #CSV}, but separated by tabs. */
+    TSV,
     /**
      * A sequence of vectors. Each vector is stored as its dimension followed by its components, all
      * as 4-byte little-endian numbers.
@@ -79,8 +88,10 @@ interface DocumentSource extends Closeable {
 
     /** Returns the format that a file name indicates, if any. */
     static Optional<Format> of(String file) {
-      var name = file.toLowerCase(Locale.ROOT);
-      if (name.endsWith(".jsonl") || name.endsWith(".ndjson")) return Optional.of(JSONL);
+      var name = FileEncodings.uncompressedName(file);
+      if (name.matches(".*\\.(jsonl?|ndjson)")) return Optional.of(JSONL);
+      if (name.endsWith(".csv")) return Optional.of(CSV);
+      if (name.endsWith(".tsv")) return Optional.of(TSV);
       if (name.endsWith(".parquet")) return Optional.of(PARQUET);
       if (name.endsWith(".npy")) return Optional.of(NPY);
       if (name.endsWith(".fvecs")) return Optional.of(FVECS);
@@ -89,10 +100,12 @@ interface DocumentSource extends Closeable {
   }
 
   /** Returns a source that reads from a stream. Closing the source closes the stream. */
-  static DocumentSource of(String name, InputStream in, Format format, DocImportOptions options)
+  static DocumentSource of(String name, InputStream stream, Format format, DocImportOptions options)
       throws IOException {
+    var in = FileEncodings.decompress(name, stream);
     return switch (format) {
-      case JSONL -> new JsonlDocumentReader(name, in, options);
+      case JSONL, JSON -> new JsonDocumentReader(name, FileEncodings.utf8(in), options);
+      case CSV, TSV -> new CsvDocumentReader(name, FileEncodings.utf8(in), format, options);
       case FVECS -> new Fvecs(name, new DataInputStream(new BufferedInputStream(in)));
       case IDX -> Idx.open(name, new DataInputStream(new BufferedInputStream(in)));
       case NPY -> new NpyVectorReader(name, new BufferedInputStream(in));

@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 
+import io.quorate.cli.CommandFailure;
 import io.quorate.cli.Terminal;
 import io.quorate.store.DurableFiles;
 import java.io.BufferedOutputStream;
@@ -13,7 +14,9 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributeView;
+import java.util.Locale;
 import java.util.UUID;
+import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the output of an export, so that a failure leaves an existing file unchanged. */
@@ -29,6 +32,24 @@ final class ExportOutput {
   /** Writes to {@code file}, or to stdout if it is null or "-". Returns the number of records. */
   static long write(@Nullable Path file, Terminal terminal, Content content) throws IOException {
     if (file == null || file.toString().equals("-")) return write(terminal.out(), content);
+    var name = file.toString().toLowerCase(Locale.ROOT);
+    if (name.endsWith(".gz")) return writeFile(file, out -> writeGzip(out, content));
+    if (name.equals(FileEncodings.uncompressedName(name))) return writeFile(file, content);
+    throw CommandFailure.usage(
+        "the name "
+            + file
+            + " indicates an unsupported compression; use .gz, or pipe stdout to a compressor");
+  }
+
+  private static long writeGzip(OutputStream out, Content content) throws IOException {
+    // Do not close the stream, which would make the output of a failed export look complete.
+    var gzip = new GZIPOutputStream(out, 1 << 16);
+    var count = write(gzip, content);
+    gzip.finish();
+    return count;
+  }
+
+  private static long writeFile(Path file, Content content) throws IOException {
     var exists = Files.exists(file, NOFOLLOW_LINKS);
     if (exists && !(isOrdinaryFile(file) && Files.isWritable(file))) {
       // A rename would replace a FIFO or a device, and would ignore a file's write protection.

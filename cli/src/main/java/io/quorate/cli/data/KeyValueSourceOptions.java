@@ -25,7 +25,8 @@ final class KeyValueSourceOptions {
           "Input file, or - for stdin. Accepts TSV (KEY, tab, VALUE, with the escapes \\t \\n"
               + " \\r"
               + " \\\\ \\xNN) or JSONL ({\"key\",\"value\"} or {\"key_base64\",\"value_base64\"})."
-              + " A time to live is a third column ttl_ms=N, or the field \"ttl_ms\".")
+              + " A time to live is a third column ttl_ms=N, or the field \"ttl_ms\"."
+              + " The input may be compressed with gzip.")
   private @Nullable Path file;
 
   @Option(
@@ -76,8 +77,8 @@ final class KeyValueSourceOptions {
     }
 
     @Override
-    public Cursor open() {
-      return new KeyValueFileReader.Lines(name(), in, format);
+    public Cursor open() throws IOException {
+      return new KeyValueFileReader.Lines(name(), FileEncodings.decompress(name(), in), format);
     }
   }
 
@@ -90,7 +91,13 @@ final class KeyValueSourceOptions {
 
     @Override
     public Cursor open() throws IOException {
-      return new Lines(name(), Files.newInputStream(file), format);
+      var in = Files.newInputStream(file);
+      try {
+        return new Lines(name(), FileEncodings.decompress(name(), in), format);
+      } catch (IOException | RuntimeException e) {
+        in.close();
+        throw e;
+      }
     }
 
     /** A cursor that parses the lines of any input stream. */

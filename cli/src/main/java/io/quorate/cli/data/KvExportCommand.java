@@ -38,7 +38,7 @@ final class KvExportCommand extends ClientCommand {
   @Parameters(
       arity = "0..1",
       paramLabel = "FILE",
-      description = "Output file (default: -, for stdout).")
+      description = "Output file, compressed if its name ends with .gz (default: -, for stdout).")
   private @Nullable Path file;
 
   @Option(
@@ -96,7 +96,7 @@ final class KvExportCommand extends ClientCommand {
   private LineFormat lineFormat() {
     var tsv =
         format == null
-            ? file != null && file.toString().endsWith(".tsv")
+            ? file != null && FileEncodings.uncompressedName(file.toString()).endsWith(".tsv")
             : format == LineFormat.Name.TSV;
     if (base64 && !tsv)
       throw usage("--base64 applies only to TSV; JSONL uses base64 automatically for binary data");

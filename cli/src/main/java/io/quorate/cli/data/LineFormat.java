@@ -145,7 +145,7 @@ enum LineFormat {
   static LineFormat of(String file, @Nullable Name requested, boolean base64) {
     var name =
         requested == null
-            ? file.toLowerCase(Locale.ROOT)
+            ? FileEncodings.uncompressedName(file)
             : "." + requested.name().toLowerCase(Locale.ROOT);
     if (name.endsWith(".jsonl") || name.endsWith(".ndjson")) return JSONL;
     return base64 ? TSV_BASE64 : TSV;

@@ -12,9 +12,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts a row of a Parquet or JSONL file to a document. One column holds the ID, and another the
- * vector. All other columns that are not null become metadata fields, as do the fields of an object
- * named {@code metadata}.
+ * Converts a row of a Parquet, JSON or CSV file to a document. One column holds the ID, and another
+ * the vector. All other columns that are not null become metadata fields, as do the fields of an
+ * object named {@code metadata}.
  */
 final class RowMapper {
   private RowMapper() {}

@@ -8,15 +8,21 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.FakeCluster;
 import io.quorate.cli.JsonDocument;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -423,6 +429,178 @@ class DocImportCommandTest {
     var file = directory.resolve("a.parquet");
     assertContains("always JSONL", doc(ExitCode.USAGE, "export", file.toString()));
     assertFalse(Files.exists(file));
+  }
+
+  private String importCsv(int exitCode, String rows, String... args) {
+    var words = Stream.concat(Stream.of("--format=csv"), Stream.of(args));
+    return importLines(exitCode, rows, words.toArray(String[]::new));
+  }
+
+  @Test
+  void aCsvColumnHasOneType() {
+    importCsv(
+        ExitCode.OK,
+        """
+        \uFEFF,id,zip,big,n,ok,text,metadata,release,vector\r
+        0,007,90210,1,9007199254740993,True,'a,''b''
+        c','{''tags'':[1]}',1.10,'[0.1, 2]'\r
+
+        1,1.0,02134,18446744073709551616,-2.5,false, x\\n ,,2,[ 1.  -2.5]
+        2,3,,,NA,,NA,,,'{3,4}'
+        """,
+        "--string-column=release",
+        "--nan-as-missing");
+    assertEquals(
+        """
+        {'id':'007','metadata':{'big':'1','column1':0,'n':9007199254740993,'ok':true,\
+        'release':'1.10','tags':[1],'text':'a,\\'b\\'\\nc','zip':'90210'},\
+        'vector':[0.1,2.0],'version':1}
+        {'id':'1.0','metadata':{'big':'18446744073709551616','column1':1,'n':-2.5,'ok':false,\
+        'release':'2','text':' x\\\\n ','zip':'02134'},'vector':[1.0,-2.5],'version':1}
+        {'id':'3','metadata':{'column1':2,'text':'NA'},'vector':[3.0,4.0],'version':1}
+        """,
+        all());
+  }
+
+  @Test
+  void aLateCsvCellOfAnotherTypeIsRejected() {
+    var rows = "zip\n" + "90210\n".repeat(1000) + "02134\n";
+    var failure = importCsv(ExitCode.USAGE, rows, "--skip=999");
+    assertContains("stdin:1002:", failure);
+    assertContains("--string-column", failure);
+    importCsv(ExitCode.OK, rows, "--skip=1000", "--string-column=zip");
+    assertContains("{'id':'1000','metadata':{'zip':'02134'}", all());
+  }
+
+  @Test
+  void anInvalidCsvRowIsReportedAndCanBeSkipped() {
+    for (var invalid : List.of("b,x", "b,x,,", ",x,", "b,x,[1 ... 2]", "b,x,12", "b,x,[1]")) {
+      var rows = "id,text,vector\r\na,'1\r\n2',\r\n\r\n" + invalid + "\r\nc,x,";
+      assertContains("stdin:5:", importCsv(ExitCode.USAGE, rows));
+      importCsv(ExitCode.OK, rows, "--skip=2");
+      assertContains("2 documents deleted", runOk("delete", "a", "b", "c"));
+    }
+    assertContains("stdin:2:", importCsv(ExitCode.USAGE, "id,text\na,'open\nb,x\n"));
+    assertContains("two columns", importCsv(ExitCode.USAGE, "n,n\n1,2"));
+    assertContains("--vector-column", importCsv(ExitCode.USAGE, "id,e\na,'[1,2]'"));
+    for (var option : List.of("id", "vector", "exclude", "string")) {
+      assertContains("typo", importCsv(ExitCode.USAGE, "n\n1", "--" + option + "-column=typo"));
+    }
+    assertContains("only to CSV", importLines(ExitCode.USAGE, "{'n':1}", "--string-column=n"));
+    var latin1 = new byte[] {'n', '\n', (byte) 0xe9, '\n'};
+    assertContains("iconv", doc(ExitCode.USAGE, latin1, "import", "-", "--format=csv"));
+    importCsv(ExitCode.OK, "");
+    assertEquals("", all());
+  }
+
+  @Test
+  void aJsonArrayIsReadLikeJsonl() {
+    var rows = List.of("{'id':1,'e':[7.038531E-26,1],'n':[2.0,1e2,{'s':'],'}]}", "{'id':2}");
+    importLines(ExitCode.OK, String.join("\n", rows), "--vector-column=e");
+    var expected = all();
+    runOk("delete", "--all");
+    importLines(ExitCode.OK, "\uFEFF\n " + rows, "--vector-column=e");
+    assertEquals(expected, all());
+    for (var invalid : List.of("7", "[{}]", "{'id':'b','n':1,'n':2}", "{'id':'b','vector':[1]}")) {
+      var array = "[\n{'id':\n'a'}," + invalid + ",{'id':'c'}]";
+      assertContains("stdin:3: row 1:", importLines(ExitCode.USAGE, array));
+      importLines(ExitCode.OK, array, "--skip=2", "--format=json");
+      assertContains("2 documents deleted", runOk("delete", "a", "b", "c"));
+    }
+    for (var end : List.of("", ",", ",{'id'", "] {}")) {
+      assertContains("1 document was written", importLines(ExitCode.USAGE, "[{'id':1}" + end));
+    }
+    assertContains("imported 0", importLines(ExitCode.OK, "[]"));
+  }
+
+  /** Compresses each text as a separate member, as {@code cat a.gz b.gz} does. */
+  private static byte[] gzip(String... members) throws IOException {
+    var bytes = new ByteArrayOutputStream();
+    for (var member : members) {
+      try (var out = new GZIPOutputStream(bytes)) {
+        out.write(member.getBytes(UTF_8));
+      }
+    }
+    return bytes.toByteArray();
+  }
+
+  @Test
+  void textFormatsMayBeCompressed(@TempDir Path directory) throws Exception {
+    Files.write(directory.resolve("a.csv.gz"), gzip("k;e;x\n", "a;[1,2];1\n"));
+    Files.write(directory.resolve("b.TSV.GZ"), gzip("x\tk\te\n\t\"b\"\t[1,2]"));
+    Files.write(directory.resolve("c.json.gz"), gzip("[{\"k\":\"c\",\"e\":[1,2]}]"));
+    Files.write(directory.resolve("d.jsonl"), gzip("{\"k\":\"d\",\"e\":[1,2]}"));
+    runOk(
+        "import", directory.toString(), "--id-column=k", "--vector-column=e", "--exclude-column=x");
+    assertEquals(
+        Stream.of("a", "b", "c", "d")
+            .map(id -> "{'id':'" + id + "','metadata':{},'vector':[1.0,2.0],'version':1}")
+            .toList(),
+        all().lines().toList());
+  }
+
+  @Test
+  void damagedGzipIsRejected() throws Exception {
+    var bytes = gzip("id,n\na,123456789");
+    for (var length : List.of(3, bytes.length - 13, bytes.length - 1)) {
+      var part = Arrays.copyOf(bytes, length);
+      assertContains("truncated", doc(ExitCode.USAGE, part, "import", "-", "--format=csv"));
+    }
+    bytes[bytes.length - 6]++;
+    assertContains("damaged", doc(ExitCode.USAGE, bytes, "import", "-", "--format=csv"));
+    assertEquals("", all());
+  }
+
+  @Test
+  void otherCompressionsNameAConversion() {
+    Map.of(
+            "28b52ffd", "zstd -d",
+            "fd377a585a00", "xz -d",
+            "425a6839314159265359", "bzip2 -d",
+            "04224d18", "lz4 -d",
+            "504b0304", "unzip",
+            "fffe6900", "iconv -f UTF-16")
+        .forEach(
+            (start, tool) ->
+                assertContains(
+                    tool, doc(ExitCode.USAGE, HexFormat.of().parseHex(start), "import", "-")));
+  }
+
+  @Test
+  void theDefaultJsonOfPandasNamesAConversion() {
+    for (var frame : List.of("{'n':{'0':1,'1':2}}", "{'id':{'a':1},'vector':{'a':[1,2]}}")) {
+      assertContains("orient=", importLines(ExitCode.USAGE, frame));
+    }
+    assertContains("jq -c", importLines(ExitCode.USAGE, "{\n  'n':{\n    '0':1\n  }\n}"));
+    assertEquals("", all());
+    var similar = "{'from':{'x':1},'to':{'x':2}}\n";
+    assertContains("imported 2", importLines(ExitCode.OK, similar.repeat(2)));
+    importLines(ExitCode.OK, "[" + similar + "]");
+  }
+
+  @Test
+  void aMongoDbExportNamesAConversion() {
+    for (var row :
+        List.of(
+            "{'_id':{'$oid':'65a1'}}",
+            "[{'_id':1,'metadata':{'at':[{'$date':'2024-01-01T00:00:00Z'}]}}]")) {
+      var failure = importLines(ExitCode.USAGE, row, "--id-column=_id");
+      assertContains("MongoDB", failure);
+      assertFalse(failure.contains("--skip 1"), failure);
+    }
+    assertContains("MongoDB", importLines(ExitCode.USAGE, "{'vector':[{'$numberInt':'1'}]}"));
+    assertEquals("", all());
+  }
+
+  @Test
+  void anExportedRowMayContainMongoDbValues() throws Exception {
+    var line = "{'id':'a','metadata':{'_id':{'$oid':'65a1'}}}".replace('\'', '"');
+    var in = new ByteArrayInputStream(line.getBytes(UTF_8));
+    try (var source =
+        DocumentSource.of("stdin", in, DocumentSource.Format.JSONL, new DocImportOptions())) {
+      var metadata = source.next().orElseThrow().document().metadata();
+      assertEquals(Map.of("_id", Map.of("$oid", "65a1")), metadata);
+    }
   }
 
   @Test

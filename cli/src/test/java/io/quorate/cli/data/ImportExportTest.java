@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -81,6 +82,21 @@ class ImportExportTest {
       var copy = other.run("kv", "export", "--format", "tsv").out();
       assertTrue(copy.matches("lasting\tv\nsession\tv\tttl_ms=(59\\d{3}|60000)\n"), copy);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"pairs.tsv", "pairs.jsonl"})
+  void gzipRoundTrip(String name) throws Exception {
+    var file = write(name, LineFormat.of(name, null, false), 10);
+    runOk("kv", "import", file.toString());
+    var compressed = directory.resolve(name + ".gz");
+    runOk("kv", "export", compressed.toString());
+    try (var in = new GZIPInputStream(Files.newInputStream(compressed))) {
+      assertEquals(Files.readString(file), new String(in.readAllBytes(), StandardCharsets.UTF_8));
+    }
+    var result = runOk("kv", "import", compressed.toString());
+    assertTrue(result.out().contains("10 keys"), result::toString);
+    runOk("kv", "verify", compressed.toString());
   }
 
   @Test

@@ -1,12 +1,14 @@
 package io.quorate.cli.data;
 
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
 import io.quorate.cli.CommandFailure;
+import io.quorate.json.Json;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.InputStreamReader;
+import java.io.StringWriter;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
@@ -15,19 +17,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one document from each line that is not blank. The first line is either an {@link
- * ExportHeader} or determines whether the documents have IDs. Not thread-safe.
+ * Reads one document from each line that is not blank, or from each element of an array, which is
+ * treated as a line. The first line is either an {@link ExportHeader} or determines whether the
+ * documents have IDs. Not thread-safe.
  */
-final class JsonlDocumentReader implements DocumentSource {
+final class JsonDocumentReader implements DocumentSource {
   private static final String FORMATS =
-      "the input is read as JSONL unless its name or --format selects parquet, npy, fvecs or idx";
+      "the input is read as JSON unless its name or --format selects csv, tsv, parquet, npy, fvecs"
+          + " or idx";
 
   /** The fields that the cluster assigns, which the output of {@code doc query} contains. */
   private static final List<String> ASSIGNED = List.of("revision", "create_revision", "version");
-
-  // The limits of readAhead, which keeps the lines in memory.
-  private static final int MAX_LINES_AHEAD = 1_000;
-  private static final int MAX_CHARS_AHEAD = 16 << 20;
 
   private record Line(long number, String text) {}
 
@@ -43,15 +43,18 @@ final class JsonlDocumentReader implements DocumentSource {
   /** The lines that have been read, but not yet returned as documents. */
   private final ArrayDeque<Line> ahead = new ArrayDeque<>();
 
+  /** The parser of the input, if it is an array. */
+  private @Nullable JsonParser array;
+
   private long lineNumber;
   private long documents;
 
-  JsonlDocumentReader(String name, InputStream in, DocImportOptions options) throws IOException {
+  JsonDocumentReader(String name, BufferedReader lines, DocImportOptions options)
+      throws IOException {
     this.name = name;
     this.options = options;
     unseen = options.namedColumns();
-    // Pass an explicit decoder so that invalid UTF-8 causes an error instead of being replaced.
-    lines = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8.newDecoder()));
+    this.lines = lines;
     var line = readLine();
     var fields = line == null ? null : tryParse(line);
     header =
@@ -59,6 +62,11 @@ final class JsonlDocumentReader implements DocumentSource {
             ? ExportHeader.parse(position(), line, fields)
             : null;
     if (line != null && header == null) ahead.add(new Line(lineNumber, line));
+    if (array == null && fields != null && JsonDialects.isPandas(fields)) {
+      var second = readLine();
+      if (second == null) throw invalid(JsonDialects.PANDAS_ADVICE);
+      ahead.add(new Line(lineNumber, second));
+    }
     hasIds =
         !options.excluded.contains(options.idColumn())
             && (header != null
@@ -78,6 +86,10 @@ final class JsonlDocumentReader implements DocumentSource {
 
   private Map<String, @Nullable Object> parse(String line) {
     if (!line.stripLeading().startsWith("{")) throw invalid("expected a JSON object; " + FORMATS);
+    if (line.strip().equals("{")) {
+      throw invalid(
+          "expected one object per line, or an array; convert the file with `jq -c . FILE`");
+    }
     return DocumentParser.row(position() + ":", line, options);
   }
 
@@ -92,6 +104,7 @@ final class JsonlDocumentReader implements DocumentSource {
     if (line == null) return Optional.empty();
     var row = parse(line);
     options.excluded.forEach(path -> RowMapper.remove(row, path));
+    if (JsonDialects.isMongoDb(row)) throw invalid(JsonDialects.MONGODB_ADVICE);
     if (row.containsKey(ExportHeader.MARKER)) {
       throw invalid("another export starts here; pass each export as a separate file");
     }
@@ -108,7 +121,7 @@ final class JsonlDocumentReader implements DocumentSource {
       ASSIGNED.forEach(row::remove);
     }
     if (!hasIds && row.containsKey("id")) {
-      throw invalid("has an \"id\", but the first line has none; give all lines an ID, or none");
+      throw invalid("has an \"id\", but the first row has none; give all rows an ID, or none");
     }
     return Optional.of(RowMapper.toItem(position(), row, hasIds, options));
   }
@@ -130,7 +143,7 @@ final class JsonlDocumentReader implements DocumentSource {
   void readAhead() throws IOException {
     ahead.forEach(line -> recordColumns(line.text()));
     var characters = 0L;
-    while (!unseen.isEmpty() && ahead.size() < MAX_LINES_AHEAD && characters < MAX_CHARS_AHEAD) {
+    while (!unseen.isEmpty() && ahead.size() < MAX_ROWS_AHEAD && characters < MAX_CHARS_AHEAD) {
       var line = readLine();
       if (line == null) break;
       ahead.add(new Line(lineNumber, line));
@@ -173,17 +186,44 @@ final class JsonlDocumentReader implements DocumentSource {
 
   private @Nullable String readLine() throws IOException {
     try {
+      if (lineNumber == 0 && FileEncodings.peek(lines, it -> !Character.isWhitespace(it)) == '[') {
+        lineNumber = 1;
+        array = Json.FACTORY.createParser(lines);
+        array.nextToken();
+      }
+      if (array != null) return readElement(array);
       for (var line = lines.readLine(); line != null; line = lines.readLine()) {
         lineNumber++;
-        var text = lineNumber == 1 && line.startsWith("\uFEFF") ? line.substring(1) : line;
-        if (!text.isBlank()) return text;
+        if (!line.isBlank()) return line;
       }
       return null;
+    } catch (JsonProcessingException e) {
+      var at = e.getLocation() == null ? "" : " at " + e.getLocation().offsetDescription();
+      throw CommandFailure.usage(name + " is not valid JSON" + at + ": " + Json.reason(e));
     } catch (CharacterCodingException e) {
       // The reader decodes ahead, so the invalid bytes may be on a later line.
-      lineNumber++;
+      if (array == null) lineNumber++;
       throw invalid("this line or a later one is not UTF-8; " + FORMATS);
     }
+  }
+
+  /** Returns the text of the next element, or null at the end of the array. */
+  private @Nullable String readElement(JsonParser parser) throws IOException {
+    var first = parser.nextToken();
+    if (first == null || first == JsonToken.END_ARRAY) {
+      if (parser.nextToken() == null) return null;
+      throw CommandFailure.usage(name + " has data after the end of its JSON array");
+    }
+    lineNumber = parser.currentTokenLocation().getLineNr();
+    var text = new StringWriter();
+    try (var out = Json.FACTORY.createGenerator(text)) {
+      do {
+        // Copy the digits, because copyCurrentEvent would round them to a double.
+        if (parser.currentToken().isNumeric()) out.writeNumber(parser.getText());
+        else out.copyCurrentEvent(parser);
+      } while (!out.getOutputContext().inRoot() && parser.nextToken() != null);
+    }
+    return text.toString();
   }
 
   private CommandFailure invalid(String reason) {
@@ -192,7 +232,10 @@ final class JsonlDocumentReader implements DocumentSource {
 
   @Override
   public String position() {
-    return name + ":" + lineNumber;
+    return name
+        + ":"
+        + lineNumber
+        + (array == null || documents == 0 ? "" : ": row " + (documents - 1));
   }
 
   @Override
