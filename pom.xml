@@ -249,13 +249,13 @@
         <artifactId>lucene-core</artifactId>
         <version>10.6.0</version>
       </dependency>
-      <!-- Splits names such as java.util.Map or getUserById into words. -->
+      <!-- Word splitting, stemming and stop words. Read docs/design/documents.md before upgrading. -->
       <dependency>
         <groupId>org.apache.lucene</groupId>
         <artifactId>lucene-analysis-common</artifactId>
         <version>10.6.0</version>
       </dependency>
-      <!-- Unicode segmentation and folding for text analyzer 2. Read docs/design/documents.md before upgrading. -->
+      <!-- Unicode segmentation and folding for the text analyzer. Read docs/design/documents.md before upgrading. -->
       <dependency>
         <groupId>org.apache.lucene</groupId>
         <artifactId>lucene-analysis-icu</artifactId>

@@ -61,6 +61,7 @@ class DocumentMethods:
         metric: Literal["cosine", "dot", "euclidean"] | None = None,
         indexes: Iterable[str] = (),
         text_fields: Iterable[str] = (),
+        language: str | None = None,
         embedder: Embedder | None = None,
         candidates: int | None = None,
         quantization: Literal["auto", "off"] | None = None,
@@ -73,6 +74,8 @@ class DocumentMethods:
             metric: The similarity measure. The default is "cosine".
             indexes: The metadata fields to index for filters.
             text_fields: The metadata fields to index for full-text search.
+            language: The language of the text fields, such as "english", for stemming and stop
+                words. It cannot be changed. By default, full-text search is language-neutral.
             embedder: The service that computes vectors from text. Only an administrator can set it.
             candidates: The default for `search`, at most 10,000. By default, the server chooses.
             quantization: Whether the vector index may compress vectors. The default is "auto".
@@ -82,6 +85,7 @@ class DocumentMethods:
             "metric": metric,
             "indexes": strings("indexes", indexes),
             "text_fields": strings("text_fields", text_fields),
+            "language": language,
             "embedder": embedder and asdict(embedder),
             "candidates": candidates,
             "quantization": quantization,

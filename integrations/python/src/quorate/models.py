@@ -179,6 +179,7 @@ class CollectionInfo:
     indexes: Sequence[str]
     building_indexes: Sequence[str]
     text_fields: Sequence[str]
+    language: str | None
     embedder: Embedder | None
     candidates: int
     quantization: str
@@ -196,6 +197,7 @@ class CollectionInfo:
             fields.get("indexes", []),
             fields.get("building_indexes", []),
             fields.get("text_fields", []),
+            fields.get("language"),
             embedder and Embedder(embedder["url"], embedder.get("model", ""), embedder["field"]),
             fields.get("candidates", 0),
             fields.get("quantization", "auto"),

@@ -4,13 +4,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Specifies how to create a collection. The dimension, the metric and the text fields cannot be
- * {@linkplain DocumentCollection#alter changed} later. Immutable.
+ * Specifies how to create a collection. The dimension, the metric, the text fields and their
+ * language cannot be {@linkplain DocumentCollection#alter changed} later. Immutable.
  *
  * @param dimension the vector dimension, 1 to 4,096; 0 if the documents have no vectors
  * @param metric the distance metric for vector search
  * @param indexes the metadata fields to index for filtering, at most 16
  * @param textFields the metadata fields to index for full-text search, at most 16
+ * @param language the {@linkplain #withLanguage language} of the text fields, if any
  * @param embedder the service with which the cluster computes vectors from text, if any
  * @param candidates the default of {@link SearchOptions#candidates}, at most 10,000; 0 lets the
  *     server choose
@@ -21,6 +22,7 @@ public record CollectionOptions(
     DistanceMetric metric,
     List<String> indexes,
     List<String> textFields,
+    Optional<String> language,
     Optional<EmbedderConfig> embedder,
     int candidates,
     Quantization quantization) {
@@ -38,17 +40,26 @@ public record CollectionOptions(
     checkCandidates(candidates);
     indexes = List.copyOf(indexes);
     textFields = List.copyOf(textFields);
+    language = language.filter(name -> !name.isEmpty());
   }
 
   /**
-   * Creates options without an embedder, and with the default search settings.
+   * Creates options without a language or an embedder, and with the default search settings.
    *
    * @param dimension the vector dimension, 1 to 4,096
    * @throws IllegalArgumentException if the dimension is negative
    */
   public CollectionOptions(
       int dimension, DistanceMetric metric, List<String> indexes, List<String> textFields) {
-    this(dimension, metric, indexes, textFields, Optional.empty(), 0, Quantization.AUTO);
+    this(
+        dimension,
+        metric,
+        indexes,
+        textFields,
+        Optional.empty(),
+        Optional.empty(),
+        0,
+        Quantization.AUTO);
   }
 
   static void checkCandidates(int candidates) {
@@ -83,7 +94,14 @@ public record CollectionOptions(
    */
   public CollectionOptions withIndexes(String... fields) {
     return new CollectionOptions(
-        dimension, metric, List.of(fields), textFields, embedder, candidates, quantization);
+        dimension,
+        metric,
+        List.of(fields),
+        textFields,
+        language,
+        embedder,
+        candidates,
+        quantization);
   }
 
   /**
@@ -94,7 +112,26 @@ public record CollectionOptions(
    */
   public CollectionOptions withTextFields(String... fields) {
     return new CollectionOptions(
-        dimension, metric, indexes, List.of(fields), embedder, candidates, quantization);
+        dimension, metric, indexes, List.of(fields), language, embedder, candidates, quantization);
+  }
+
+  /**
+   * Returns a copy whose full-text searches use the stemming and stop words of a language, so that
+   * "nodes" finds "node". By default, searches are language-neutral.
+   *
+   * @param name a lowercase name such as {@code "english"}; if it is not supported, creating the
+   *     collection fails with an {@link InvalidArgumentException} that lists the languages
+   */
+  public CollectionOptions withLanguage(String name) {
+    return new CollectionOptions(
+        dimension,
+        metric,
+        indexes,
+        textFields,
+        Optional.of(name),
+        embedder,
+        candidates,
+        quantization);
   }
 
   /**
@@ -106,7 +143,14 @@ public record CollectionOptions(
    */
   public CollectionOptions withEmbedder(EmbedderConfig config) {
     return new CollectionOptions(
-        dimension, metric, indexes, textFields, Optional.of(config), candidates, quantization);
+        dimension,
+        metric,
+        indexes,
+        textFields,
+        language,
+        Optional.of(config),
+        candidates,
+        quantization);
   }
 
   /**
@@ -117,12 +161,12 @@ public record CollectionOptions(
    */
   public CollectionOptions withCandidates(int count) {
     return new CollectionOptions(
-        dimension, metric, indexes, textFields, embedder, count, quantization);
+        dimension, metric, indexes, textFields, language, embedder, count, quantization);
   }
 
   /** Returns a copy with the given quantization setting. The default is {@code AUTO}. */
   public CollectionOptions withQuantization(Quantization setting) {
     return new CollectionOptions(
-        dimension, metric, indexes, textFields, embedder, candidates, setting);
+        dimension, metric, indexes, textFields, language, embedder, candidates, setting);
   }
 }

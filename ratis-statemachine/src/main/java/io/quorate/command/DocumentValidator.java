@@ -108,6 +108,7 @@ public final class DocumentValidator {
     }
     checkFieldNames("indexes", collection.getIndexesList(), Limits.FIELD_INDEXES);
     checkFieldNames("text fields", collection.getTextFieldsList(), Limits.TEXT_FIELDS);
+    TextLanguages.check(collection);
     var normalized = Collection.newBuilder();
     if (collection.getEmbedder().getSerializedSize() > 0) {
       if (collection.getDimension() == 0) {
@@ -123,6 +124,7 @@ public final class DocumentValidator {
         .setMetric(collection.getMetric())
         .addAllIndexes(collection.getIndexesList())
         .addAllTextFields(collection.getTextFieldsList())
+        .setLanguage(collection.getLanguage())
         .setCandidates(collection.getCandidates())
         .setQuantization(collection.getQuantization())
         .build();

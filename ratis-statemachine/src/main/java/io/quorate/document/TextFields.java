@@ -21,9 +21,11 @@ import org.jspecify.annotations.Nullable;
  * The metadata fields of a collection that are indexed for full-text search.
  *
  * @param collection the collection number
+ * @param language the language of the text, or an empty string for language-neutral analysis
  * @param documents the number of documents in the collection
  */
-public record TextFields(long collection, String name, List<String> fields, long documents)
+public record TextFields(
+    long collection, String name, List<String> fields, String language, long documents)
     implements IndexedContent {
   /** The version of the text analyzer that new collections record. */
   static final int ANALYZER = 1;
@@ -36,6 +38,7 @@ public record TextFields(long collection, String name, List<String> fields, long
         collection.number(),
         collection.options().getName(),
         List.copyOf(collection.options().getTextFieldsList()),
+        collection.options().getLanguage(),
         collection.documents(state));
   }
 
@@ -43,7 +46,8 @@ public record TextFields(long collection, String name, List<String> fields, long
   public String label() {
     Hash128 fieldsHash =
         RecordHasher.hash(String.join("\0", fields).getBytes(StandardCharsets.UTF_8));
-    return "%s-%s-words-%s".formatted(collection, name, fieldsHash);
+    return "%s-%s-%s-%s"
+        .formatted(collection, name, language.isEmpty() ? "words" : language, fieldsHash);
   }
 
   /** Counts all metadata, because a search without an index has to read it. */

@@ -91,6 +91,7 @@ final class TextSearch implements AutoCloseable {
               Limits.QUERY_TEXT_CHARS));
     }
     return new TextQuery(
+        texts,
         request
             .getText()
             .substring(0, Math.min(request.getText().length(), Limits.QUERY_TEXT_CHARS)),

@@ -54,6 +54,7 @@ export function Definition({ collection }) {
           items=${[
             ["Filter indexes", indexes],
             ["Text fields", html`<${FieldNames} names=${collection.text_fields} />`],
+            collection.text_fields.length > 0 && ["Language", collection.language ?? "Neutral"],
             ...collection.indexing.map(progress),
             recall && [
               "Measured recall",

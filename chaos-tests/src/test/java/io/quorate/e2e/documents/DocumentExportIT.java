@@ -91,6 +91,7 @@ class DocumentExportIT {
             .withQuantization(Quantization.OFF)
             .withIndexes("by.name")
             .withTextFields("text")
+            .withLanguage("german")
             .withEmbedder(new EmbedderConfig("http://127.0.0.1:1/v1/embeddings", "model", "text"));
     var documents =
         List.of(

@@ -16,6 +16,7 @@ import io.quorate.client.DocumentQuery;
 import io.quorate.client.Embedder;
 import io.quorate.client.Filter;
 import io.quorate.client.InvalidArgumentException;
+import io.quorate.client.PreconditionFailedException;
 import io.quorate.client.SearchOptions;
 import io.quorate.client.SearchResult;
 import io.quorate.testing.TestSeed;
@@ -26,7 +27,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -83,7 +83,7 @@ class TextSearchIT {
     documents.upsert("title", new float[0], Map.of("title", "Keys and values", "body", "nothing"));
     assertEquals(List.of("map"), ids(documents.search("java.util.Map", 5)));
     assertEquals(List.of("map"), ids(documents.search("MAP", 5)));
-    assertEquals(List.of("user"), ids(documents.search("user", 5)));
+    assertEquals(List.of("user"), ids(documents.search("getuserbyid", 5)));
     assertEquals(List.of("user"), ids(documents.search("don't", 5)));
     assertEquals(List.of("cafe"), ids(documents.search("cafe lucene", 5)));
     assertEquals(List.of("title", "map"), ids(documents.search("keys values", 5)));
@@ -121,6 +121,41 @@ class TextSearchIT {
   }
 
   @Test
+  void aLanguageEnablesStemmingAndStopWords() {
+    var neutral = CollectionOptions.documents().withTextFields("body");
+    var english = neutral.withLanguage("english");
+    assertEquals(english, documents.create(english).options());
+    assertEquals(english, documents.createIfAbsent(english).options());
+    assertThrows(PreconditionFailedException.class, () -> documents.createIfAbsent(neutral));
+    write("node", "The node elected a leader.");
+    write("hamlet", "To be, or not to be, that is the question.");
+    Runnable check =
+        () -> {
+          var found =
+              documents.search("the elections of nodes", SearchOptions.nearest(5).withAllTerms());
+          assertEquals(
+              "The [node] [elected] a leader.",
+              found.hits().get(0).highlights().get(0).format("[", "]"));
+          assertEquals(List.of("node"), ids(documents.search("the nodes", 5)));
+          assertEquals(List.of("node"), ids(documents.search("\"elects a leader\"", 5)));
+          assertEquals(List.of(), ids(documents.search("\"elects no leader\"", 5)));
+          assertEquals(List.of("hamlet"), ids(documents.search("to be or not to be", 5)));
+        };
+    check.run();
+    awaitIndex();
+    check.run();
+  }
+
+  @Test
+  void rejectsAnInvalidLanguage() {
+    var withoutText = CollectionOptions.documents().withLanguage("english");
+    assertThrows(InvalidArgumentException.class, () -> documents.create(withoutText));
+    var unknown = withoutText.withTextFields("body").withLanguage("en");
+    var failure = assertThrows(InvalidArgumentException.class, () -> documents.create(unknown));
+    assertTrue(failure.toString().contains("dutch, english, estonian"), failure.toString());
+  }
+
+  @Test
   void rejectsInvalidTextQueries() {
     documents.create(CollectionOptions.documents().withTextFields("body"));
     var plain = node.client().collection("plain");
@@ -134,12 +169,8 @@ class TextSearchIT {
     assertThrows(InvalidArgumentException.class, () -> documents.search("x ".repeat(2000), 1));
   }
 
-  /**
-   * Verifies that long queries do not cause a combinatorial explosion when each word can be
-   * tokenized in two ways, as "aB" can.
-   */
   @Test
-  void longAmbiguousQueriesCompleteQuickly() {
+  void longRepetitiveQueriesCompleteQuickly() {
     documents.create(CollectionOptions.documents().withTextFields("body", "title"));
     write("a", "aB ".repeat(30));
     write("b", "漢字".repeat(1_000) + "iPhone");
@@ -231,7 +262,7 @@ class TextSearchIT {
     var words = model.values().stream().mapToInt(List::size).sum();
     var average = words / (double) model.size();
     var scores = new TreeMap<String, Double>();
-    for (var word : List.copyOf(new TreeSet<>(query))) {
+    for (var word : query) {
       var documentFrequency = model.values().stream().filter(each -> each.contains(word)).count();
       var idf = Math.log(1 + (model.size() - documentFrequency + 0.5) / (documentFrequency + 0.5));
       model.forEach(

@@ -139,6 +139,17 @@ class HttpDocumentsAndAdminIT {
   }
 
   @Test
+  void theLanguageIsAFixedPartOfTheDefinition() throws Exception {
+    String create = "PUT /v1/collections/stemmed {'text_fields':['title'],'language':'%s'}";
+    call(400, create.formatted("klingon"));
+    assertEquals("french", call(201, create.formatted("french")).get("language").textValue());
+    call(200, create.formatted("french"));
+    call(409, create.formatted("german"));
+    call(400, "PATCH /v1/collections/stemmed {'language':'german'}");
+    call(200, "DELETE /v1/collections/stemmed");
+  }
+
+  @Test
   void writesAndReadsDocuments() throws Exception {
     String docs = " /v1/collections/docs";
     call(201, "PUT" + docs + " {'dimension':2,'text_fields':['title']}");

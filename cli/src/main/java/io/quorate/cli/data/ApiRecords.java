@@ -90,6 +90,7 @@ final class ApiRecords {
         options.indexes(),
         collection.buildingIndexes(),
         options.textFields(),
+        options.language().orElse(null),
         options
             .embedder()
             .map(it -> new CollectionRoutes.Embedder(it.url(), it.model(), it.field()))

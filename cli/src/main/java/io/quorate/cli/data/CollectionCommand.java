@@ -51,7 +51,7 @@ public final class CollectionCommand extends CommandGroup {
         "",
         "Examples:",
         "  quorate collection create articles --dimension 384 --index lang --index year",
-        "  quorate collection create pages --text title --text body",
+        "  quorate collection create pages --text title --text body --language english",
         "  quorate collection create notes --dimension 384 \\",
         "      --embedder http://127.0.0.1:11434/v1/embeddings --model all-minilm",
         "  quorate collection create settings"
@@ -87,6 +87,14 @@ public final class CollectionCommand extends CommandGroup {
     private List<String> texts = new ArrayList<>();
 
     @Option(
+        names = "--language",
+        paramLabel = "NAME",
+        description =
+            "Language of the text fields, such as english, for stemming and stop words (default:"
+                + " language-neutral).")
+    private String language = "";
+
+    @Option(
         names = "--if-not-exists",
         description = "Succeeds if the collection already exists with these options.")
     private boolean ifNotExists;
@@ -103,6 +111,7 @@ public final class CollectionCommand extends CommandGroup {
               metric,
               indexes,
               texts,
+              Optional.of(language),
               embedder.get(),
               search.candidates().orElse(0),
               search.quantization().orElse(Quantization.AUTO));
@@ -290,9 +299,11 @@ public final class CollectionCommand extends CommandGroup {
                 options.indexes().isEmpty() ? "" : ", indexes on " + indexes(collection),
                 options.textFields().isEmpty()
                     ? ""
-                    : ", text in %s (text analyzer version %d)"
+                    : ", text in %s (%stext analyzer version %d)"
                         .formatted(
-                            String.join(", ", options.textFields()), collection.analyzer())));
+                            String.join(", ", options.textFields()),
+                            options.language().map(language -> language + ", ").orElse(""),
+                            collection.analyzer())));
     options
         .embedder()
         .ifPresent(

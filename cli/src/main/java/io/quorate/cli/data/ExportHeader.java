@@ -31,6 +31,7 @@ record ExportHeader(
     Metric metric,
     List<String> indexes,
     List<String> textFields,
+    @Nullable String language,
     @Nullable EmbedderConfig embedder,
     int candidates,
     CollectionRoutes.Quantization quantization,
@@ -50,6 +51,7 @@ record ExportHeader(
         Metric.valueOf(options.metric().name()),
         options.indexes(),
         options.textFields(),
+        options.language().orElse(null),
         options.embedder().filter(it -> !it.url().equals(EmbedderUrls.HIDDEN)).orElse(null),
         options.candidates(),
         CollectionRoutes.Quantization.valueOf(options.quantization().name()),
@@ -78,6 +80,7 @@ record ExportHeader(
         DistanceMetric.valueOf(metric.name()),
         indexes,
         textFields,
+        Optional.ofNullable(language),
         Optional.ofNullable(embedder),
         candidates,
         Quantization.valueOf(quantization.name()));

@@ -123,6 +123,11 @@ record DocumentCalls(KvCalls kv, String name, boolean embed) {
     if (!Set.copyOf(found.textFields()).equals(Set.copyOf(requested.textFields()))) {
       differences.add(difference("text fields", found.textFields(), requested.textFields()));
     }
+    if (!found.language().equals(requested.language())) {
+      differences.add(
+          difference(
+              "language", found.language().orElse("none"), requested.language().orElse("none")));
+    }
     if (requested.embedder().isPresent() && !requested.embedder().equals(found.embedder())) {
       var embedder = found.embedder().map(String::valueOf).orElse("none");
       differences.add(difference("embedder", embedder, requested.embedder().get()));

@@ -49,6 +49,7 @@ public final class DocumentCodec {
         .setMetric(io.quorate.proto.v1.DistanceMetric.valueOf(options.metric().name()))
         .addAllIndexes(options.indexes())
         .addAllTextFields(options.textFields())
+        .setLanguage(options.language().orElse(""))
         .setCandidates(options.candidates())
         .setQuantization(quantization(options.quantization()))
         .build();
@@ -96,6 +97,7 @@ public final class DocumentCodec {
             metric,
             collection.getIndexesList(),
             collection.getTextFieldsList(),
+            Optional.of(collection.getLanguage()),
             collection.hasEmbedder()
                 ? Optional.of(
                     new EmbedderConfig(embedder.getUrl(), embedder.getModel(), embedder.getField()))

@@ -90,6 +90,10 @@ public final class CollectionRoutes {
           @Nullable List<String> indexes,
       @JsonPropertyDescription("the metadata fields to index for full-text search")
           @Nullable List<String> textFields,
+      @JsonPropertyDescription(
+              "the language of the text fields, such as english, for stemming and stop words;"
+                  + " cannot be changed; default: language-neutral")
+          @Nullable String language,
       @Nullable Embedder embedder,
       @JsonPropertyDescription(CANDIDATES) @Nullable Integer candidates,
       @JsonPropertyDescription(QUANTIZATION) @Nullable Quantization quantization) {
@@ -103,7 +107,8 @@ public final class CollectionRoutes {
               .setDimension(dimension == null ? 0 : dimension)
               .setCandidates(candidates == null ? 0 : candidates)
               .addAllIndexes(orEmpty(indexes))
-              .addAllTextFields(orEmpty(textFields));
+              .addAllTextFields(orEmpty(textFields))
+              .setLanguage(orEmpty(language));
       if (metric != null) {
         created.setMetric(DistanceMetric.valueOf(metric.name()));
       }
@@ -139,6 +144,7 @@ public final class CollectionRoutes {
       @JsonPropertyDescription("the indexes that are still being built")
           List<String> buildingIndexes,
       List<String> textFields,
+      @Nullable String language,
       @Nullable Embedder embedder,
       @JsonPropertyDescription(CANDIDATES) int candidates,
       Quantization quantization,
@@ -154,6 +160,7 @@ public final class CollectionRoutes {
           collection.getIndexesList(),
           collection.getBuildingIndexesList(),
           collection.getTextFieldsList(),
+          emptyToNull(collection.getLanguage()),
           collection.hasEmbedder()
               ? new Embedder(embedder.getUrl(), embedder.getModel(), embedder.getField())
               : null,
@@ -277,6 +284,7 @@ public final class CollectionRoutes {
         collection.getMetric(),
         Set.copyOf(collection.getIndexesList()),
         Set.copyOf(collection.getTextFieldsList()),
+        collection.getLanguage(),
         collection.getEmbedder());
   }
 

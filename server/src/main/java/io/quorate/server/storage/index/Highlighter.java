@@ -7,7 +7,6 @@ import io.quorate.server.storage.index.TextAnalyzer.Token;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
@@ -25,13 +24,13 @@ final class Highlighter {
   private static final int MAX_ANALYZED_CHARS = 50_000;
 
   private final List<String> fields;
-  private final Set<String> wanted = new HashSet<>();
+  private final TextAnalyzer analyzer;
+  private final TextQueryBuilder query;
 
-  Highlighter(TextQuery wanted) {
-    this.fields = wanted.fields();
-    TextAnalyzer.DOCUMENTS
-        .queryTokens(wanted.text())
-        .forEach(token -> this.wanted.add(token.term()));
+  Highlighter(TextQuery request) {
+    this.fields = request.fields();
+    this.analyzer = TextAnalyzer.of(request.indexed().language());
+    this.query = new TextQueryBuilder(request);
   }
 
   /**
@@ -54,10 +53,8 @@ final class Highlighter {
 
   private @Nullable Highlight excerpt(String field, String text) {
     List<Token> found =
-        TextAnalyzer.DOCUMENTS
-            .tokens(text.substring(0, Math.min(MAX_ANALYZED_CHARS, text.length())))
-            .stream()
-            .filter(token -> wanted.contains(token.term()))
+        analyzer.tokens(text.substring(0, Math.min(MAX_ANALYZED_CHARS, text.length()))).stream()
+            .filter(query::highlights)
             .toList();
     if (found.isEmpty()) {
       return null;
@@ -88,7 +85,14 @@ final class Highlighter {
       if (token.start() < start || token.end() > end) {
         continue;
       }
-      if (token.start() >= shown) {
+      // Words that one punctuation mark joins, as in java.util.Map, form one match.
+      boolean joined =
+          shown > matchStart
+              && token.start() == shown + 1
+              && !token.isCjk()
+              && !Character.isWhitespace(text.charAt(shown))
+              && !Character.isLetterOrDigit(text.charAt(shown));
+      if (token.start() >= shown && !joined) {
         addFragment(excerpt, text.substring(matchStart, shown), true);
         addFragment(excerpt, text.substring(shown, token.start()), false);
         matchStart = token.start();

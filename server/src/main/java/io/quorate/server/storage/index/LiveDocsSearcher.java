@@ -4,7 +4,9 @@ import io.quorate.command.Bytes;
 import io.quorate.document.SearchHit;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -48,17 +50,22 @@ final class LiveDocsSearcher extends IndexSearcher {
   private static final int DOCUMENTS_PER_PAUSE = 4_096;
 
   private final List<Segment> segments;
+  private final List<String> fields;
+  private final Map<Term, Long> docFreqs = new HashMap<>();
   private final Runnable pause;
   private int matches;
 
   /**
    * Creates a searcher over the segments of a reader.
    *
+   * @param fields all text fields of the collection
    * @param pause a callback that is invoked periodically and may throw to abort the search
    */
-  LiveDocsSearcher(IndexReader reader, List<Segment> segments, Runnable pause) {
+  LiveDocsSearcher(
+      IndexReader reader, List<Segment> segments, List<String> fields, Runnable pause) {
     super(reader);
     this.segments = segments;
+    this.fields = fields;
     this.pause = pause;
     setQueryCache(null);
   }
@@ -82,16 +89,40 @@ final class LiveDocsSearcher extends IndexSearcher {
     return new CollectionStatistics(field, documents, documents, words, documents);
   }
 
+  /**
+   * Reports the term's highest document frequency in any text field. Otherwise, a common word would
+   * seem rare in a field that few documents have.
+   */
   @Override
   public TermStatistics termStatistics(Term term, int documents, long occurrences)
       throws IOException {
-    long all = 0;
-    for (Segment each : segments) {
-      all += each.statistics.docFreq(term, each.hidden);
+    String prefix = term.field().startsWith(TextIndex.WORDS) ? TextIndex.WORDS : TextIndex.LITERALS;
+    // Lucene rejects a document frequency of 0.
+    long highest = 1;
+    for (String name : fields) {
+      highest = Math.max(highest, docFreq(new Term(prefix + name, term.bytes())));
     }
-    // Report at least one matching document, because Lucene rejects a document frequency of 0.
-    all = Math.max(1, all);
-    return new TermStatistics(term.bytes(), all, all);
+    return new TermStatistics(term.bytes(), highest, highest);
+  }
+
+  private long docFreq(Term term) throws IOException {
+    Long known = docFreqs.get(term);
+    if (known != null) {
+      return known;
+    }
+    long sum = 0;
+    for (Segment each : segments) {
+      sum += each.statistics.docFreq(term, each.hidden);
+    }
+    docFreqs.put(term, sum);
+    return sum;
+  }
+
+  /** Returns the upper bound of a term's score, which is the same in every text field. */
+  float maxScore(Term term) throws IOException {
+    return getSimilarity()
+        .scorer(1, collectionStatistics(term.field()), termStatistics(term, 1, 1))
+        .score(Float.MAX_VALUE, 1);
   }
 
   /**

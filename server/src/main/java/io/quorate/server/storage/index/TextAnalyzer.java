@@ -1,35 +1,32 @@
 package io.quorate.server.storage.index;
 
-import static org.apache.lucene.analysis.miscellaneous.WordDelimiterGraphFilter.GENERATE_NUMBER_PARTS;
-import static org.apache.lucene.analysis.miscellaneous.WordDelimiterGraphFilter.GENERATE_WORD_PARTS;
-import static org.apache.lucene.analysis.miscellaneous.WordDelimiterGraphFilter.IGNORE_KEYWORDS;
-import static org.apache.lucene.analysis.miscellaneous.WordDelimiterGraphFilter.PRESERVE_ORIGINAL;
-import static org.apache.lucene.analysis.miscellaneous.WordDelimiterGraphFilter.SPLIT_ON_CASE_CHANGE;
-
 import java.io.IOException;
+import java.io.Reader;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.lucene.analysis.Analyzer;
+import org.apache.lucene.analysis.DelegatingAnalyzerWrapper;
 import org.apache.lucene.analysis.TokenStream;
+import org.apache.lucene.analysis.charfilter.MappingCharFilter;
 import org.apache.lucene.analysis.cjk.CJKBigramFilter;
-import org.apache.lucene.analysis.core.FlattenGraphFilter;
-import org.apache.lucene.analysis.miscellaneous.WordDelimiterGraphFilter;
-import org.apache.lucene.analysis.miscellaneous.WordDelimiterIterator;
 import org.apache.lucene.analysis.tokenattributes.CharTermAttribute;
 import org.apache.lucene.analysis.tokenattributes.OffsetAttribute;
 import org.apache.lucene.analysis.tokenattributes.PositionIncrementAttribute;
 import org.apache.lucene.analysis.tokenattributes.TypeAttribute;
 
 /**
- * Splits text into normalized terms. Identifiers such as {@code java.util.Map} or {@code
- * getUserById} yield their parts, the whole, or both.
+ * Splits text into normalized terms. Words end at any punctuation, and never depend on case. A word
+ * with its punctuation, such as {@code java.util.Map}, is a <i>literal</i>. Literals are indexed in
+ * separate fields, and affect only the ranking.
  *
  * <p>The output must never change, because every node must produce the same terms and indexes are
  * not rebuilt. A change needs a new analyzer version, which a collection records when it is created
  * (docs/design/documents.md). Thread-safe.
  */
-final class TextAnalyzer extends Analyzer {
+final class TextAnalyzer extends DelegatingAnalyzerWrapper {
 
   /** A term with its position and its UTF-16 offsets in the text. */
   record Token(String term, String type, int position, int start, int end) {
@@ -43,6 +40,14 @@ final class TextAnalyzer extends Analyzer {
     boolean isBigram() {
       return type.equals(CJKBigramFilter.DOUBLE_TYPE);
     }
+
+    boolean isCjk() {
+      return isUnigram() || isBigram();
+    }
+
+    boolean isStopWord() {
+      return !isCjk() && term.endsWith(LanguageFilter.STOP_WORD_SUFFIX);
+    }
   }
 
   /**
@@ -51,56 +56,71 @@ final class TextAnalyzer extends Analyzer {
    */
   private static final int POSITION_GAP = 100;
 
-  private static final byte[] CHAR_TYPES = charTypes();
+  private static final Map<String, TextAnalyzer> BY_LANGUAGE = new ConcurrentHashMap<>();
 
-  /** The analyzer for indexing, which emits identifiers both whole and split into parts. */
-  static final TextAnalyzer DOCUMENTS = new TextAnalyzer(true, true);
+  private static final Analyzer LITERALS =
+      new Analyzer() {
+        @Override
+        protected TokenStreamComponents createComponents(String field) {
+          return IcuAnalysis.literals();
+        }
+      };
 
-  /**
-   * The query analyzer that splits identifiers such as {@code getUserById} into their parts. Whole
-   * identifiers are analyzed separately, which avoids Lucene token graphs.
-   */
-  static final TextAnalyzer PARTS = new TextAnalyzer(true, false);
+  private final Analyzer words;
 
-  static final TextAnalyzer WHOLE_WORDS = new TextAnalyzer(false, true);
+  private TextAnalyzer(String language) {
+    super(PER_FIELD_REUSE_STRATEGY);
+    Analyzer stemmer = language.isEmpty() ? null : LanguageFilter.analyzer(language);
+    var caseMappings = IcuAnalysis.caseMappings(language.equals("turkish"));
+    words =
+        new Analyzer() {
+          @Override
+          protected Reader initReader(String field, Reader text) {
+            return new MappingCharFilter(caseMappings, text);
+          }
 
-  private final boolean parts;
-  private final boolean whole;
+          @Override
+          protected TokenStreamComponents createComponents(String field) {
+            var source = IcuAnalysis.tokenizer();
+            TokenStream tokens = IcuAnalysis.words(source);
+            if (language.equals("english")) {
+              // The other stemmers need diacritics to recognize suffixes.
+              tokens = IcuAnalysis.withoutDiacritics(tokens);
+            }
+            if (stemmer != null) {
+              tokens = new LanguageFilter(tokens, stemmer);
+            }
+            return new TokenStreamComponents(source, IcuAnalysis.terms(tokens));
+          }
 
-  private TextAnalyzer(boolean parts, boolean whole) {
-    this.parts = parts;
-    this.whole = whole;
+          @Override
+          public int getPositionIncrementGap(String field) {
+            return POSITION_GAP;
+          }
+        };
   }
 
-  private static byte[] charTypes() {
-    byte[] kinds = WordDelimiterIterator.DEFAULT_WORD_DELIM_TABLE.clone();
-    // Treat the apostrophe as a letter, so that a word such as "don't" remains one term.
-    kinds['\''] = WordDelimiterIterator.ALPHA;
-    return kinds;
+  /** Returns the analyzer for a language, or the language-neutral one for an empty string. */
+  static TextAnalyzer of(String language) {
+    return BY_LANGUAGE.computeIfAbsent(language, TextAnalyzer::new);
   }
 
   @Override
-  protected TokenStreamComponents createComponents(String field) {
-    var source = IcuAnalysis.tokenizer();
-    TokenStream words = splitIdentifiers(IcuAnalysis.beforeSplitting(source));
-    return new TokenStreamComponents(source, IcuAnalysis.normalize(words));
+  protected Analyzer getWrappedAnalyzer(String field) {
+    return field.startsWith(TextIndex.LITERALS) ? LITERALS : words;
   }
 
-  private TokenStream splitIdentifiers(TokenStream words) {
-    if (!parts) {
-      return words;
-    }
-    int flags =
-        GENERATE_WORD_PARTS | GENERATE_NUMBER_PARTS | SPLIT_ON_CASE_CHANGE | IGNORE_KEYWORDS;
-    var split =
-        new WordDelimiterGraphFilter(
-            words, true, CHAR_TYPES, whole ? flags | PRESERVE_ORIGINAL : flags, null);
-    return whole ? new FlattenGraphFilter(split) : split;
+  static List<Token> literals(String text) {
+    return analyze(LITERALS, text);
   }
 
   List<Token> tokens(String text) {
+    return analyze(words, text);
+  }
+
+  private static List<Token> analyze(Analyzer analyzer, String text) {
     var tokens = new ArrayList<Token>();
-    try (TokenStream stream = tokenStream("", text)) {
+    try (TokenStream stream = analyzer.tokenStream("", text)) {
       var term = stream.addAttribute(CharTermAttribute.class);
       var type = stream.addAttribute(TypeAttribute.class);
       var increment = stream.addAttribute(PositionIncrementAttribute.class);
@@ -121,11 +141,10 @@ final class TextAnalyzer extends Analyzer {
   }
 
   /**
-   * Returns the tokens of a query. Single kana and Hangul syllables are omitted if a bigram covers
-   * them, because they have no meaning on their own and occur in most documents.
+   * Returns the tokens to search for. Single kana and Hangul syllables are omitted if a bigram
+   * covers them, because they have no meaning on their own and occur in most documents.
    */
-  List<Token> queryTokens(String text) {
-    List<Token> all = tokens(text);
+  static List<Token> significant(List<Token> all) {
     var tokens = new ArrayList<Token>();
     for (int i = 0; i < all.size(); i++) {
       Token token = all.get(i);
@@ -138,10 +157,5 @@ final class TextAnalyzer extends Analyzer {
       }
     }
     return tokens;
-  }
-
-  @Override
-  public int getPositionIncrementGap(String field) {
-    return POSITION_GAP;
   }
 }

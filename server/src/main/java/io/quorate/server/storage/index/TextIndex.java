@@ -15,16 +15,33 @@ import java.util.SortedMap;
 import org.apache.lucene.document.BinaryDocValuesField;
 import org.apache.lucene.document.Document;
 import org.apache.lucene.document.Field;
+import org.apache.lucene.document.FieldType;
 import org.apache.lucene.document.TextField;
 import org.apache.lucene.index.DirectoryReader;
+import org.apache.lucene.index.IndexOptions;
 import org.apache.lucene.index.IndexWriterConfig;
 import org.apache.lucene.util.BytesRef;
 import org.jspecify.annotations.Nullable;
 
 /** The full-text index of a collection, keyed by document ID. */
 final class TextIndex extends CollectionIndex<List<LiveTermStatistics>> {
-  /** The prefix that turns a metadata field name into a Lucene field name. */
-  private static final String FIELD_PREFIX = "text:";
+  /**
+   * The prefix that turns a metadata field name into the name of the Lucene field for its words.
+   */
+  static final String WORDS = "text:";
+
+  /**
+   * The prefix of the Lucene field for the {@linkplain TextAnalyzer literals} of a metadata field.
+   */
+  static final String LITERALS = "literal:";
+
+  private static final FieldType LITERAL_TYPE = new FieldType();
+
+  static {
+    LITERAL_TYPE.setIndexOptions(IndexOptions.DOCS_AND_FREQS);
+    LITERAL_TYPE.setOmitNorms(true);
+    LITERAL_TYPE.freeze();
+  }
 
   /** The name of the Lucene field that stores a hash of all indexed text of a document. */
   private static final String HASH_FIELD = "hash";
@@ -33,20 +50,20 @@ final class TextIndex extends CollectionIndex<List<LiveTermStatistics>> {
   private List<LiveTermStatistics> statistics = List.of();
 
   TextIndex(TextFields texts, Path directory) throws IOException {
-    super(directory, new IndexWriterConfig(TextAnalyzer.DOCUMENTS));
+    super(directory, new IndexWriterConfig(TextAnalyzer.of(texts.language())));
     this.texts = texts;
-  }
-
-  static String field(String name) {
-    return FIELD_PREFIX + name;
   }
 
   static Document document(Bytes id, SortedMap<String, List<String>> texts) {
     Document document = newDocument(id);
     document.add(new BinaryDocValuesField(HASH_FIELD, hash(texts)));
     texts.forEach(
-        (name, values) ->
-            values.forEach(text -> document.add(new TextField(field(name), text, Field.Store.NO))));
+        (name, values) -> {
+          for (String text : values) {
+            document.add(new TextField(WORDS + name, text, Field.Store.NO));
+            document.add(new Field(LITERALS + name, text, LITERAL_TYPE));
+          }
+        });
     return document;
   }
 

@@ -3,22 +3,24 @@ package io.quorate.server.storage.index;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.document.TextQuery;
 import io.quorate.server.storage.index.TextAnalyzer.Token;
-import java.util.LinkedHashSet;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import java.util.function.BiFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.apache.lucene.index.Term;
 import org.apache.lucene.search.BooleanClause.Occur;
 import org.apache.lucene.search.BooleanQuery;
+import org.apache.lucene.search.BoostQuery;
+import org.apache.lucene.search.ConstantScoreQuery;
 import org.apache.lucene.search.IndexSearcher;
 import org.apache.lucene.search.PhraseQuery;
 import org.apache.lucene.search.Query;
-import org.apache.lucene.search.TermQuery;
 
-/** Builds the Lucene query for the text of a search. An instance builds one query. */
+/** Parses the text of one search, and builds its Lucene query. */
 final class TextQueryBuilder {
   /**
    * Matches a quoted phrase or a single word in the query text. Unpaired quotes and inch signs are
@@ -27,158 +29,174 @@ final class TextQueryBuilder {
   private static final Pattern PART =
       Pattern.compile("(?<!\\d)\"([^\"]*)\"|[^\\s\"]+", Pattern.UNICODE_CHARACTER_CLASS);
 
-  /** Matches writing systems that do not separate words with spaces, such as Chinese and Thai. */
-  private static final Pattern UNSPACED =
-      Pattern.compile(
-          "[\\p{IsHan}\\p{IsHiragana}\\p{IsKatakana}\\p{IsHangul}"
-              + "\\p{IsThai}\\p{IsLao}\\p{IsKhmer}\\p{IsMyanmar}]");
-
   private static final int MAX_WORDS = 256;
 
-  /**
-   * The maximum number of distinct terms and term pairs taken from query text in a language written
-   * without spaces. The rest of that text is ignored.
-   */
+  /** The maximum number of distinct terms and term pairs. The rest of the query is ignored. */
   private static final int MAX_TERMS = 1_024;
 
   /**
-   * The maximum number of clauses in a Lucene query. It is large enough for the worst case: two
-   * clauses (whole and split) per field for each character of the longest allowed query.
+   * The maximum number of clauses in a Lucene query, which exceeds the worst case for 16 fields.
    */
   private static final int MAX_CLAUSES = 1 << 18;
+
+  /**
+   * The weight of a literal and of each pair of its words. It is low because the words count too,
+   * and a hyphenated word must not outweigh the rest of a question.
+   */
+  private static final float PUNCTUATION_WEIGHT = 0.1f;
 
   static {
     IndexSearcher.setMaxClauseCount(MAX_CLAUSES);
   }
 
-  private final TextQuery request;
+  /** A term or a phrase, with positions that start at 0. */
+  private record Clause(List<String> terms, List<Integer> positions) {
+    static Clause of(List<Token> tokens) {
+      int first = tokens.getFirst().position();
+      return new Clause(
+          tokens.stream().map(Token::term).toList(),
+          tokens.stream().map(token -> token.position() - first).toList());
+    }
 
-  /**
-   * The Lucene clauses for the words of the query. A document must match every clause if the search
-   * request requires all words.
-   */
-  private final Set<Query> words = new LinkedHashSet<>();
-
-  /**
-   * The optional phrase clauses for adjacent tokens in text written without spaces. They raise a
-   * document's score but are not required to match.
-   */
-  private final Set<Query> pairs = new LinkedHashSet<>();
-
-  private TextQueryBuilder(TextQuery request) {
-    this.request = request;
+    /** Returns a phrase query, which Lucene rewrites to a term query if it has one term. */
+    Query in(String field) {
+      var phrase = new PhraseQuery.Builder();
+      for (int i = 0; i < terms.size(); i++) {
+        phrase.add(new Term(field, terms.get(i)), positions.get(i));
+      }
+      return phrase.build();
+    }
   }
 
+  private final TextQuery request;
+
+  // Each repetition of a clause adds to its weight. Only the words, which include quoted phrases,
+  // decide whether a document matches.
+  private final Map<Clause, Float> words = new LinkedHashMap<>();
+  private final Map<Clause, Float> pairs = new LinkedHashMap<>();
+  private final Map<Clause, Float> literals = new LinkedHashMap<>();
+
+  private final Set<String> highlighted = new HashSet<>();
+  private int wordCount;
+
   /**
-   * Builds the query.
+   * Parses a query.
    *
    * @throws InvalidCommandException if the text has no words or too many, unless the search is
    *     hybrid
    */
-  static Query of(TextQuery request) {
-    return new TextQueryBuilder(request).build();
-  }
-
-  private Query build() {
-    int count = 0;
-    for (Matcher next = PART.matcher(request.text()); next.find(); ) {
-      count += next.group().split("\\s+", -1).length;
-      if (count > MAX_WORDS) {
+  TextQueryBuilder(TextQuery request) {
+    this.request = request;
+    // Analyze the text as a whole, like a document, because word boundaries depend on the context.
+    List<Token> tokens = TextAnalyzer.of(request.indexed().language()).tokens(request.text());
+    boolean onlyStopWords = tokens.stream().allMatch(Token::isStopWord);
+    int end = 0;
+    for (Matcher part = PART.matcher(request.text()); part.find(); ) {
+      wordCount += part.group().split("\\s+", -1).length;
+      if (wordCount > MAX_WORDS) {
         if (request.hybrid()) {
           break;
         }
         throw new InvalidCommandException("a search accepts at most " + MAX_WORDS + " words");
       }
-      if (next.group(1) != null) {
-        add(words, forms(next.group(1)), TextQueryBuilder::phrase);
-      } else if (UNSPACED.matcher(next.group()).find()) {
-        addUnspaced(next.group());
+      int start = end;
+      while (end < tokens.size() && tokens.get(end).start() < part.end()) {
+        end++;
+      }
+      if (part.group(1) != null) {
+        addPhrase(tokens.subList(start, end));
       } else {
-        add(words, forms(next.group()), TextQueryBuilder::allTerms);
+        addWords(tokens.subList(start, end), onlyStopWords);
+      }
+      for (Token literal : TextAnalyzer.literals(part.group())) {
+        add(literals, List.of(literal), PUNCTUATION_WEIGHT);
       }
     }
     if (words.isEmpty() && !request.hybrid()) {
       throw new InvalidCommandException("\"" + request.text() + "\" has no word to search for");
     }
-    // A hybrid (text and vector) search may have no words. The Lucene query then has no clauses and
-    // matches nothing.
-    var query = new BooleanQuery.Builder();
-    words.forEach(word -> query.add(word, request.matchAll() ? Occur.MUST : Occur.SHOULD));
-    pairs.forEach(pair -> query.add(pair, Occur.SHOULD));
-    return query.build();
+  }
+
+  private void addPhrase(List<Token> tokens) {
+    add(words, tokens.stream().filter(token -> !token.isBigram()).toList(), 1);
+    TextAnalyzer.significant(tokens).forEach(token -> highlighted.add(token.term()));
   }
 
   /**
-   * Adds clauses for text written without spaces: one for each token, and a phrase for each pair of
-   * adjacent tokens. CJK tokens need no such phrases, because they are indexed as bigrams.
+   * Adds the tokens of a text without spaces, and each pair of adjacent tokens. CJK tokens need no
+   * pairs, because they are indexed as bigrams.
    */
-  private void addUnspaced(String text) {
+  private void addWords(List<Token> tokens, boolean includeStopWords) {
     Token previous = null;
-    for (Token token : TextAnalyzer.WHOLE_WORDS.queryTokens(text)) {
+    for (Token token : TextAnalyzer.significant(tokens)) {
       if (words.size() + pairs.size() >= MAX_TERMS) {
         return;
       }
-      if (token.isUnigram() || token.isBigram()) {
-        add(words, List.of(List.of(token)), TextQueryBuilder::allTerms);
+      if (token.isStopWord() && !includeStopWords) {
         continue;
       }
-      add(words, forms(text.substring(token.start(), token.end())), TextQueryBuilder::allTerms);
-      if (previous != null && previous.end() == token.start()) {
-        add(pairs, forms(text.substring(previous.start(), token.end())), TextQueryBuilder::phrase);
+      add(words, List.of(token), 1);
+      highlighted.add(token.term());
+      if (previous != null && !previous.isCjk() && !token.isCjk()) {
+        add(
+            pairs,
+            List.of(previous, token),
+            previous.end() == token.start() ? 1 : PUNCTUATION_WEIGHT);
       }
       previous = token;
     }
   }
 
-  /**
-   * Returns two tokenizations of the text: one in which identifiers such as {@code getUserById} are
-   * split into parts, and one in which they are kept whole.
-   */
-  private List<List<Token>> forms(String text) {
-    return Stream.of(TextAnalyzer.PARTS, TextAnalyzer.WHOLE_WORDS)
-        .map(analyzer -> analyzer.tokens(text).stream().filter(each -> !each.isBigram()).toList())
-        .filter(tokens -> !tokens.isEmpty())
-        .toList();
-  }
-
-  /**
-   * Adds a clause that matches any of the given tokenizations of a word or phrase, in any of the
-   * searched fields.
-   */
-  private void add(
-      Set<Query> clauses,
-      List<List<Token>> forms,
-      BiFunction<String, List<Token>, Query> multiTermQuery) {
-    var alternatives = new LinkedHashSet<Query>();
-    for (List<Token> tokens : forms) {
-      for (String name : request.fields()) {
-        String field = TextIndex.field(name);
-        alternatives.add(
-            tokens.size() == 1
-                ? term(field, tokens.getFirst())
-                : multiTermQuery.apply(field, tokens));
-      }
-    }
-    if (!alternatives.isEmpty()) {
-      var any = new BooleanQuery.Builder();
-      alternatives.forEach(alternative -> any.add(alternative, Occur.SHOULD));
-      clauses.add(any.build());
+  private static void add(Map<Clause, Float> clauses, List<Token> tokens, float weight) {
+    if (!tokens.isEmpty()) {
+      clauses.merge(Clause.of(tokens), weight, Float::sum);
     }
   }
 
-  private static Query term(String field, Token token) {
-    return new TermQuery(new Term(field, token.term()));
+  boolean highlights(Token token) {
+    return highlighted.contains(token.term());
   }
 
-  private static Query allTerms(String field, List<Token> tokens) {
+  /** Builds the query, which matches nothing if a hybrid search has no words. */
+  Query build(LiveDocsSearcher searcher) throws IOException {
+    Occur occur = request.matchAll() ? Occur.MUST : Occur.SHOULD;
+    Query exact = combine(literals, TextIndex.LITERALS, Occur.SHOULD);
+    if (wordCount == 1 && !literals.isEmpty()) {
+      // The query is one literal. Its documents precede all others, however long they are.
+      exact =
+          new BoostQuery(
+              new ConstantScoreQuery(exact), maxScore(words, searcher) + maxScore(pairs, searcher));
+    }
+    return new BooleanQuery.Builder()
+        .add(combine(words, TextIndex.WORDS, occur), Occur.MUST)
+        .add(combine(pairs, TextIndex.WORDS, Occur.SHOULD), Occur.SHOULD)
+        .add(exact, Occur.SHOULD)
+        .build();
+  }
+
+  /** Returns a query in which each clause may match in any of the searched fields. */
+  private Query combine(Map<Clause, Float> clauses, String prefix, Occur occur) {
     var all = new BooleanQuery.Builder();
-    tokens.forEach(token -> all.add(term(field, token), Occur.MUST));
+    clauses.forEach(
+        (clause, weight) -> {
+          var any = new BooleanQuery.Builder();
+          for (String name : request.fields()) {
+            any.add(new BoostQuery(clause.in(prefix + name), weight), Occur.SHOULD);
+          }
+          all.add(any.build(), occur);
+        });
     return all.build();
   }
 
-  private static Query phrase(String field, List<Token> tokens) {
-    var phrase = new PhraseQuery.Builder();
-    tokens.forEach(token -> phrase.add(new Term(field, token.term()), token.position()));
-    return phrase.build();
+  private float maxScore(Map<Clause, Float> clauses, LiveDocsSearcher searcher) throws IOException {
+    float sum = 0;
+    for (var clause : clauses.entrySet()) {
+      for (String term : clause.getKey().terms()) {
+        sum +=
+            clause.getValue()
+                * searcher.maxScore(new Term(TextIndex.WORDS + request.fields().getFirst(), term));
+      }
+    }
+    return sum * request.fields().size();
   }
 }

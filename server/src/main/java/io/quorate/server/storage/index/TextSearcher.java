@@ -52,8 +52,9 @@ final class TextSearcher implements SearchIndex.TextSnapshot {
       int limit,
       Predicate<Bytes> filter,
       Runnable pause) {
-    var query = TextQueryBuilder.of(request);
-    try (DirectoryReader current = indexInMemory(changed, texts, pause)) {
+    var query = new TextQueryBuilder(request);
+    var analyzer = TextAnalyzer.of(request.indexed().language());
+    try (DirectoryReader current = indexInMemory(analyzer, changed, texts, pause)) {
       var segments = new ArrayList<LiveDocsSearcher.Segment>();
       var readers = new ArrayList<IndexReader>();
       if (index != null) {
@@ -67,7 +68,8 @@ final class TextSearcher implements SearchIndex.TextSnapshot {
         segments.add(new LiveDocsSearcher.Segment(LiveTermStatistics.of(each.reader())));
       }
       try (var all = new MultiReader(readers.toArray(IndexReader[]::new), false)) {
-        return new LiveDocsSearcher(all, segments, pause).topHits(query, limit, filter);
+        var searcher = new LiveDocsSearcher(all, segments, request.indexed().fields(), pause);
+        return searcher.topHits(query.build(searcher), limit, filter);
       }
     } catch (IOException e) {
       onDamaged.run();
@@ -76,11 +78,12 @@ final class TextSearcher implements SearchIndex.TextSnapshot {
   }
 
   private static DirectoryReader indexInMemory(
+      TextAnalyzer analyzer,
       SortedSet<String> changed,
       Function<String, SortedMap<String, List<String>>> texts,
       Runnable pause)
       throws IOException {
-    var config = new IndexWriterConfig(TextAnalyzer.DOCUMENTS).setCommitOnClose(false);
+    var config = new IndexWriterConfig(analyzer).setCommitOnClose(false);
     try (var writer = new IndexWriter(new ByteBuffersDirectory(), config)) {
       int visited = 0;
       for (String id : changed) {

@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -141,15 +142,69 @@ class MultilingualSearchTest {
     assertEquals(List.of(), ids(query("27\" \"monitor with stand\"")));
   }
 
+  @Test
+  void aCommonWordWeighsLittleInASparseField() {
+    for (int i = 0; i < 500; i++) {
+      var notes = i < 10 ? new String[] {"This is a copy of the original."} : new String[0];
+      put("report" + i, "This is the text of a report on topic" + i + ".", notes);
+    }
+    put("quorum", "The size of a quorum is half plus one.");
+    assertEquals("quorum", ids(query("What is the size of a quorum?")).getFirst());
+  }
+
+  @Test
+  void aRepeatedWordWeighsMore() {
+    put("paxos", "paxos");
+    put("raft", "raft");
+    assertEquals(List.of("raft", "paxos"), ids(query("raft paxos raft")));
+  }
+
+  @Test
+  void lowercaseQueriesFindMixedCaseNames() {
+    put("a", "We deploy with GitHub Actions. iPhone 15, PostgreSQL server, mRNA vaccine");
+    assertFinds(
+        "a", "\"github actions\"", "\"iphone 15\"", "\"postgresql server\"", "\"mrna vaccine\"");
+    put("b", "java.lang.NullPointerException in java.util.HashMap on YouTube.com");
+    assertFinds("b", "nullpointerexception", "hashmap", "youtube");
+  }
+
+  @Test
+  void punctuationSeparatesWords() {
+    put("a", "only raft here, dell'acqua, Ankara'da, max_batch_size ☕");
+    assertFinds("a", "raft,paxos", "raft/paxos", "raft—paxos", "acqua", "Ankara", "batch", "☕");
+    assertEquals(List.of(), ids(query("raft/paxos").setMatchAllTerms(true)));
+    assertEquals(List.of("a"), ids(query("Raft's l'acqua").setMatchAllTerms(true)));
+  }
+
+  @Test
+  void aWordWithPunctuationRanksAboveItsParts() {
+    put("parts", "C net 3 14 java util map");
+    put("whole", "We wrote it in C++, and not for .NET (3.14), with a `java.util.Map`.");
+    for (var text : List.of("c++", ".net", "3.14", "java.util.map")) {
+      assertEquals(List.of("whole", "parts"), ids(query(text)), text);
+    }
+    assertTrue(excerpt(query("java.util.map")).contains("[java.util.Map]"));
+  }
+
+  private void assertFinds(String id, String... texts) {
+    assertAll(
+        Stream.of(texts).map(text -> () -> assertEquals(List.of(id), ids(query(text)), text)));
+  }
+
   private static Collection options(String name) {
-    return Collection.newBuilder().setName(name).setDimension(2).addTextFields("body").build();
+    return Collection.newBuilder()
+        .setName(name)
+        .setDimension(2)
+        .addTextFields("body")
+        .addTextFields("note")
+        .build();
   }
 
   private void create(String name) {
     apply(TestOperations.createCollection(options(name)));
   }
 
-  private void put(String id, String text) {
+  private void put(String id, String text, String... notes) {
     var document =
         Document.newBuilder().setId(id).addVector(1).addVector((float) engine.applied().index());
     document
@@ -158,6 +213,14 @@ class MultilingualSearchTest {
         .setName("body")
         .getValueBuilder()
         .setText(text);
+    for (String note : notes) {
+      document
+          .getMetadataBuilder()
+          .addFieldsBuilder()
+          .setName("note")
+          .getValueBuilder()
+          .setText(note);
+    }
     apply(TestOperations.putDocuments(COLLECTION, List.of(document.build()), TestOperations.NONE));
   }
 

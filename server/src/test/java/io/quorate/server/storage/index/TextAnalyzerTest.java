@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.command.Bytes;
+import io.quorate.document.TextFields;
 import io.quorate.document.TextQuery;
+import io.quorate.server.storage.index.TextAnalyzer.Token;
 import io.quorate.testing.TestSeed;
 import java.io.IOException;
 import java.util.List;
@@ -16,6 +18,9 @@ import org.apache.lucene.index.IndexWriter;
 import org.apache.lucene.index.IndexWriterConfig;
 import org.apache.lucene.store.ByteBuffersDirectory;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Pins the terms that the text analyzer produces. If a library upgrade changes them, a new analyzer
@@ -26,7 +31,7 @@ class TextAnalyzerTest {
       "Lucene's getUserById java.util.Map don't Straße l'été ΟΔΟΣ 数据库 パック 한국어 แสดงว่างานดี 3.14";
 
   private static String terms() {
-    return TextAnalyzer.DOCUMENTS.tokens(TEXT).stream()
+    return TextAnalyzer.of("").tokens(TEXT).stream()
         .map(token -> token.position() + ":" + token.term())
         .collect(Collectors.joining(" "));
   }
@@ -34,32 +39,52 @@ class TextAnalyzerTest {
   @Test
   void version1NeverChanges() {
     assertEquals(
-        "0:lucene 1:getuserbyid 1:get 2:user 3:by 4:id 5:java.util.map 5:java 6:util 7:map"
-            + " 8:don't 9:strasse 10:ete 11:οδοσ 12:数 12:数据 13:据 13:据库 14:库"
-            + " 15:パ 15:パッ 16:ッ 16:ック 17:ク 18:한 18:한국 19:국 19:국어 20:어"
-            + " 21:แสดง 22:ว่า 23:งาน 24:ดี 25:3.14 25:3 26:14",
+        "0:lucene 1:getuserbyid 2:java 3:util 4:map 5:don 6:t 7:strasse 8:ete 9:οδοσ"
+            + " 10:数 10:数据 11:据 11:据库 12:库 13:パ 13:パッ 14:ッ 14:ック 15:ク"
+            + " 16:한 16:한국 17:국 17:국어 18:어 19:แสดง 20:ว่า 21:งาน 22:ดี 23:3 24:14",
         terms());
+    assertEquals(
+        List.of("java.util.map", "don't", "3.14"),
+        TextAnalyzer.literals(TEXT).stream().map(Token::term).toList());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "english, The résumés of one node, the_ resum of_ on node",
+    "german, Die Häuser, die_ haus",
+    "french, les chevaux, les_ cheval",
+    "russian, и КНИГАМИ, и_ книг",
+    "turkish, KİTAPLARI, kitap",
+    "arabic, والكتاب, كتاب"
+  })
+  void stemsNeverChange(String language, String text, String stems) {
+    assertEquals(
+        stems,
+        TextAnalyzer.of(language).tokens(text).stream()
+            .map(Token::term)
+            .collect(Collectors.joining(" ")));
   }
 
   /**
    * Lucene must accept any text, because one rejected document would stop indexing for the whole
    * collection.
    */
-  @Test
-  void anyTextCanBeIndexedSearchedForAndHighlighted() throws IOException {
+  @ParameterizedTest
+  @ValueSource(strings = {"", "english", "turkish"})
+  void anyTextCanBeIndexedSearchedForAndHighlighted(String language) throws IOException {
     long seed = TestSeed.value();
     var random = new Random(seed);
 
-    var config = new IndexWriterConfig(TextAnalyzer.DOCUMENTS).setCommitOnClose(false);
+    var indexed = new TextFields(1, "c", List.of("body"), language, 0);
+    var config = new IndexWriterConfig(TextAnalyzer.of(language)).setCommitOnClose(false);
     try (var writer = new IndexWriter(new ByteBuffersDirectory(), config)) {
-      for (int i = 0; i < Integer.getInteger("quorate.texts", 3_000); i++) {
+      for (int i = 0; i < Integer.getInteger("quorate.texts", 1_000); i++) {
         var text = i == 0 ? "\uFDFA".repeat(4_000) : randomText(random);
         var texts = new TreeMap<>(Map.of("body", List.of(text, text)));
-        var query = new TextQuery(text, List.of("body"), false, true);
+        var query = new TextQuery(indexed, text, List.of("body"), false, true);
         assertDoesNotThrow(
             () -> {
               writer.addDocument(TextIndex.document(Bytes.utf8("id"), texts));
-              var _ = TextQueryBuilder.of(query);
               var _ = new Highlighter(query).of(texts);
             },
             text);
@@ -67,7 +92,7 @@ class TextAnalyzerTest {
     }
   }
 
-  private static String randomText(Random random) {
+  static String randomText(Random random) {
     int[] alphabet =
         "aBlsİß1._'’\" -·数据𠀀々のパーｶﾞ한글ㄱแส่ด㌀½😀\u0308\u3099\u200D\u00AD\u3164"
             .codePoints()
