@@ -80,6 +80,11 @@ public final class BenchArguments {
         "%s must be between %,d and %,d; got \"%s\"".formatted(option, min, max, value));
   }
 
+  public static Path path(String option, String value) {
+    if (value.isEmpty()) throw new IllegalArgumentException(option + " requires a path");
+    return CALLER_DIRECTORY.resolve(value).toAbsolutePath();
+  }
+
   public static Path file(String option, String value) {
     var file = CALLER_DIRECTORY.resolve(value).toAbsolutePath();
     if (!Files.isRegularFile(file)) {

@@ -27,6 +27,9 @@ final class SearchBenchOptions {
    */
   @Nullable Path from;
 
+  /** The collections on which to measure full-text ranking instead of vector search. */
+  List<Path> judged = List.of();
+
   List<String> parts = PARTS;
   boolean pgvector = true;
   int nodes = 3;
@@ -55,6 +58,7 @@ final class SearchBenchOptions {
             documents = BenchArguments.number(name, value, MIN_DOCUMENTS, 100_000_000);
         case "--dimension" -> dimension = BenchArguments.number(name, value, 2, Limits.DIMENSION);
         case "--from" -> from = BenchArguments.file(name, value);
+        case "--judged" -> judged = JudgedCollection.find(BenchArguments.path(name, value));
         case "--parts" -> parts = BenchArguments.list(value);
         case "--peers" -> pgvector = isPgvector(value);
         case "--nodes" -> nodes = BenchArguments.number(name, value, 1, 5);

@@ -68,6 +68,7 @@ public final class VectorSearchBench {
 
   /** Runs the selected parts, and returns whether all checks passed. */
   private static boolean run(Path directory, SearchBenchOptions options) throws Exception {
+    if (!options.judged.isEmpty()) return TextRankingBench.run(directory, options);
     var data =
         options.from == null
             ? VectorDataSet.mixture(options.documents, options.dimension)
