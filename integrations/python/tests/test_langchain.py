@@ -245,6 +245,8 @@ def test_an_existing_collection_is_checked_and_indexed(client: Client, name: str
     assert store.similarity_search("cat") == [Document("cat", id="a", metadata={"text": 1})]
     info = client.get_collection(name)
     assert info and "year" in [*info.indexes, *info.building_indexes]
+    with pytest.raises(ValueError, match="not created with the language"):
+        QuorateVectorStore(client, name, Words(), language="english")
     client.create_collection(f"{name}-dot", dimension=2, metric="dot")
     with pytest.raises(ValueError, match="cosine"):
         QuorateVectorStore(client, f"{name}-dot", Words())

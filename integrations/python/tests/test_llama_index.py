@@ -465,3 +465,9 @@ def test_the_key_value_store(client: Client, name: str, rng: random.Random) -> N
     assert asyncio.run(store.aget_all("a")) == values
     assert (store.get("c", "a:b"), store.get("b:c", "a")) == ({}, None)
     assert [store.delete("0", "a"), store.delete("0", "a")] == [True, False]
+
+
+def test_a_language_enables_stemming(client: Client, name: str) -> None:
+    store = QuorateVectorStore(client, name, language="english")
+    store.add([node("cats")])
+    assert [*search(store, "cat", query_str="cat", mode="text_search")] == ["cats"]

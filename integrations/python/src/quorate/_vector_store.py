@@ -25,13 +25,22 @@ class TextCollection:
     """A collection of embedded texts. It reads as empty until the first write creates it."""
 
     def __init__(
-        self, client: Client, name: str, text_field: str, indexes: Sequence[str], full_text: bool
+        self,
+        client: Client,
+        name: str,
+        text_field: str,
+        indexes: Sequence[str],
+        full_text: bool,
+        language: str | None,
     ) -> None:
+        if language and not full_text:
+            raise ValueError("language requires full_text")
         self.client = blocking(client)
         self._name = name
         self.text_field = text_field
         self._indexes = list(dict.fromkeys(strings("indexes", indexes)))
         self._full_text = full_text
+        self._language = language
         if existing := self._describe():
             self._add_indexes(existing)
 
@@ -39,6 +48,11 @@ class TextCollection:
         info = self.client.get_collection(self._name)
         if info and (info.dimension == 0 or info.metric != "cosine"):
             raise ValueError(f'collection "{self._name}" must have vectors and the cosine metric')
+        if info and self._language and info.language != self._language:
+            raise ValueError(
+                f'collection "{self._name}" was not created with the language "{self._language}";'
+                " omit language, or use a new collection"
+            )
         return info
 
     def _add_indexes(self, existing: CollectionInfo) -> None:
@@ -76,6 +90,7 @@ class TextCollection:
                 dimension=dimension,
                 indexes=self._indexes,
                 text_fields=[self.text_field] if self._full_text else [],
+                language=self._language,
             )
         self.client.upsert_all(self._name, documents)
         return [document.id for document in documents]

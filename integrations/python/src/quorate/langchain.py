@@ -99,9 +99,10 @@ class QuorateVectorStore(VectorStore):
         indexes: The metadata keys to index for faster filters, also in an existing collection.
         text_field: The field that stores the text. No document may use it as a metadata key.
         full_text: Whether a new collection gets the full-text index that hybrid searches need.
+        language: The language of that index, such as "english". The default is language-neutral.
 
     Raises:
-        ValueError: The collection exists, but does not have vectors and the cosine metric.
+        ValueError: The collection exists, but lacks vectors, the cosine metric or `language`.
     """
 
     def __init__(
@@ -113,8 +114,11 @@ class QuorateVectorStore(VectorStore):
         indexes: Sequence[str] = (),
         text_field: str = "text",
         full_text: bool = True,
+        language: str | None = None,
     ) -> None:
-        self._collection = TextCollection(client, collection, text_field, indexes, full_text)
+        self._collection = TextCollection(
+            client, collection, text_field, indexes, full_text, language
+        )
         self._embedding = embedding
 
     @property

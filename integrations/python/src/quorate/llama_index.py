@@ -77,9 +77,10 @@ class QuorateVectorStore(BasePydanticVectorStore):
         indexes: The metadata keys to index for faster filters, also in an existing collection.
         text_field: The field that stores the text. No node may use it as a metadata key.
         full_text: Whether a new collection gets the index that text and hybrid queries need.
+        language: The language of that index, such as "english". The default is language-neutral.
 
     Raises:
-        ValueError: The collection exists, but does not have vectors and the cosine metric.
+        ValueError: The collection exists, but lacks vectors, the cosine metric or `language`.
     """
 
     _collection: TextCollection = PrivateAttr()
@@ -92,12 +93,15 @@ class QuorateVectorStore(BasePydanticVectorStore):
         indexes: Sequence[str] = (),
         text_field: str = "text",
         full_text: bool = True,
+        language: str | None = None,
         **kwargs: Any,
     ) -> None:
         super().__init__(stores_text=True)
         options(kwargs, [], ignored=["batch_size", "enable_hybrid", "hybrid_search"])
         indexes = [_NODE_ID, _REF_DOC_ID, *strings("indexes", indexes)]
-        self._collection = TextCollection(client, collection, text_field, indexes, full_text)
+        self._collection = TextCollection(
+            client, collection, text_field, indexes, full_text, language
+        )
 
     @classmethod
     def class_name(cls) -> str:
