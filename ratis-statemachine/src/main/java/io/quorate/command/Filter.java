@@ -50,12 +50,6 @@ public sealed interface Filter {
   }
 
   /**
-   * Returns comparisons that every document matching this filter satisfies, for use in index
-   * lookups. A document that satisfies them may still fail the full filter.
-   */
-  List<Comparison> requiredComparisons();
-
-  /**
    * Parses a filter. An empty filter matches every document.
    *
    * @throws InvalidCommandException if the fields are not a valid filter
@@ -118,11 +112,6 @@ public sealed interface Filter {
       }
       return true;
     }
-
-    @Override
-    public List<Comparison> requiredComparisons() {
-      return parts.stream().flatMap(part -> part.requiredComparisons().stream()).toList();
-    }
   }
 
   /** A filter that matches a document if at least one of the nested filters matches it. */
@@ -136,11 +125,6 @@ public sealed interface Filter {
       }
       return false;
     }
-
-    @Override
-    public List<Comparison> requiredComparisons() {
-      return List.of();
-    }
   }
 
   /** A filter that matches a document if the nested filter does not match it. */
@@ -148,11 +132,6 @@ public sealed interface Filter {
     @Override
     public boolean matches(SortedMetadata metadata) {
       return !part.matches(metadata);
-    }
-
-    @Override
-    public List<Comparison> requiredComparisons() {
-      return List.of();
     }
   }
 
@@ -215,11 +194,6 @@ public sealed interface Filter {
       return next >= 0
           && next < found.size()
           && MetadataValueOrder.haveSameType(found.get(next), bound);
-    }
-
-    @Override
-    public List<Comparison> requiredComparisons() {
-      return List.of(this);
     }
   }
 

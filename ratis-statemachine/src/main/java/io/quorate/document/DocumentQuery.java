@@ -1,34 +1,23 @@
 package io.quorate.document;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.command.Bytes;
 import io.quorate.command.InvalidCommandException;
 import io.quorate.command.Limits;
-import io.quorate.command.MetadataPaths;
-import io.quorate.command.MetadataValueOrder;
 import io.quorate.proto.v1.CollectionList;
 import io.quorate.proto.v1.CountDocuments;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.DocumentList;
-import io.quorate.proto.v1.Field;
-import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.GetDocuments;
 import io.quorate.proto.v1.ListCollections;
 import io.quorate.proto.v1.QueryDocuments;
 import io.quorate.proto.v1.ReadReply;
-import io.quorate.proto.v1.Value;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
 import io.quorate.store.RecordHasher;
 import io.quorate.store.StateReader;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
-import java.util.SortedSet;
-import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Executes the collection and document read requests defined in document.proto. The methods throw
@@ -45,16 +34,10 @@ public final class DocumentQuery {
    */
   private static final int COMPONENT_BYTES = 28;
 
-  /** The number of leading code points of a string that are compared when sorting documents. */
-  private static final int MAX_SORT_CODE_POINTS = 256;
+  /** Limits the position in a page token, which every scan of a plan copies. */
+  private static final int MAX_SORT_KEY_BYTES = 2048;
 
   private DocumentQuery() {}
-
-  /** Receives the documents that match a filter. */
-  private interface Visitor {
-    /** Handles one document, and returns true to continue or false to stop. */
-    boolean visit(Bytes id, DocumentRecord document, Fields metadata);
-  }
 
   /** Returns whether a dropped collection still has records that must be deleted. */
   public static boolean hasDropped(StateReader state) {
@@ -74,7 +57,7 @@ public final class DocumentQuery {
     return names;
   }
 
-  private static boolean hasPrefix(StateReader state, Bytes prefix) {
+  static boolean hasPrefix(StateReader state, Bytes prefix) {
     boolean[] found = {false};
     state.scanPrefix(
         ColumnFamily.DOCUMENT,
@@ -237,24 +220,20 @@ public final class DocumentQuery {
     int limit = limit(request.getLimit(), DEFAULT_LIMIT);
     StoredCollection collection = collection(state, request.getCollection());
     var context = new QueryContext(state, collection, request.getFilter(), pause);
-    Order order = new Order(request.getOrderBy(), request.getDescending());
     ByteString query = fingerprint(collection, request);
-    Field after = request.getPage().isEmpty() ? null : parsePageToken(query, request.getPage());
-    List<Field> found =
-        order.isIdOrder()
-            ? firstSortKeys(state, collection, context, after, limit, pause)
-            : firstSortKeys(state, collection, context, order, after, limit, pause);
+    SortKey after = request.getPage().isEmpty() ? null : parsePageToken(query, request.getPage());
+    // One more match than the limit shows that another page exists.
+    var found = new PageCollector(context, request, after, limit + 1).collect();
     var list = DocumentList.newBuilder();
     var size = new ReplySizeLimit();
-    for (Field sortKey : found) {
+    for (var match : found.entrySet()) {
+      SortKey key = match.getKey();
       if (list.getDocumentsCount() == limit || size.isFull()) {
-        list.setNextPage(query.concat(found.get(list.getDocumentsCount() - 1).toByteString()));
+        list.setNextPage(pageToken(query, found.headMap(key).lastKey()));
         break;
       }
-      String id = sortKey.getName();
-      DocumentRecord record =
-          DocumentRecord.decode(
-              Objects.requireNonNull(state.get(ColumnFamily.DOCUMENT, collection.keyOf(id))));
+      String id = key.id().utf8();
+      DocumentRecord record = match.getValue().orElseGet(() -> collection.record(state, key.id()));
       Document document =
           request.getIdsOnly()
               ? idOnly(id, record)
@@ -278,22 +257,10 @@ public final class DocumentQuery {
   public static ReadReply count(StateReader state, CountDocuments request, Runnable pause) {
     StoredCollection collection = collection(state, request.getCollection());
     var context = new QueryContext(state, collection, request.getFilter(), pause);
-    if (request.getFilter().getFieldsCount() == 0) {
-      context.setPlan("stored document count");
-      return reply(context, request.getExplain()).setCount(collection.documents(state)).build();
-    }
-    long[] count = {0};
-    visit(
-        state,
-        collection,
-        context,
-        Bytes.EMPTY,
-        pause,
-        (id, document, metadata) -> {
-          count[0]++;
-          return true;
-        });
-    return reply(context, request.getExplain()).setCount(count[0]).build();
+    context.setPlan(() -> "stored document count");
+    long count =
+        context.isFiltered ? new IndexLookup(context).count() : collection.documents(state);
+    return reply(context, request.getExplain()).setCount(count).build();
   }
 
   static int limit(int requested, int defaultLimit) {
@@ -319,169 +286,24 @@ public final class DocumentQuery {
     return ByteString.copyFrom(RecordHasher.hash(order.build().toByteArray()).bytes(), 0, 8);
   }
 
-  private static Field parsePageToken(ByteString query, ByteString page) {
-    if (page.startsWith(query)) {
-      try {
-        return Field.parseFrom(page.substring(query.size()));
-      } catch (InvalidProtocolBufferException e) {
-        // A malformed token falls through to the "page token is not valid" error.
+  private static ByteString pageToken(ByteString query, SortKey last) {
+    return query.concat(last.id().concat(SortKey.AFTER_IDS).concat(last.value()).toByteString());
+  }
+
+  private static SortKey parsePageToken(ByteString query, ByteString page) {
+    Bytes key = page.startsWith(query) ? Bytes.copyOf(page.substring(query.size())) : Bytes.EMPTY;
+    for (int i = 1; i < key.size() && key.size() <= MAX_SORT_KEY_BYTES; i++) {
+      if (key.array()[i] == SortKey.AFTER_IDS.array()[0]) {
+        return new SortKey(key.from(i + 1), key.head(i));
       }
     }
     throw new InvalidCommandException(
         "page token is not valid for this query; restart the query without a page token");
   }
 
-  /**
-   * Returns the sort keys of up to {@code limit + 1} matching documents in ID order. The extra key
-   * shows that another page exists.
-   */
-  private static List<Field> firstSortKeys(
-      StateReader state,
-      StoredCollection collection,
-      QueryContext context,
-      @Nullable Field after,
-      int limit,
-      Runnable pause) {
-    var found = new ArrayList<Field>();
-    visit(
-        state,
-        collection,
-        context,
-        after == null ? Bytes.EMPTY : Bytes.utf8(after.getName() + "\0"),
-        pause,
-        (id, document, metadata) -> {
-          found.add(Field.newBuilder().setName(id.utf8()).build());
-          return found.size() <= limit;
-        });
-    return found;
-  }
-
-  /**
-   * Returns the sort keys of up to {@code limit + 1} matching documents in the given order. The
-   * extra key shows that another page exists.
-   */
-  private static List<Field> firstSortKeys(
-      StateReader state,
-      StoredCollection collection,
-      QueryContext context,
-      Order order,
-      @Nullable Field after,
-      int limit,
-      Runnable pause) {
-    var found = new TreeSet<Field>(order);
-    visit(
-        state,
-        collection,
-        context,
-        Bytes.EMPTY,
-        pause,
-        (id, document, metadata) -> {
-          Field sortKey = order.sortKey(id.utf8(), metadata);
-          if ((after == null || order.compare(sortKey, after) > 0)
-              && (found.size() <= limit || order.compare(sortKey, found.last()) < 0)) {
-            found.add(sortKey);
-            if (found.size() > limit + 1) {
-              found.removeLast();
-            }
-          }
-          return true;
-        });
-    return List.copyOf(found);
-  }
-
-  /**
-   * The sort order of a query. It compares sort keys, which are represented as a {@link Field} with
-   * the document ID as its name and the value of the sort field as its value.
-   */
-  private record Order(String field, boolean descending) implements Comparator<Field> {
-    boolean isIdOrder() {
-      return field.isEmpty() && !descending;
-    }
-
-    Field sortKey(String id, Fields metadata) {
-      Field.Builder sortKey = Field.newBuilder().setName(id);
-      List<Value> values = new MetadataPaths(metadata).scalars(field);
-      if (!values.isEmpty()) {
-        sortKey.setValue(truncated(MetadataValueOrder.comparable(values.getFirst())));
-      }
-      return sortKey.build();
-    }
-
-    private static Value truncated(Value value) {
-      String text = value.getText();
-      return text.codePointCount(0, text.length()) <= MAX_SORT_CODE_POINTS
-          ? value
-          : Value.newBuilder()
-              .setText(text.substring(0, text.offsetByCodePoints(0, MAX_SORT_CODE_POINTS)))
-              .build();
-    }
-
-    /**
-     * Compares two sort keys. A missing value is lower than any other, and ties are broken by
-     * ascending ID. If the query has no sort field, IDs are compared in the requested direction.
-     */
-    @Override
-    public int compare(Field left, Field right) {
-      int order = Boolean.compare(left.hasValue(), right.hasValue());
-      if (order == 0) {
-        order = MetadataValueOrder.ORDER.compare(left.getValue(), right.getValue());
-      }
-      int ids = Bytes.utf8(left.getName()).compareTo(Bytes.utf8(right.getName()));
-      if (field.isEmpty()) {
-        return descending ? -ids : ids;
-      }
-      return order == 0 ? ids : descending ? -order : order;
-    }
-  }
-
-  /** Visits the documents that match the filter in ID order, starting at the given ID. */
-  private static void visit(
-      StateReader state,
-      StoredCollection collection,
-      QueryContext context,
-      Bytes from,
-      Runnable pause,
-      Visitor visitor) {
-    SortedSet<Bytes> indexed = new FieldIndex(collection).find(context);
-    Bytes prefix = Keyspace.documents(collection.number());
-    if (indexed != null) {
-      int visited = 0;
-      for (Bytes id : indexed.tailSet(from)) {
-        pausePeriodically(++visited, pause);
-        DocumentRecord document = DocumentRecord.find(state, prefix.concat(id));
-        if (document != null && !visitIfMatching(state, id, document, context, visitor)) {
-          return;
-        }
-      }
-      return;
-    }
-    context.setPlan("collection scan");
-    int[] visited = {0};
-    state.scan(
-        ColumnFamily.DOCUMENT,
-        prefix.concat(from),
-        prefix.prefixEnd(),
-        (key, value) -> {
-          pausePeriodically(++visited[0], pause);
-          return visitIfMatching(
-              state,
-              key.from(prefix.size()),
-              DocumentRecord.decode(value.bytes()),
-              context,
-              visitor);
-        });
-  }
-
   static void pausePeriodically(int visited, Runnable pause) {
     if (visited % 1024 == 0) {
       pause.run();
     }
-  }
-
-  private static boolean visitIfMatching(
-      StateReader state, Bytes id, DocumentRecord document, QueryContext context, Visitor visitor) {
-    context.countDocument();
-    Fields metadata = document.fields(state);
-    return !context.filter.matches(metadata) || visitor.visit(id, document, metadata);
   }
 }

@@ -411,7 +411,7 @@ public final class DocumentTable {
     if (old.hasVector()) {
       batch.delete(ColumnFamily.VECTOR, collection.vectorKeyOf(id), old.vectorHash());
     }
-    new FieldIndex(collection).update(batch, id, old, Fields.getDefaultInstance());
+    new FieldIndex(collection).update(batch, id, old, null);
     updateVectorMapping(collection, id, old.vector(), Hash128.ZERO);
     effects.deleted(collection.options().getName(), old.describe(id).build(), old.vector());
   }

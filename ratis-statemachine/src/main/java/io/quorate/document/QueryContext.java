@@ -4,6 +4,7 @@ import io.quorate.command.Filter;
 import io.quorate.proto.v1.Fields;
 import io.quorate.proto.v1.QueryExplanation;
 import io.quorate.store.StateReader;
+import java.util.function.Supplier;
 
 /** The inputs of one query, count or search, and the work that it has done. Not thread-safe. */
 final class QueryContext {
@@ -13,7 +14,7 @@ final class QueryContext {
   final boolean isFiltered;
 
   private final Runnable pause;
-  private String plan = "filter on each search candidate";
+  private Supplier<String> plan = () -> "filter on each search candidate";
   private long documents;
   private long indexEntries;
   private int records;
@@ -42,13 +43,13 @@ final class QueryContext {
     DocumentQuery.pausePeriodically(++records, pause);
   }
 
-  void setPlan(String description) {
+  void setPlan(Supplier<String> description) {
     plan = description;
   }
 
   QueryExplanation explain() {
     return QueryExplanation.newBuilder()
-        .setPlan(plan)
+        .setPlan(plan.get())
         .setDocumentsExamined(documents)
         .setIndexEntriesExamined(indexEntries)
         .build();

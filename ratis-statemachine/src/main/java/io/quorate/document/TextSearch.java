@@ -105,7 +105,7 @@ final class TextSearch implements AutoCloseable {
   /** Returns the best matches, ordered by descending score. */
   List<SearchHit> find(int limit) {
     checkUnindexedText();
-    SortedSet<Bytes> matching = new FieldIndex(collection).find(context);
+    SortedSet<Bytes> matching = new IndexLookup(context).searchCandidates();
     Predicate<Bytes> accepts =
         context.isFiltered
             ? id -> (matching == null || matching.contains(id)) && matches(id)

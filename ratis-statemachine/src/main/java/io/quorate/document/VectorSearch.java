@@ -129,7 +129,8 @@ final class VectorSearch {
   /** Returns the nearest documents, nearest first. May be called only once. */
   SortedSet<SearchHit> find(int k) {
     limit = k;
-    SortedSet<Bytes> indexed = new FieldIndex(collection).find(context);
+    var lookup = new IndexLookup(context);
+    SortedSet<Bytes> indexed = lookup.searchCandidates();
     if (indexed != null) {
       path = Path.FIELD_INDEX;
       indexed.forEach(id -> consider(id));
@@ -139,6 +140,10 @@ final class VectorSearch {
     if (isExact()) {
       // Discard the partial results of an abandoned graph search.
       nearest.clear();
+      if (lookup.isFasterThanScan()) {
+        lookup.visit((_, id) -> consider(id));
+        return nearest;
+      }
       Bytes prefix = Keyspace.vectors(collection.number());
       byte[] vector = new byte[Float.BYTES * collection.options().getDimension()];
       state.scanPrefix(

@@ -35,10 +35,15 @@ final class MeteredReader implements StateReader {
 
   @Override
   public void scan(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
-    state.scan(columnFamily, start, end, metered(meter, visitor));
+    state.scan(columnFamily, start, end, metered(visitor));
   }
 
-  static Visitor metered(ReadMeter meter, Visitor visitor) {
+  @Override
+  public void scanDescending(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
+    state.scanDescending(columnFamily, start, end, metered(visitor));
+  }
+
+  private Visitor metered(Visitor visitor) {
     return (key, value) -> {
       meter.work(1);
       return visitor.visit(key, value);

@@ -207,10 +207,8 @@ public final class StateView implements AutoCloseable {
   /** Returns the last records in a key range, from last to first. Otherwise like {@link #scan}. */
   public RangeScanPage scanDescending(
       Bytes start, Bytes end, int limit, long byteBudget, boolean keysOnly) {
-    StateReader.Scanner scanner =
-        (family, from, to, visitor) ->
-            state.scanDescending(family, from, to, MeteredReader.metered(meter, visitor));
-    return KvQuery.scan(reader, scanner, head.timeMs(), start, end, limit, byteBudget, keysOnly);
+    return KvQuery.scan(
+        reader, reader::scanDescending, head.timeMs(), start, end, limit, byteBudget, keysOnly);
   }
 
   public Optional<LeaseInfo> lease(long leaseId) {

@@ -48,7 +48,7 @@ import java.nio.charset.StandardCharsets;
  *          'n' collection:8               → document count:8
  *          'd' collection:8 id            → version:8 revision:8 createRevision:8 hashOfVectorRecord:16 hashOfVector:16 metadata
  *          'v' collection:8 hashOfVector:16 id → (empty)     documents by vector hash
- *          'i' collection:8 field:1 kind:1 value id → id     documents by indexed field
+ *          'i' collection:8 field:1 section:1 value id → id  documents by indexed field; see FieldIndex
  * vector   collection:8 id                → 4-byte floats, little-endian
  * </pre>
  */

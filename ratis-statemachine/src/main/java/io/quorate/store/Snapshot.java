@@ -72,7 +72,7 @@ public final class Snapshot implements StateReader, AutoCloseable {
     scan(columnFamily, start, end, false, false, visitor);
   }
 
-  /** Visits the records in [start, end) from last to first. */
+  @Override
   public void scanDescending(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
     scan(columnFamily, start, end, true, true, visitor);
   }

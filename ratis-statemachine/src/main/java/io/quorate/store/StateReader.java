@@ -29,6 +29,11 @@ public interface StateReader {
    */
   void scan(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor);
 
+  /** Visits the records in [start, end) from last to first. Only snapshots support this. */
+  default void scanDescending(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
+    throw new UnsupportedOperationException("only a snapshot can be scanned in descending order");
+  }
+
   /** Visits every record whose key starts with the prefix. */
   default void scanPrefix(ColumnFamily columnFamily, Bytes prefix, Visitor visitor) {
     scan(columnFamily, prefix, prefix.prefixEnd(), visitor);

@@ -153,7 +153,7 @@ class IndexBuildTest extends EngineFixture {
     assertTrue(indexRecords() > 0 && indexRecords() < WorkBudget.OPERATION_UNITS / 2);
     assertEquals(List.of("n"), describe().getBuildingIndexesList());
     finishTasks();
-    assertEquals(80 * values.size(), indexRecords());
+    assertEquals(80 * (1 + values.size()), indexRecords());
     assertEquals(List.of(), describe().getBuildingIndexesList());
   }
 
@@ -163,7 +163,7 @@ class IndexBuildTest extends EngineFixture {
     driver.run(put("c", "large", Map.of("n", IntStream.range(0, 1000).boxed().toList())));
     driver.run(alter(List.of("n"), List.of()));
     finishTasks();
-    assertEquals(1, indexRecords());
+    assertEquals(2, indexRecords());
     var update =
         TestOperations.updateDocuments(
             "c", List.of("large"), fields(Map.of("x", 1)), List.of(), TestOperations.NONE);
@@ -171,7 +171,7 @@ class IndexBuildTest extends EngineFixture {
     assertEquals(List.of("large"), query("c", fields(Map.of("n", 999))));
     assertEquals(List.of(), query("c", fields(Map.of("n", 1000))));
     driver.run(put("c", "large", Map.of()));
-    assertEquals(0, indexRecords());
+    assertEquals(1, indexRecords());
   }
 
   @Test
