@@ -6,6 +6,7 @@ import io.quorate.command.MetadataPaths;
 import io.quorate.proto.v1.Fields;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SortedSet;
@@ -21,6 +22,11 @@ import org.jspecify.annotations.Nullable;
 final class IndexLookup {
   /** The number of index entries beyond which a search is faster if it filters its own hits. */
   private static final int MAX_SEARCH_ENTRIES = 20_000;
+
+  private static final int MAX_COUNTED_IDS = 10_000;
+
+  /** Documents with several keys that a count has read, and need not read again. */
+  private final SortedSet<Bytes> counted = new TreeSet<>();
 
   private final QueryContext context;
   private final QueryPlanner planner;
@@ -69,7 +75,7 @@ final class IndexLookup {
     }
   }
 
-  /** Counts the matching documents in constant memory. */
+  /** Counts the matching documents in bounded memory. */
   long count() {
     if (plan != null && planner.isExact() && choose(Long.MAX_VALUE)) {
       return plan.entries();
@@ -77,7 +83,7 @@ final class IndexLookup {
     long[] count = {0};
     if (isFasterThanScan()) {
       List<String> fields = ranges.values().stream().map(IndexRange::field).distinct().toList();
-      visit((key, id) -> count[0] += isFirstKeyOfMatch(fields, key, id) ? 1 : 0);
+      visit((key, id) -> count[0] += isNewMatch(fields, key, id) ? 1 : 0);
     } else {
       context.setPlan(() -> "collection scan");
       context.state.scanPrefix(
@@ -91,15 +97,25 @@ final class IndexLookup {
     return count[0];
   }
 
-  private boolean isFirstKeyOfMatch(List<String> fields, Bytes key, Bytes id) {
+  /** Returns true for exactly one key of each matching document. */
+  private boolean isNewMatch(List<String> fields, Bytes key, Bytes id) {
+    if (counted.contains(id)) {
+      return false;
+    }
     context.countDocument();
     Fields metadata = context.collection.record(context.state, id).fields(context.state);
     var index = new FieldIndex(context.collection);
     var paths = new MetadataPaths(metadata);
-    return context.filter.matches(metadata)
-        && fields.stream()
-            .flatMap(field -> index.keys(index.position(field), id, paths).headSet(key).stream())
-            .noneMatch(this::contains);
+    List<Bytes> keys =
+        fields.stream()
+            .flatMap(field -> index.keys(index.position(field), id, paths).stream())
+            .filter(this::contains)
+            .toList();
+    if (keys.size() > 1 && counted.size() < MAX_COUNTED_IDS) {
+      context.state.retain(DecodedSizeEstimator.OBJECT_BYTES + id.size());
+      counted.add(id);
+    }
+    return key.equals(Collections.min(keys)) && context.filter.matches(metadata);
   }
 
   private boolean contains(Bytes key) {

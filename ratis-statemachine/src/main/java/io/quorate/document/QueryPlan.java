@@ -2,9 +2,10 @@ package io.quorate.document;
 
 import io.quorate.command.Bytes;
 import io.quorate.store.StateReader;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Queue;
 import java.util.stream.Stream;
 
 /**
@@ -116,15 +117,21 @@ sealed interface QueryPlan {
   }
 
   /** Finishes when all of its parts have. They may find the same document more than once. */
-  record Union(List<QueryPlan> parts, List<QueryPlan> unfinished) implements QueryPlan {
+  record Union(List<QueryPlan> parts, Queue<QueryPlan> unfinished) implements QueryPlan {
     Union(List<QueryPlan> parts) {
-      this(parts, new ArrayList<>(parts));
+      this(parts, new ArrayDeque<>(parts));
     }
 
     @Override
     public boolean advance(int work) {
-      int share = work / Math.max(1, unfinished.size());
-      unfinished.removeIf(part -> part.advance(share));
+      // Every part does a minimum of work, so advancing all of them could exceed the turn.
+      int count = Math.min(unfinished.size(), Math.max(1, work / MIN_TURN));
+      for (int i = 0; i < count; i++) {
+        QueryPlan part = unfinished.remove();
+        if (!part.advance(work / count)) {
+          unfinished.add(part);
+        }
+      }
       return unfinished.isEmpty();
     }
 

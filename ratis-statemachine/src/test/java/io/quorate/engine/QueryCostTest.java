@@ -141,6 +141,20 @@ class QueryCostTest {
   }
 
   @Test
+  void aLongListOfValuesDoesNotOutrunAMoreSelectiveIndex() {
+    var values = Map.of("$in", IntStream.range(0, 1_000).boxed().toList());
+    var reply = view.count(count(Map.of("irregular", values, "ts", 7)), () -> {});
+    assertCheap(reply.getExplanation(), 1);
+  }
+
+  @Test
+  void aCountReadsADocumentOnceForAllOfItsValues() {
+    var reply = view.count(count(range("irregular", 1, 3)), () -> {});
+    assertEquals(2, reply.getCount());
+    assertEquals(2, reply.getExplanation().getDocumentsExamined());
+  }
+
+  @Test
   void largeCountsReadOnlyTheIndexOrScanTheCollection() {
     ReadReply covered = view.count(count(range("ts", 0, 9_000)), () -> {});
     assertEquals(9_000, covered.getCount());
