@@ -470,7 +470,7 @@ class DocumentsIT {
                         .skip(1_000)
                         .findFirst()
                         .orElseThrow()),
-            () -> cosine.insert("a", good, Map.of("nested", Map.of("$inc", 1))),
+            () -> cosine.insert("a", good, Map.of("$inc", 1)),
             () -> cosine.insert("a", good, Map.of("large", "x".repeat(1 << 20)))));
   }
 

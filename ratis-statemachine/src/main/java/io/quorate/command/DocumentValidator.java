@@ -35,6 +35,11 @@ public final class DocumentValidator {
   /** Matches an HTTP or HTTPS URL without credentials. */
   private static final Pattern URL = Pattern.compile("https?://[\\w.:\\[\\]-]+([/?][!-~]*)?");
 
+  /** Matches MongoDB's update operators. */
+  private static final Pattern UPDATE_OPERATOR =
+      Pattern.compile(
+          "\\$(addToSet|bit|currentDate|inc|max|min|mul|pop|pull|pullAll|push|rename|set|setOnInsert|unset)");
+
   private DocumentValidator() {}
 
   /** Throws {@link InvalidCommandException} if a collection cannot have the name. */
@@ -197,6 +202,13 @@ public final class DocumentValidator {
       String[] names = path.split("\\.", -1);
       for (String name : names) {
         checkFieldName(name);
+      }
+      for (Field nested : field.getValue().getObject().getFieldsList()) {
+        if (UPDATE_OPERATOR.matcher(nested.getName()).matches()) {
+          throw new InvalidCommandException(
+              "update operator %s in field \"%s\" is not supported; read the document, and set the new value on the condition that its version is unchanged"
+                  .formatted(nested.getName(), path));
+        }
       }
       if (!paths.add(path)) {
         throw new InvalidCommandException("update changes field \"" + path + "\" twice");

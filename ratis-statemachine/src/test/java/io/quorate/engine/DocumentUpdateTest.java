@@ -73,6 +73,18 @@ class DocumentUpdateTest extends EngineFixture {
   }
 
   @Test
+  void updateOperatorsAreRejectedOnlyInUpdates() {
+    var metadata = Map.of("views", Map.of("$inc", 1));
+    create(metadata);
+    assertEquals(fields(metadata), stored().getMetadata());
+    var error = assertThrows(InvalidCommandException.class, () -> update(metadata));
+    assertTrue(error.toString().contains("$inc in field \"views\""), error::toString);
+    var reference = Map.of("views", Map.of("$ref", 1));
+    driver.run(update(reference));
+    assertEquals(fields(reference), stored().getMetadata());
+  }
+
+  @Test
   void rejectedUpdateChangesNothing() {
     create(Map.of("list", List.of(Map.of("n", 1))));
     Document before = stored();
