@@ -6,6 +6,7 @@ import com.fasterxml.jackson.dataformat.csv.CsvFactory;
 import com.fasterxml.jackson.dataformat.csv.CsvParser;
 import com.fasterxml.jackson.dataformat.csv.CsvSchema;
 import io.quorate.cli.CommandFailure;
+import io.quorate.cli.data.DocImportOptions.Quoting;
 import io.quorate.json.Json;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -34,6 +35,7 @@ final class CsvDocumentReader implements DocumentSource {
   private final String name;
   private final CsvParser parser;
   private final DocImportOptions options;
+  private final boolean allowsLineBreaks;
   private final List<String> columns = new ArrayList<>();
   private final Map<String, Class<?>> types = new HashMap<>();
 
@@ -47,8 +49,11 @@ final class CsvDocumentReader implements DocumentSource {
     this.name = name;
     this.options = options;
     parser = new CsvFactory().createParser(in);
-    parser.setSchema(
-        CsvSchema.emptySchema().withColumnSeparator(format == Format.TSV ? '\t' : separator(in)));
+    var separator = format == Format.TSV ? '\t' : separator(in);
+    var schema = CsvSchema.emptySchema().withColumnSeparator(separator);
+    parser.setSchema(options.quoting == Quoting.NONE ? schema.withoutQuoteChar() : schema);
+    // TSV is often written without quoting, so a cell that starts with a quote could merge rows.
+    allowsLineBreaks = separator != '\t' || options.quoting == Quoting.DOUBLE;
     var header = readRow();
     if (header == null) return;
     for (var cell : header.cells()) {
@@ -163,11 +168,19 @@ final class CsvDocumentReader implements DocumentSource {
         line = parser.currentLocation().getLineNr();
         var cells = new ArrayList<String>();
         while (parser.nextToken() == JsonToken.VALUE_STRING) cells.add(parser.getText());
+        if (!allowsLineBreaks
+            && cells.stream().anyMatch(cell -> cell.contains("\n") || cell.contains("\r"))) {
+          throw invalid(
+              "a quoted cell spans several lines; use --quoting double if that is intended, or"
+                  + " --quoting none if quotes are ordinary text");
+        }
         if (!cells.equals(List.of(""))) return new Row(line, cells);
       }
       return null;
     } catch (JsonProcessingException e) {
-      throw invalid("is not valid CSV: " + Json.reason(e));
+      throw invalid(
+          "is not valid CSV: %s; if quotes are ordinary text, use --quoting none"
+              .formatted(Json.reason(e)));
     } catch (CharacterCodingException e) {
       throw notUtf8();
     }

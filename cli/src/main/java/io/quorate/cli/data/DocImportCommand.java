@@ -144,6 +144,9 @@ final class DocImportCommand extends ClientCommand {
       if (!options.stringColumns.isEmpty() && !isCsv) {
         throw usage("--string-column applies only to CSV and TSV, not to " + input.name());
       }
+      if (options.quoting != null && !isCsv) {
+        throw usage("--quoting applies only to CSV and TSV, not to " + input.name());
+      }
       var hasColumns = isCsv || input.format() == Format.JSONL || input.format() == Format.PARQUET;
       if (!options.namedColumns().isEmpty() && !hasColumns) {
         throw usage(

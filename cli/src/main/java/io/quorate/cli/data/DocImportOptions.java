@@ -9,6 +9,11 @@ import picocli.CommandLine.Option;
 
 /** The options of {@code doc import} that control how input is turned into documents. */
 final class DocImportOptions {
+  enum Quoting {
+    DOUBLE,
+    NONE
+  }
+
   @Option(
       names = "--id-column",
       paramLabel = "NAME",
@@ -33,6 +38,14 @@ final class DocImportOptions {
       description =
           "A CSV or TSV column to import as strings, even if it looks numeric. May be repeated.")
   List<String> stringColumns = new ArrayList<>();
+
+  @Option(
+      names = "--quoting",
+      paramLabel = "double|none",
+      description =
+          "Whether double quotes enclose CSV and TSV cells, or are ordinary text (default: double,"
+              + " but a tab-separated cell must not span lines).")
+  @Nullable Quoting quoting;
 
   @Option(
       names = "--id-prefix",

@@ -463,6 +463,22 @@ class DocImportCommandTest {
   }
 
   @Test
+  void quotesInTsvDoNotMergeRows() {
+    var rows = "id\ttext\na\t'open\nb\t12'\n";
+    for (var each : List.of(rows, "text\n'open\nx\n", "text\n'Hi' she said\n")) {
+      assertContains("--quoting none", importLines(ExitCode.USAGE, each, "--format=tsv"));
+    }
+    assertContains("--quoting none", importCsv(ExitCode.USAGE, rows));
+    assertContains("only to CSV", importLines(ExitCode.USAGE, "{'n':1}", "--quoting=none"));
+    assertEquals("", all());
+    importLines(ExitCode.OK, rows, "--format=tsv", "--quoting=double");
+    assertContains("{'text':'open\\nb\\t12'}", all());
+    importLines(ExitCode.OK, rows, "--format=tsv", "--quoting=none");
+    assertContains("{'text':'\\'open'}", all());
+    assertContains("{'text':'12\\''}", all());
+  }
+
+  @Test
   void aLateCsvCellOfAnotherTypeIsRejected() {
     var rows = "zip\n" + "90210\n".repeat(1000) + "02134\n";
     var failure = importCsv(ExitCode.USAGE, rows, "--skip=999");
