@@ -70,7 +70,7 @@ final class DocumentFiles implements DocumentSource {
    * Resolves file and directory names.
    *
    * @param format the format of every file, or null to infer it from the names
-   * @param ignored receives the files in a directory whose names indicate no format
+   * @param ignored receives the files in a directory that have no known format, or are sidecars
    */
   static List<Input> resolve(List<String> names, @Nullable Format format, Consumer<Path> ignored)
       throws IOException {
@@ -112,7 +112,16 @@ final class DocumentFiles implements DocumentSource {
       throw CommandFailure.usage(
           directory + " has no files of a known format; use --format to read all of its files");
     }
+    if (!anyName && !files.stream().allMatch(DocumentFiles::mayBeSidecar)) {
+      files.stream().filter(DocumentFiles::mayBeSidecar).forEach(ignored);
+      files.removeIf(DocumentFiles::mayBeSidecar);
+    }
     return files;
+  }
+
+  /** Data sets describe their shards in files such as dataset_info.json and stats.csv. */
+  private static boolean mayBeSidecar(Path file) {
+    return FileEncodings.uncompressedName(file.toString()).matches(".*\\.(json|csv|tsv)");
   }
 
   private static Input input(String name, @Nullable Format given) throws IOException {

@@ -310,6 +310,20 @@ class DocImportCommandTest {
   }
 
   @Test
+  void sidecarsOfShardsAreIgnored(@TempDir Path directory) throws Exception {
+    Files.writeString(directory.resolve("dataset_info.json"), "{\"rows\":2}");
+    Files.writeString(directory.resolve("stats.csv"), "rows\n2\n");
+    var shard = Files.writeString(directory.resolve("a.jsonl"), "{\"vector\":[5,6]}\n");
+    assertContains("dataset_info.json, which", runOk("import", directory.toString()));
+    assertEquals("1\n", runOk("count"));
+    runOk("delete", "0");
+    Files.delete(shard);
+    Files.copy(Path.of(file("vectors.parquet")), directory.resolve("a.parquet"));
+    assertContains("stats.csv, which", runOk("import", directory.toString()));
+    assertEquals("2\n", runOk("count"));
+  }
+
+  @Test
   void pandasIndexesBecomeIdsOrAreDropped() throws Exception {
     usePlainCollection();
     runOk("import", file("range-index.parquet"));
@@ -545,7 +559,7 @@ class DocImportCommandTest {
     Files.write(directory.resolve("a.csv.gz"), gzip("k;e;x\n", "a;[1,2];1\n"));
     Files.write(directory.resolve("b.TSV.GZ"), gzip("x\tk\te\n\t\"b\"\t[1,2]"));
     Files.write(directory.resolve("c.json.gz"), gzip("[{\"k\":\"c\",\"e\":[1,2]}]"));
-    Files.write(directory.resolve("d.jsonl"), gzip("{\"k\":\"d\",\"e\":[1,2]}"));
+    Files.write(directory.resolve("d.json"), gzip("{\"k\":\"d\",\"e\":[1,2]}"));
     runOk(
         "import", directory.toString(), "--id-column=k", "--vector-column=e", "--exclude-column=x");
     assertEquals(
