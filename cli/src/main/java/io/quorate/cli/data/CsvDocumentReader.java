@@ -158,7 +158,15 @@ final class CsvDocumentReader implements DocumentSource {
 
   @Override
   public boolean skip() throws IOException {
-    return sample.poll() != null || readRow() != null;
+    var row = sample.isEmpty() ? readRow() : sample.remove();
+    if (row == null) return false;
+    if (row.cells().size() != columns.size()) return true;
+    // A resumed import must infer the same types as the run that wrote this row.
+    for (var i = 0; i < columns.size(); i++) {
+      var value = types.containsKey(columns.get(i)) ? null : parse(row.cells().get(i));
+      if (value != null) types.put(columns.get(i), typeOf(value));
+    }
+    return true;
   }
 
   /** Returns the next row that is not an empty line, or null at the end of the input. */

@@ -503,6 +503,12 @@ class DocImportCommandTest {
   }
 
   @Test
+  void skippedCsvRowsDetermineTypes() {
+    importCsv(ExitCode.OK, "id,zip\n" + "a,\n".repeat(1000) + "b,02134\nc,90210", "--skip=1001");
+    assertContains("{'zip':'90210'}", all());
+  }
+
+  @Test
   void anInvalidCsvRowIsReportedAndCanBeSkipped() {
     for (var invalid : List.of("b,x", "b,x,,", ",x,", "b,x,[1 ... 2]", "b,x,12", "b,x,[1]")) {
       var rows = "id,text,vector\r\na,'1\r\n2',\r\n\r\n" + invalid + "\r\nc,x,";
