@@ -1,5 +1,6 @@
 package io.quorate.cli.data;
 
+import com.google.common.io.CountingInputStream;
 import io.quorate.cli.CommandFailure;
 import java.io.BufferedReader;
 import java.io.EOFException;
@@ -28,6 +29,7 @@ final class FileEncodings {
           "(fffe|feff).*", "UTF-16; convert it with `iconv -f UTF-16 -t UTF-8 FILE`");
 
   private static final int SIGNATURE_BYTES = 10;
+  private static final int GZIP_TRAILER_BYTES = 8;
   private static final int MAX_PEEK_CHARS = 8192;
 
   private FileEncodings() {}
@@ -48,12 +50,25 @@ final class FileEncodings {
           if (signature.matches(pattern)) throw CommandFailure.usage(name + " is " + advice);
         });
     if (!signature.startsWith("1f8b")) return in;
+    var compressed = new CountingInputStream(in);
     try {
-      return new GZIPInputStream(in, 1 << 16) {
+      return new GZIPInputStream(compressed, 1 << 16) {
+        private long bufferEnd;
+
+        @Override
+        protected void fill() throws IOException {
+          super.fill();
+          bufferEnd = compressed.getCount();
+        }
+
         @Override
         public int read(byte[] bytes, int offset, int length) throws IOException {
           try {
-            return super.read(bytes, offset, length);
+            var count = super.read(bytes, offset, length);
+            // The JDK treats an invalid header of a later member as the end of the input.
+            if (eos && inf.getRemaining() + compressed.getCount() - bufferEnd > GZIP_TRAILER_BYTES)
+              throw new ZipException("data follows the last valid member");
+            return count;
           } catch (EOFException | ZipException e) {
             throw invalidGzip(name, e);
           }

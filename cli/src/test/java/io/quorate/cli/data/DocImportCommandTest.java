@@ -3,8 +3,10 @@ package io.quorate.cli.data;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.cli.CommandFailure;
 import io.quorate.cli.ExitCode;
 import io.quorate.cli.FakeCluster;
 import io.quorate.cli.JsonDocument;
@@ -585,6 +587,33 @@ class DocImportCommandTest {
     bytes[bytes.length - 6]++;
     assertContains("damaged", doc(ExitCode.USAGE, bytes, "import", "-", "--format=csv"));
     assertEquals("", all());
+  }
+
+  @Test
+  void aDamagedHeaderOfALaterGzipMemberIsRejected() throws Exception {
+    var intact = gzip("a", "", "b");
+    var header = gzip("a").length;
+    var damaged = intact.clone();
+    damaged[header]++;
+    for (var chunk : IntStream.rangeClosed(1, intact.length).toArray()) {
+      assertEquals("ab", gunzip(intact, chunk));
+      assertThrows(CommandFailure.class, () -> gunzip(damaged, chunk));
+      assertThrows(CommandFailure.class, () -> gunzip(Arrays.copyOf(intact, header + 1), chunk));
+    }
+  }
+
+  /** Decompresses bytes that arrive in chunks, as they do from a pipe. */
+  private static String gunzip(byte[] bytes, int chunk) throws IOException {
+    var pipe =
+        new ByteArrayInputStream(bytes) {
+          @Override
+          public synchronized int read(byte[] target, int offset, int length) {
+            return super.read(target, offset, Math.min(length, chunk));
+          }
+        };
+    try (var in = FileEncodings.decompress("stdin", pipe)) {
+      return new String(in.readAllBytes(), UTF_8);
+    }
   }
 
   @Test
