@@ -211,6 +211,14 @@ def test_nodes_are_returned_unchanged(store: QuorateVectorStore) -> None:
     assert store.get_nodes(filters=where("doc_id", "==", "own")) == nodes[:1]
 
 
+def test_deleting_a_document_that_was_not_split(store: QuorateVectorStore) -> None:
+    store.add([Document(id_=id, text=id, embedding=embed(id)) for id in "ab"])
+    store.add([node("c")])
+    store.delete("a")
+    store.delete("c")
+    assert ids(store.get_nodes()) == ["b", "c"]
+
+
 def test_deleting(store: QuorateVectorStore, client: Client, name: str) -> None:
     store.add([node("a", "one"), node("b", "one"), node("c", "two"), node("d", "three")])
     client.upsert(name, [quorate.Document("e", {"year": 1})])

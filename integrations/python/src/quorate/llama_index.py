@@ -144,7 +144,8 @@ class QuorateVectorStore(BasePydanticVectorStore):
     def delete(self, ref_doc_id: str, **delete_kwargs: Any) -> None:
         """Deletes the nodes of a source document."""
         options(delete_kwargs, [])
-        self._collection.delete_where({_REF_DOC_ID: {"$eq": ref_doc_id}})
+        for filter in _source_filters(ref_doc_id):
+            self._collection.delete_where(filter)
 
     def delete_nodes(
         self,
@@ -237,9 +238,7 @@ class QuorateVectorStore(BasePydanticVectorStore):
         return await to_thread(self.query, query, **kwargs)
 
     def _has_nodes(self, ref_doc_id: str) -> bool:
-        # A pipeline without a splitter stores the source document itself.
-        keys = _REF_DOC_ID, _NODE_ID
-        return any(self._collection.query({key: ref_doc_id}, limit=1) for key in keys)
+        return any(self._collection.query(each, limit=1) for each in _source_filters(ref_doc_id))
 
     def _filter(self, query: VectorStoreQuery, search: _Search) -> Filter:
         return all_of(
@@ -416,6 +415,13 @@ def _to_document(schema: Schema, node: BaseNode) -> Document:
     fields |= {key: node.metadata[key] for key in {"doc_id", "document_id"} & {*node.metadata}}
     fields |= filter_fields(fields) | {_NODE_ID: node.node_id}
     return schema.document(node.node_id, text, fields)
+
+
+def _source_filters(ref_doc_id: str) -> Iterator[Filter]:
+    """Yields filters that together match the nodes of a source document."""
+    yield {_REF_DOC_ID: {"$eq": ref_doc_id}}
+    # A pipeline without a splitter stores the source document itself.
+    yield {_NODE_ID: {"$eq": ref_doc_id}, _REF_DOC_ID: "None"}
 
 
 def _best(hits: list[Hit], limit: int) -> list[Hit]:
