@@ -372,7 +372,8 @@ class QuorateDocumentStore(KVDocumentStore):
         stored = super().get_document_hash(doc_id)
         if self._vector_store is None:
             return stored
-        # LlamaIndex keeps the hash when it deletes the nodes, and stores it only after adding them.
+        # LlamaIndex keeps the hash when it deletes the nodes. A refresh stores it after adding
+        # them, but from_documents stores it first, so a partial load by that method goes unnoticed.
         return (stored or "unknown") if self._vector_store._has_nodes(doc_id) else None
 
     async def aget_document_hash(self, doc_id: str) -> str | None:
