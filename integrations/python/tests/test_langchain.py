@@ -379,6 +379,8 @@ def test_options_of_other_stores(store: QuorateVectorStore) -> None:
         ({"score_threshold": 0.5}, "ab"),
         ({"score_threshold": 0.9, "alpha": 0.5}, "ab"),
         ({"score_threshold": 0.9, "alpha": 1}, "a"),
+        ({"alpha": 0, "exact": True}, "ab"),
+        ({"score_threshold": 1, "alpha": 0}, "a"),
         ({"offset": 1, "k": 1}, "b"),
         ({"fetch_k": 50, "namespace": None, "ef_search": 50}, "abc"),
         ({"exact": True}, "abc"),

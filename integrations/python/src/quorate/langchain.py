@@ -19,7 +19,7 @@ from ._metadata import well_formed
 from ._schema import Schema, in_batch
 from ._store_options import options, to_filter
 from ._values import check_iterable, document_id, integer, strings
-from ._vector_store import TextCollection, at_least, text_weight_of
+from ._vector_store import TextCollection, at_least, fuse, text_weight_of
 from .client import Client
 
 __all__ = ["QuorateVectorStore"]
@@ -322,9 +322,14 @@ class QuorateVectorStore(VectorStore):
             raise ValueError("a hybrid search by vector also requires query")
         text, weight = (search.query, search.text_weight) if search.hybrid else (None, 1)
         filter = to_filter(self._collection.text_field, search.filter, search.where_document)
-        hits = self._collection.search(
-            vector, text, limit, filter, weight, vectors, search.candidates, search.exact
-        )
+        if search.hybrid and search.alpha == 0:
+            by_text = self._collection.search(None, text, limit, filter, vectors=vectors)
+            # Relevance scores must be 0 to 1, so scores from the ranks replace those of BM25.
+            hits = sorted(fuse(by_text, [], 0), key=lambda hit: -hit.score)
+        else:
+            hits = self._collection.search(
+                vector, text, limit, filter, weight, vectors, search.candidates, search.exact
+            )
         return at_least(search.score_threshold, hits)
 
     def _to_langchain(self, document: models.Document) -> Document:
