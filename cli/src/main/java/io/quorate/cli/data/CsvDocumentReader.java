@@ -139,7 +139,7 @@ final class CsvDocumentReader implements DocumentSource {
     if (value == null || types.computeIfAbsent(column, _ -> typeOf(value)).isInstance(value))
       return value;
     throw invalid(
-        "\"%.40s\" has another type than the earlier values of column \"%s\"; correct it, or name the column with --string-column and import all rows again"
+        "\"%.40s\" differs in type from the earlier values of column \"%s\"; correct it, or name the column with --string-column and import all rows again"
             .formatted(cell, column));
   }
 

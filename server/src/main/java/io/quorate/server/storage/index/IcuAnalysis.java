@@ -90,7 +90,7 @@ final class IcuAnalysis {
 
   /**
    * Returns the case mappings that ICU's case folding lacks. They precede tokenization, because the
-   * micro sign is in another script than its uppercase form.
+   * micro sign and its uppercase form belong to different scripts.
    */
   static NormalizeCharMap caseMappings(boolean turkish) {
     var mappings = new NormalizeCharMap.Builder();
