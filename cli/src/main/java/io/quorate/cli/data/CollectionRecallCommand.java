@@ -201,7 +201,7 @@ final class CollectionRecallCommand extends ClientCommand {
         DocumentFiles.resolve(
             List.of(path),
             format,
-            ignored -> output().note("ignoring " + ignored + ", which has no known format"));
+            ignored -> output().note("ignoring " + ignored + ", which is not a data file"));
     try (var source = new DocumentFiles(inputs, terminal().in(), columns, false)) {
       return RecallQuery.sample(source, info.options(), samples);
     }

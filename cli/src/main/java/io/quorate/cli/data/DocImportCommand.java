@@ -138,7 +138,7 @@ final class DocImportCommand extends ClientCommand {
         DocumentFiles.resolve(
             files,
             format,
-            file -> output().note("ignoring " + file + ", which has no known format"));
+            file -> output().note("ignoring " + file + ", which is not a data file"));
     for (var input : inputs) {
       var isCsv = input.format() == Format.CSV || input.format() == Format.TSV;
       if (!options.stringColumns.isEmpty() && !isCsv) {
