@@ -34,7 +34,7 @@ final class DeleteFilterValidator {
       if (isAlways(true, filter) || hasEmptyAll(filter)) {
         throw RequestException.invalid(
             "the filter of this delete has an empty list or object that can make it match every"
-                + " document; omit the filter to delete the listed IDs unconditionally");
+                + " document; remove it, or request a delete without a filter");
       }
     }
   }
