@@ -27,6 +27,7 @@
     <module>deploy/build</module>
     <module>test-support</module>
     <module>proto</module>
+    <module>etcd-proto</module>
     <module>ratis-statemachine</module>
     <module>server</module>
     <module>client</module>
@@ -91,6 +92,7 @@
          Linux only.) -->
     <protoc.version>4.33.5</protoc.version>
     <grpc.generator.version>1.80.0</grpc.generator.version>
+    <jetcd.version>0.8.7</jetcd.version>
     <ratis.version>3.3.0</ratis.version>
     <jackson.version>2.22.4</jackson.version>
     <jmh.version>1.37</jmh.version>
@@ -116,6 +118,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-client-shaded</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-etcd-proto</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -471,6 +478,31 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
           <version>3.11.0</version>
+        </plugin>
+        <plugin>
+          <groupId>io.github.ascopes</groupId>
+          <artifactId>protobuf-maven-plugin</artifactId>
+          <!-- The newest version that supports Maven 3.8; 4.x requires Maven 3.9. -->
+          <version>3.10.3</version>
+          <configuration>
+            <protocVersion>${protoc.version}</protocVersion>
+            <binaryMavenPlugins>
+              <binaryMavenPlugin>
+                <groupId>io.grpc</groupId>
+                <artifactId>protoc-gen-grpc-java</artifactId>
+                <version>${grpc.generator.version}</version>
+                <!-- Omits @Generated, which would require javax.annotation. -->
+                <options>@generated=omit</options>
+              </binaryMavenPlugin>
+            </binaryMavenPlugins>
+          </configuration>
+          <executions>
+            <execution>
+              <goals>
+                <goal>generate</goal>
+              </goals>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>

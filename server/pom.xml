@@ -19,6 +19,10 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
+      <artifactId>quorate-etcd-proto</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
       <artifactId>quorate-ratis-statemachine</artifactId>
     </dependency>
     <dependency>
