@@ -876,7 +876,7 @@
         <quorate.tier>integration</quorate.tier>
         <unit.tags>!soak</unit.tags>
         <it.forks>3</it.forks>
-        <it.tags>!(consensus | primary | storage | nemesis | explorer)</it.tags>
+        <it.tags>!(consensus | primary | storage | nemesis | explorer | etcd)</it.tags>
       </properties>
       <build>
         <plugins>
@@ -920,7 +920,7 @@
       <id>chaos</id>
       <properties>
         <!-- -Dpart=NAME runs one part. -->
-        <part>consensus | primary | storage | nemesis | explorer</part>
+        <part>consensus | primary | storage | nemesis | explorer | etcd</part>
         <unit.skip>true</unit.skip>
         <it.tags>${part}</it.tags>
         <it.forks>1</it.forks>

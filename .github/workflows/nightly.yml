@@ -29,6 +29,7 @@ jobs:
           - { job: storage, runner: [self-hosted, linux, x64, cgroup-v1] }
           - { job: nemesis, runner: [self-hosted, linux, x64, cgroup-v1] }
           - { job: explorer, runner: ubuntu-24.04 }
+          - { job: etcd, runner: ubuntu-24.04 }
           - { job: workarounds, runner: ubuntu-24.04 }
           - { job: soak, runner: ubuntu-24.04 }
           - { job: recall, runner: ubuntu-24.04 }

@@ -38,6 +38,9 @@ public final class Tier {
   /** The tag of the fault explorer's run with random plans. It runs with {@code -Pchaos}. */
   static final String EXPLORER = "explorer";
 
+  /** The tag of the long tests of the etcd API. They run with {@code -Pchaos}. */
+  public static final String ETCD = "etcd";
+
   /**
    * The tag of tests that must have the machine to themselves, because they use short election
    * timeouts, check a time limit, or wait for a search index, which is built at a low priority.

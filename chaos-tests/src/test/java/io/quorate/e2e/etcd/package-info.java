@@ -1,0 +1,5 @@
+/** Tests of the etcd API. */
+@NullMarked
+package io.quorate.e2e.etcd;
+
+import org.jspecify.annotations.NullMarked;
