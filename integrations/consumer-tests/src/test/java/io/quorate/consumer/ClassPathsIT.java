@@ -37,7 +37,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @QuorateCluster(nodes = 1, tls = true, settings = "preset=ci")
 @Timeout(300)
 class ClassPathsIT {
-  private static final Path ETCD = Path.of("../../chaos-tests/target/etcd/bin/etcd");
+  private static final Path ETCD =
+      Path.of("../../chaos-tests/target/debian/etcd-server/usr/bin/etcd");
   private static final String VERSION = System.getProperty("quorate.version");
   private static final String CLIENT = "io.quorate:quorate-client-shaded:" + VERSION;
   private static final String JETCD = "io.etcd:jetcd-core:0.8.5";
