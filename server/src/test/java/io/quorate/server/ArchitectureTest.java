@@ -45,7 +45,7 @@ class ArchitectureTest {
           List.of("cluster", "replication"),
           List.of("shipping"),
           List.of("backup"),
-          List.of("grpc", "http"),
+          List.of("grpc", "http", "etcd"),
           List.of("warmup"),
           List.of("node"),
           List.of("mirror"));

@@ -1,0 +1,101 @@
+package io.quorate.server.etcd;
+
+import io.quorate.etcd.proto.ResponseHeader;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.ReadReply;
+import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.WatchRequest;
+import io.quorate.proto.v1.WriteRequest;
+import io.quorate.server.api.Caller;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.KvApi;
+import io.quorate.server.api.RequestContext;
+import io.quorate.server.api.RequestMemoryLimiter;
+import io.quorate.server.api.RpcCall;
+import io.quorate.server.api.WatchApi.WatchStream;
+import io.quorate.server.api.WriteApi;
+import io.quorate.server.rpc.AsyncCalls;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+
+/**
+ * One call of etcd's API, which reads, writes and watches with the caller's permissions. Each such
+ * operation has its own timeout and memory reservation, and may complete on any thread.
+ * Thread-safe.
+ */
+final class EtcdCall {
+  private final RpcCall transport;
+  private final KvApi api;
+  private final LongFunction<ResponseHeader> headers;
+  private final boolean detached;
+  private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+  EtcdCall(RpcCall transport, KvApi api, LongFunction<ResponseHeader> headers, boolean detached) {
+    this.transport = transport;
+    this.api = api;
+    this.headers = headers;
+    this.detached = detached;
+  }
+
+  CompletableFuture<ReadReply> read(ReadRequest request) {
+    return withContext(context -> api.reads().read(request, context));
+  }
+
+  /** Writes without a session. The result fails if the state machine rejects the operation. */
+  CompletableFuture<OperationResult> write(Operation operation) {
+    var writes = List.of(WriteRequest.newBuilder().setOperation(operation).build());
+    return withContext(context -> api.writes().writeAll(writes, context, executor()).getFirst())
+        .thenApply(reply -> WriteApi.requireAccepted(reply).getResult());
+  }
+
+  /** Establishes a watch, which the service must close even if the call has ended meanwhile. */
+  CompletableFuture<WatchStream> watch(WatchRequest request) {
+    return withContext(context -> api.watches().watch(request, context));
+  }
+
+  private <T> CompletableFuture<T> withContext(
+      Function<RequestContext, CompletableFuture<T>> operation) {
+    Deadline client = detached ? null : transport.deadline();
+    Deadline deadline =
+        client == null ? Deadline.after(Deadline.DEFAULT) : client.atMost(Deadline.DEFAULT);
+    var memory = RequestMemoryLimiter.ofThisProcess().open(caller().client());
+    var context = new RequestContext(deadline, caller(), memory).withCancellation(ended::isDone);
+    return AsyncCalls.call(() -> operation.apply(context)).whenComplete((_, _) -> memory.close());
+  }
+
+  /** Returns a view whose operations outlive the call and its deadline, for cleaning up. */
+  EtcdCall detached() {
+    return new EtcdCall(transport, api, headers, true);
+  }
+
+  ResponseHeader header(long revision) {
+    return headers.apply(revision);
+  }
+
+  /** Returns a future that completes on {@link #executor} when the call ends for any reason. */
+  CompletableFuture<Void> ended() {
+    return ended;
+  }
+
+  Caller caller() {
+    return transport.caller();
+  }
+
+  boolean isGateway() {
+    return transport.isHttp();
+  }
+
+  /** Returns the executor that runs the call's tasks one at a time. They must not block. */
+  Executor executor() {
+    return transport.executor();
+  }
+
+  /** Signals that the call's stream may have a response. */
+  void wake() {
+    transport.wake();
+  }
+}

@@ -1,0 +1,10 @@
+package io.quorate.server.etcd;
+
+import io.quorate.server.config.NodeConfig;
+
+/** The services of etcd's API. */
+final class EtcdServices {
+  private EtcdServices() {}
+
+  static void register(EtcdMethods methods, NodeConfig config) {}
+}
