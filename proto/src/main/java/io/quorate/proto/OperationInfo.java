@@ -40,11 +40,12 @@ public record OperationInfo(
     /** The operation's steps describe its effects; see {@link OperationInfo#steps}. */
     TRANSACTION,
     LEASE,
-    SESSION;
+    SESSION,
+    HISTORY;
 
     /** Returns whether operations of this scope name keys, documents or collections. */
     public boolean isUserData() {
-      return this != LEASE && this != SESSION;
+      return this != LEASE && this != SESSION && this != HISTORY;
     }
   }
 
@@ -114,6 +115,7 @@ public record OperationInfo(
       case LEASE_KEEP_ALIVE -> on(Scope.LEASE, Effect.OTHER, false);
       case LEASE_REVOKE -> on(Scope.LEASE, Effect.DELETE, false);
       case OPEN_SESSION, CLOSE_SESSION -> on(Scope.SESSION, Effect.OTHER, false);
+      case COMPACT -> on(Scope.HISTORY, Effect.OTHER, false);
       case RESOLVE -> on(Scope.SESSION, Effect.OTHER, true);
       case KIND_NOT_SET -> onKeys(Effect.READ, List.of(), 0, 0, false);
     };
@@ -178,7 +180,7 @@ public record OperationInfo(
       case DOCUMENTS ->
           ids.stream().map(id -> target(ByteString.copyFromUtf8(id)).build()).toList();
       case COLLECTION -> List.of(target(ByteString.EMPTY).build());
-      case TRANSACTION, LEASE, SESSION -> List.of();
+      case TRANSACTION, LEASE, SESSION, HISTORY -> List.of();
     };
   }
 

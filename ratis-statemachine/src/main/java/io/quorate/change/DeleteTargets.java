@@ -34,7 +34,7 @@ public final class DeleteTargets {
           case KEYS -> result.getDelete().getDeleted();
           case KEY_RANGE -> false;
           case DOCUMENTS -> result.getDeleteDocuments().getDeleted() == info.ids().size();
-          case COLLECTION, TRANSACTION, LEASE, SESSION -> true;
+          case COLLECTION, TRANSACTION, LEASE, SESSION, HISTORY -> true;
         };
     return allExisted ? List.of() : info.targets();
   }

@@ -12,6 +12,8 @@ import io.quorate.command.Command;
  * @param sessionMaxResults the maximum number of unacknowledged results per session
  * @param sessionMaxBytes the maximum total size of the unacknowledged results per session
  * @param disksFull whether most disks are full, which lowers the limits of the change log
+ * @param previousValues whether the change log records the previous record of each changed key
+ * @param etcdApi whether the cluster serves etcd's API, and must therefore stay in consensus mode
  */
 public record ReplicatedSettings(
     long changeLogOperations,
@@ -20,11 +22,14 @@ public record ReplicatedSettings(
     long sessionTtlMs,
     int sessionMaxResults,
     long sessionMaxBytes,
-    boolean disksFull) {
+    boolean disksFull,
+    boolean previousValues,
+    boolean etcdApi) {
   private static final long DAY_MS = 24L * 3600 * 1000;
 
   public static final ReplicatedSettings DEFAULT =
-      new ReplicatedSettings(1_000_000, 256L << 20, DAY_MS, DAY_MS, 4096, 8L << 20, false);
+      new ReplicatedSettings(
+          1_000_000, 256L << 20, DAY_MS, DAY_MS, 4096, 8L << 20, false, false, false);
 
   /**
    * Returns these settings with the command's values applied. A value of 0 leaves a setting
@@ -38,7 +43,9 @@ public record ReplicatedSettings(
         orCurrent(change.sessionTtlMs(), sessionTtlMs),
         (int) orCurrent(change.sessionMaxResults(), sessionMaxResults),
         orCurrent(change.sessionMaxBytes(), sessionMaxBytes),
-        change.disksFull());
+        change.disksFull(),
+        change.previousValues(),
+        change.etcdApi());
   }
 
   public Command.Configure asCommand() {
@@ -49,7 +56,9 @@ public record ReplicatedSettings(
         sessionTtlMs,
         sessionMaxResults,
         sessionMaxBytes,
-        disksFull);
+        disksFull,
+        previousValues,
+        etcdApi);
   }
 
   private static long orCurrent(long changed, long current) {

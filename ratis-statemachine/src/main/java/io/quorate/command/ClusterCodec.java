@@ -87,6 +87,8 @@ public final class ClusterCodec {
         .setSessionMaxResults(configure.sessionMaxResults())
         .setSessionMaxBytes(configure.sessionMaxBytes())
         .setDisksFull(configure.disksFull())
+        .setPreviousValues(configure.previousValues())
+        .setEtcdApi(configure.etcdApi())
         .build();
   }
 
@@ -98,7 +100,9 @@ public final class ClusterCodec {
         wire.getSessionTtlMs(),
         wire.getSessionMaxResults(),
         wire.getSessionMaxBytes(),
-        wire.getDisksFull());
+        wire.getDisksFull(),
+        wire.getPreviousValues(),
+        wire.getEtcdApi());
   }
 
   public static io.quorate.proto.internal.v1.SetReplicas encode(ReplicaSet replicas) {

@@ -44,6 +44,7 @@ public sealed interface Command {
             OPEN_SESSION,
             CLOSE_SESSION,
             RESOLVE,
+            COMPACT,
             CREATE_COLLECTION,
             ALTER_COLLECTION,
             DROP_COLLECTION,
@@ -174,6 +175,8 @@ public sealed interface Command {
    * of 0 leaves a setting unchanged.
    *
    * @param disksFull whether most disks are full, which lowers the limits of the change log
+   * @param previousValues whether the change log records the previous record of each changed key
+   * @param etcdApi whether the cluster serves etcd's API, and must therefore stay in consensus mode
    */
   record Configure(
       long changeLogOperations,
@@ -182,7 +185,9 @@ public sealed interface Command {
       long sessionTtlMs,
       int sessionMaxResults,
       long sessionMaxBytes,
-      boolean disksFull)
+      boolean disksFull,
+      boolean previousValues,
+      boolean etcdApi)
       implements Command {
     public Configure(
         long changeLogOperations,
@@ -198,10 +203,12 @@ public sealed interface Command {
           sessionTtlMs,
           sessionMaxResults,
           sessionMaxBytes,
+          false,
+          false,
           false);
     }
 
-    public Configure withDisksFull(boolean full) {
+    public Configure withFlags(boolean disksFull, boolean previousValues, boolean etcdApi) {
       return new Configure(
           changeLogOperations,
           changeLogBytes,
@@ -209,7 +216,9 @@ public sealed interface Command {
           sessionTtlMs,
           sessionMaxResults,
           sessionMaxBytes,
-          full);
+          disksFull,
+          previousValues,
+          etcdApi);
     }
   }
 

@@ -90,7 +90,7 @@ final class OperationValidator {
         check(operation.getResolve());
         yield operation;
       }
-      case LEASE_KEEP_ALIVE, LEASE_REVOKE, CLOSE_SESSION -> operation;
+      case LEASE_KEEP_ALIVE, LEASE_REVOKE, CLOSE_SESSION, COMPACT -> operation;
       case CREATE_COLLECTION -> {
         var collection =
             DocumentValidator.normalize(operation.getCreateCollection().getCollection());
@@ -239,7 +239,7 @@ final class OperationValidator {
       normalized.add(
           switch (OperationInfo.of(step).scope()) {
             case KEYS, KEY_RANGE, DOCUMENTS -> normalize(step);
-            case COLLECTION, TRANSACTION, LEASE, SESSION ->
+            case COLLECTION, TRANSACTION, LEASE, SESSION, HISTORY ->
                 throw new InvalidCommandException(
                     "a transaction may contain only operations on keys and documents; found "
                         + OperationInfo.name(step));

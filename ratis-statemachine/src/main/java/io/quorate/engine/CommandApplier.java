@@ -335,13 +335,19 @@ final class CommandApplier {
         case Command.RecordElection election ->
             done(() -> ClusterTable.recordElection(election, ordinal, batch));
         case Command.DigestMark() -> done(() -> digestMarked = true);
-        case Command.Configure change ->
-            done(() -> settings = ClusterTable.configure(change, settings, batch));
+        case Command.Configure change -> done(() -> configure(change));
         case Command.SetReplicas(ReplicaSet next) ->
             done(() -> replicas = ClusterTable.setReplicas(next, batch));
         case Command.ChangeAuth change -> auth.change(change, requester, batch);
         case Command.Noop() -> Results.DONE;
       };
+    }
+
+    private void configure(Command.Configure change) {
+      if (change.previousValues() && !settings.previousValues()) {
+        HistoryBounds.startRecording(revisions.last(), batch);
+      }
+      settings = ClusterTable.configure(change, settings, batch);
     }
 
     /** Executes a client's operation, or one step of its transaction. */
@@ -363,6 +369,8 @@ final class CommandApplier {
         }
         case CLOSE_SESSION -> sessions.close(operation.getCloseSession(), requester, batch);
         case RESOLVE -> sessions.resolve(operation.getResolve(), proposed, batch, sessionLimits());
+        case COMPACT ->
+            HistoryBounds.compact(operation.getCompact().getRevision(), revisions, batch);
         case CREATE_COLLECTION ->
             countCollection(
                 1,

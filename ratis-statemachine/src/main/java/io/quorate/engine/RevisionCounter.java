@@ -101,6 +101,11 @@ final class RevisionCounter {
     return skipped[0] ? OptionalLong.empty() : OptionalLong.of(reached[0]);
   }
 
+  /** Returns whether a revision is within a jump, including that of the current entry. */
+  boolean isDiscarded(long revision, Batch batch) {
+    return (revision > jumpFrom && revision < jumpTo) || skipJumps(batch, revision).isEmpty();
+  }
+
   /** Returns the last epoch whose jump has been made, or that needed none. */
   long epoch() {
     return epoch;

@@ -33,6 +33,7 @@ import io.quorate.proto.v1.CollectionList;
 import io.quorate.proto.v1.CountDocuments;
 import io.quorate.proto.v1.DocumentList;
 import io.quorate.proto.v1.GetDocuments;
+import io.quorate.proto.v1.History;
 import io.quorate.proto.v1.ListChanges;
 import io.quorate.proto.v1.ListCollections;
 import io.quorate.proto.v1.QueryDocuments;
@@ -167,6 +168,22 @@ public final class StateView implements AutoCloseable {
    */
   public OptionalLong skipJumps(long revision) {
     return RevisionCounter.skipJumps(state, revision);
+  }
+
+  /** Returns the revision after which all changes are retained with their previous values. */
+  public long oldestRevision() {
+    return settings().previousValues()
+        ? Math.max(HistoryBounds.load(state).recordedAfter(), lastTrimmedChange().revision())
+        : revision();
+  }
+
+  public History history() {
+    long oldest = oldestRevision();
+    // No write has revision 1, so a watch from there needs no more history than one from 2.
+    return History.newBuilder()
+        .setOldestRevision(oldest == 1 ? 1 : oldest + 1)
+        .setCompactRevision(HistoryBounds.load(state).compactRevision())
+        .build();
   }
 
   public ReplicatedSettings settings() {

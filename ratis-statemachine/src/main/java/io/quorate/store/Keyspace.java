@@ -40,6 +40,7 @@ import java.nio.charset.StandardCharsets;
  *          't'                            → lower bound on the expiration times of keys:8, keys with a time to live:8
  *          'c'                            → change log: first:8 next:8 bytes:8, open segment: first:8 bytes:8 firstTime:8 lastTime:8; see ChangeLog
  *          'g' first counter:8            → closed segment of the change log: count:8 bytes:8 lastTime:8 ChangePosition
+ *          'h'                            → revision:8 at which previous values were turned on, compaction revision:8
  *          'o'                            → timeline of the backup that the cluster was restored from, as JSON
  *          'm' index:8                    → digest root:16
  * document 'c' name                       → collection:8 Collection (document.proto)
@@ -58,6 +59,7 @@ public final class Keyspace {
   public static final Bytes REVISION_KEY = Bytes.utf8("r");
   public static final Bytes REVISION_JUMPS = Bytes.utf8("j");
   public static final Bytes NEXT_KEY_EXPIRY_KEY = Bytes.utf8("t");
+  public static final Bytes HISTORY_KEY = Bytes.utf8("h");
   public static final Bytes ORIGIN_KEY = Bytes.utf8("o");
   public static final Bytes CHANGE_LOG_KEY = Bytes.utf8("c");
   public static final Bytes CHANGE_SEGMENTS = Bytes.utf8("g");

@@ -104,7 +104,9 @@ class CodecTest {
               1, 2, "a", "b", "timeout", "why", -1, 5, 6, new ElectionDetails("gc", 2, 0, 3, true)),
           new Command.DigestMark(),
           new Command.ChangeAuth(AuthChange.newBuilder().setSetEnabled(false).build()),
-          new Command.Configure(1, 2, 3, 4, 5, 6, true),
+          new Command.Configure(1, 2, 3, 4, 5, 6, true, false, true),
+          new Command.Configure(1, 2, 3, 4, 5, 6, false, true, false),
+          TestOperations.of(it -> it.getCompactBuilder().setRevision(7)),
           new Command.Noop(),
           new Command.SetReplicas(new ReplicaSet("a", Set.of("a", "b"), 2, "semi-sync", 1, true)));
 

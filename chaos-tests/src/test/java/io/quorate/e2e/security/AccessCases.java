@@ -114,6 +114,8 @@ final class AccessCases {
     read("list_locks { prefix: 'a/' }", READ_KEYS);
     read("list_locks {}", ADMIN_CLUSTER);
     read("list_changes {}", ADMIN_CLUSTER);
+    read("history {}");
+    write("compact {}", "CURSOR_EXPIRED", ADMIN_CLUSTER);
     add(WatchGrpc.getWatchMethod(), "key: 'a/k' snapshot {}", OK, READ_KEYS);
     add(WatchGrpc.getWatchMethod(), "prefix: 'a/' keys_only: true", OK, READ_KEYS);
     add(WatchGrpc.getWatchMethod(), "prefix: 'a'", OK, ADMIN_CLUSTER);

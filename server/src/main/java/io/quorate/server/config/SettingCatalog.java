@@ -18,6 +18,7 @@ final class SettingCatalog {
               StorageSettings.GROUP,
               RequestSettings.GROUP,
               WatchSettings.GROUP,
+              EtcdSettings.GROUP,
               BackupSettings.GROUP,
               EmbedderSettings.GROUP,
               SecuritySettings.GROUP,

@@ -19,6 +19,7 @@ public final class SharedSettings {
           RequestSettings.MAX_QUEUE_OPERATIONS,
           RequestSettings.MAX_QUEUE_BYTES,
           RequestSettings.SESSION_TTL,
+          WatchSettings.PREVIOUS_VALUES,
           WatchSettings.CHANGE_LOG_OPERATIONS,
           WatchSettings.CHANGE_LOG_BYTES,
           WatchSettings.CHANGE_LOG_AGE,
@@ -32,6 +33,7 @@ public final class SharedSettings {
           ReplicationSettings.REPLICA_TIMEOUT,
           ReplicationSettings.CORRUPT_CHECK_INTERVAL,
           RequestSettings.MESSAGE_BYTES,
+          EtcdSettings.ENABLED,
           BackupSettings.INTERVAL,
           BackupSettings.RETENTION,
           BackupSettings.ARCHIVE);

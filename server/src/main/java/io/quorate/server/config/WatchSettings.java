@@ -39,6 +39,15 @@ public final class WatchSettings {
           "The maximum number of open watches on this node. A node allows at most one for each"
               + " 32KiB of heap.");
 
+  public static final Setting<Boolean> PREVIOUS_VALUES =
+      GROUP.declare(
+          "watch.previous_values",
+          SettingTypes.BOOLEAN,
+          SettingDefault.Derived.sameAs(EtcdSettings.ENABLED),
+          "Whether the change log keeps the previous value of each changed key, which watches with"
+              + " previous values and reads at a past revision require. Every overwrite and delete"
+              + " then reads the old value, and copies it to the change log.");
+
   public static final Setting<Long> CHANGE_LOG_OPERATIONS =
       GROUP.constant(
           "change_log.operations",

@@ -53,6 +53,7 @@ record PermissionCheck(Identity caller) {
       // The state machine checks the owners of leases and sessions.
       case LEASE_GRANT, LEASE_KEEP_ALIVE, LEASE_REVOKE -> leases();
       case OPEN_SESSION, CLOSE_SESSION, RESOLVE -> true;
+      case COMPACT -> range(WRITE, ByteString.EMPTY, ByteString.EMPTY);
       case CREATE_COLLECTION ->
           defineCollection(
               operation.getCreateCollection().getCollection().getName(),
@@ -87,6 +88,7 @@ record PermissionCheck(Identity caller) {
       case GET_DOCUMENTS -> collection(READ, read.getGetDocuments().getCollection());
       case QUERY_DOCUMENTS -> collection(READ, read.getQueryDocuments().getCollection());
       case SEARCH_DOCUMENTS -> collection(READ, read.getSearchDocuments().getCollection());
+      case HISTORY -> true;
       case LIST_CHANGES -> rule(Rule.CLUSTER_ADMIN);
       case COUNT_DOCUMENTS -> collection(READ, read.getCountDocuments().getCollection());
       case KIND_NOT_SET -> throw unsupported();

@@ -33,7 +33,7 @@ public record ChangeFilter(String collection, Bytes key, boolean isPrefix) {
       case LEASE -> keys && info.effect() == OperationInfo.Effect.DELETE;
       case DOCUMENTS, COLLECTION -> !keys;
       case TRANSACTION -> true;
-      case SESSION -> false;
+      case SESSION, HISTORY -> false;
     };
   }
 

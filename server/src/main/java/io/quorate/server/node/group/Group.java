@@ -24,8 +24,10 @@ import io.quorate.server.cluster.settings.SettingsPublisher;
 import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.config.ElectionSettings;
+import io.quorate.server.config.EtcdSettings;
 import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.config.SharedSettings;
+import io.quorate.server.config.WatchSettings;
 import io.quorate.server.peer.GrpcPeerAdminClient;
 import io.quorate.server.peer.PeerRequestDispatcher;
 import io.quorate.server.raft.GroupSpec;
@@ -181,7 +183,11 @@ public final class Group implements AutoCloseable {
             replicator,
             core.state,
             proposer,
-            () -> settings.withDisksFull(requests.diskFullPolicy.rejectionReason().isPresent()),
+            () ->
+                settings.withFlags(
+                    requests.diskFullPolicy.rejectionReason().isPresent(),
+                    core.config.get(WatchSettings.PREVIOUS_VALUES),
+                    core.config.get(EtcdSettings.ENABLED)),
             core.ticker));
     core.every(OverriddenSettingWarnings.LOG_INTERVAL, settingWarnings::logChanges);
     core.when(

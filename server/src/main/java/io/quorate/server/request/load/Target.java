@@ -86,7 +86,7 @@ record Target(Kind kind, String name) {
         case KEYS -> info.keys().forEach(key -> targets.add(key(key)));
         case KEY_RANGE -> targets.add(of(Kind.RANGE, info.keys().getFirst()));
         case DOCUMENTS, COLLECTION -> targets.add(collection(info.collection()));
-        case TRANSACTION, LEASE, SESSION -> {}
+        case TRANSACTION, LEASE, SESSION, HISTORY -> {}
       }
     }
     for (Compare compare : first(operation.getTransaction().getComparesList())) {

@@ -77,6 +77,7 @@ interface ReadQuery {
       }
       case LIST_COLLECTIONS, GET_DOCUMENTS, QUERY_DOCUMENTS, COUNT_DOCUMENTS, SEARCH_DOCUMENTS ->
           new Documents(request, call.deadline());
+      case HISTORY -> new AvailableHistory();
       case LIST_CHANGES -> {
         ListChanges list = request.getListChanges();
         if (list.getAfterTerm() < 0 || list.getAfterIndex() < 0 || list.getFrom() < 0) {
@@ -235,6 +236,19 @@ interface ReadQuery {
     @Override
     public boolean isLongRunning() {
       return true;
+    }
+  }
+
+  /** A query that reports which past revisions are available. */
+  record AvailableHistory() implements ReadQuery {
+    @Override
+    public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
+      reply.setHistory(view.history());
+    }
+
+    @Override
+    public boolean isLongRunning() {
+      return false;
     }
   }
 

@@ -464,7 +464,7 @@ class WatchManagerTest {
   }
 
   private static void fillDisks(WatchedState node) {
-    node.apply(SETTINGS.withDisksFull(true));
+    node.apply(SETTINGS.withFlags(true, false, false));
   }
 
   @Test

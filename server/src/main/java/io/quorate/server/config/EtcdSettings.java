@@ -1,0 +1,22 @@
+package io.quorate.server.config;
+
+/** The settings of the etcd-compatible API. */
+public final class EtcdSettings {
+  static final SettingGroup GROUP = new SettingGroup();
+
+  public static final Setting<Boolean> ENABLED =
+      GROUP.constant(
+          "etcd.enabled",
+          SettingTypes.BOOLEAN,
+          false,
+          "Whether to serve etcd's v3 API on the gRPC and HTTP ports. Requires consensus mode. Set"
+              + " it on every member: a node serves the API only while the leader has the setting"
+              + " too.");
+
+  /** The reason that is given whenever the API and another replication mode are combined. */
+  public static final String NEEDS_CONSENSUS =
+      "etcd's API requires consensus mode, because its clients assume that a failover never loses"
+          + " a write or a lock";
+
+  private EtcdSettings() {}
+}
