@@ -120,6 +120,9 @@ final class AccessCases {
     add(WatchGrpc.getWatchMethod(), "prefix: 'a/' keys_only: true", OK, READ_KEYS);
     add(WatchGrpc.getWatchMethod(), "prefix: 'a'", OK, ADMIN_CLUSTER);
     add(WatchGrpc.getWatchMethod(), "prefix: ''", OK, ADMIN_CLUSTER);
+    add(WatchGrpc.getWatchMethod(), "range { start: 'a/k' end: 'a0' }", OK, READ_KEYS);
+    add(WatchGrpc.getWatchMethod(), "range { start: 'a/k' end: 'a1' }", OK, ADMIN_CLUSTER);
+    add(WatchGrpc.getWatchMethod(), "range { start: 'a/k' }", OK, ADMIN_CLUSTER);
     add(WatchGrpc.getWatchMethod(), "collection: 'docs' snapshot {}", OK, READ_DOCUMENTS);
   }
 

@@ -53,6 +53,13 @@ public interface WatchApi {
     @Nullable WatchResponse pollRecent(int maxBytes);
 
     /**
+     * Requests a response as soon as all events up to a revision have been returned, and before any
+     * later event. Its revision is at least the requested one. Replaces an earlier request. Must
+     * not be called during a snapshot.
+     */
+    void requestProgress(long revision);
+
+    /**
      * Sets the listener that runs when {@link #poll} may have a new result. It is only guaranteed
      * to run after {@code poll} has returned null, so set it first and then poll until the result
      * is null. The listener runs on a shared thread and must only hand the work to another thread.

@@ -268,6 +268,11 @@ public record AuthorizedKv(Authorizer authorizer, KvApi api, boolean countsReque
       }
 
       @Override
+      public void requestProgress(long revision) {
+        stream.requestProgress(revision);
+      }
+
+      @Override
       public void onAvailable(Runnable listener) {
         stream.onAvailable(listener);
       }

@@ -109,6 +109,7 @@ record PermissionCheck(Identity caller) {
   boolean watch(WatchRequest watch) {
     return switch (watch.getTargetCase()) {
       case KEY -> key(READ, watch.getKey());
+      case RANGE -> range(READ, watch.getRange().getStart(), watch.getRange().getEnd());
       case PREFIX -> readPrefix(watch.getPrefix());
       case COLLECTION -> collection(READ, watch.getCollection());
       case TARGET_NOT_SET -> throw unsupported();

@@ -81,6 +81,9 @@ class EventStreamTest {
     }
 
     @Override
+    public void requestProgress(long revision) {}
+
+    @Override
     public void onAvailable(Runnable listener) {
       this.listener = listener;
     }

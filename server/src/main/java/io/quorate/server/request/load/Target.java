@@ -44,6 +44,7 @@ record Target(Kind kind, String name) {
     return switch (watch.getTargetCase()) {
       case KEY -> key(watch.getKey());
       case COLLECTION -> collection(watch.getCollection());
+      case RANGE -> of(Kind.RANGE, watch.getRange().getStart());
       case PREFIX, TARGET_NOT_SET -> of(Kind.PREFIX, watch.getPrefix());
     };
   }

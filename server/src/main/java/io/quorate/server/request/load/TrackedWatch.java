@@ -61,6 +61,11 @@ final class TrackedWatch implements WatchStream {
   }
 
   @Override
+  public void requestProgress(long revision) {
+    stream.requestProgress(revision);
+  }
+
+  @Override
   public void onAvailable(Runnable listener) {
     stream.onAvailable(listener);
   }

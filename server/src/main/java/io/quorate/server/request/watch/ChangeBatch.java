@@ -69,8 +69,11 @@ record ChangeBatch(List<Mutation> mutations, WatchCursor end) {
   }
 
   /** Returns the first page of the mutations that a watch selects. */
-  Page toPage(Predicate<Mutation> filter, boolean keysOnly) {
-    return Page.of(Mutation.toEvents(mutations.stream().filter(filter).toList(), keysOnly), end);
+  Page toPage(Predicate<Mutation> filter, WatchTarget target) {
+    return Page.of(
+        Mutation.toEvents(mutations.stream().filter(filter).toList(), target.keysOnly()),
+        end,
+        target);
   }
 
   static RequestException expired(StateView view) {

@@ -72,7 +72,9 @@ final class Feed {
     }
     Page page = pages.get(first);
     if (page == null) {
-      page = Page.of(events.tailMap(first, true).values(), events.lastEntry().getValue().cursor());
+      page =
+          Page.of(
+              events.tailMap(first, true).values(), events.lastEntry().getValue().cursor(), target);
       if (pages.size() >= MAX_CACHED_PAGES) {
         pages.clear();
       }

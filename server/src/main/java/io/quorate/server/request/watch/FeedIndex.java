@@ -1,6 +1,8 @@
 package io.quorate.server.request.watch;
 
+import com.google.common.collect.HashMultimap;
 import com.google.common.collect.Multiset;
+import com.google.common.collect.SetMultimap;
 import com.google.common.collect.TreeMultiset;
 import com.google.protobuf.ByteString;
 import io.quorate.server.request.watch.WatchTarget.Kind;
@@ -14,15 +16,24 @@ import java.util.Map;
 
 /**
  * Routes changes to the feeds whose targets they match, and limits the total size of the feeds. The
- * cost of a change depends on the number of distinct prefix lengths, not on the number of feeds.
- * Not thread-safe.
+ * cost of a change depends on the number of distinct prefix lengths, and on the number of ranges
+ * whose common prefix its key has. Not thread-safe.
  */
 final class FeedIndex {
   /** The events that one batch added to one feed. */
   private record Appended(Feed feed, long lastCounter, long bytes) {}
 
+  /** The name under which changes find a feed. For a range, it is the common prefix of its keys. */
+  private record Route(Kind kind, ByteString name) {
+    static Route of(WatchTarget target) {
+      return new Route(
+          target.kind(), target.kind() == Kind.RANGE ? target.commonPrefix() : target.name());
+    }
+  }
+
   private final long maxBytes;
   private final Map<WatchTarget, Feed> feeds = new HashMap<>();
+  private final SetMultimap<Route, Feed> routes = HashMultimap.create();
   private final Multiset<Integer> prefixLengths = TreeMultiset.create();
   private final Deque<Appended> appended = new ArrayDeque<>();
   private long bytes;
@@ -33,15 +44,19 @@ final class FeedIndex {
 
   /** Returns the feed of a target. A new feed receives the changes after the given counter. */
   Feed open(WatchTarget target, long counter) {
-    if (!feeds.containsKey(target) && target.kind() == Kind.PREFIX) {
-      prefixLengths.add(target.name().size());
+    Feed feed = feeds.computeIfAbsent(target, _ -> new Feed(target, counter));
+    Route route = Route.of(target);
+    if (routes.put(route, feed) && route.kind == Kind.RANGE) {
+      prefixLengths.add(route.name.size());
     }
-    return feeds.computeIfAbsent(target, _ -> new Feed(target, counter));
+    return feed;
   }
 
   void remove(Feed feed) {
-    if (feeds.remove(feed.target, feed) && feed.target.kind() == Kind.PREFIX) {
-      prefixLengths.remove(feed.target.name().size());
+    feeds.remove(feed.target, feed);
+    Route route = Route.of(feed.target);
+    if (routes.remove(route, feed) && route.kind == Kind.RANGE) {
+      prefixLengths.remove(route.name.size());
     }
     if (feeds.isEmpty()) {
       appended.clear();
@@ -71,7 +86,7 @@ final class FeedIndex {
         if (length > key.size()) {
           break;
         }
-        match(Kind.PREFIX, key.substring(0, length), mutation, matches);
+        match(Kind.RANGE, key.substring(0, length), mutation, matches);
       }
     }
     matches.forEach(this::append);
@@ -80,9 +95,8 @@ final class FeedIndex {
 
   private void match(
       Kind kind, ByteString name, Mutation mutation, Map<Feed, List<Mutation>> matches) {
-    for (boolean keysOnly : new boolean[] {false, true}) {
-      Feed feed = feeds.get(new WatchTarget(kind, name, keysOnly));
-      if (feed != null) {
+    for (Feed feed : routes.get(new Route(kind, name))) {
+      if (feed.target.matches(mutation)) {
         matches.computeIfAbsent(feed, _ -> new ArrayList<>()).add(mutation);
       }
     }

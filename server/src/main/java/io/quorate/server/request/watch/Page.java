@@ -2,6 +2,7 @@ package io.quorate.server.request.watch;
 
 import io.quorate.proto.v1.WatchEvent;
 import io.quorate.proto.v1.WatchResponse;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,17 +26,19 @@ record Page(@Nullable WatchResponse response, WatchCursor end, int heapBytes) {
    *
    * @param end the position that the watch reaches if all events fit
    */
-  static Page of(Iterable<Event> events, WatchCursor end) {
+  static Page of(Iterable<Event> events, WatchCursor end, WatchTarget target) {
     WatchResponse.Builder response = WatchResponse.newBuilder();
     WatchCursor last = end;
     int bytes = OVERHEAD_BYTES;
+    boolean mayEnd = false;
     for (Event event : events) {
-      if (bytes >= MAX_BYTES) {
+      if (bytes >= MAX_BYTES && mayEnd) {
         return new Page(finish(response, last), last, bytes);
       }
       response.addEvents(event.message());
       bytes += event.heapBytes();
       last = event.cursor();
+      mayEnd = target.mayEndPage(event.message());
     }
     return response.getEventsCount() == 0
         ? skipTo(end)
@@ -48,7 +51,7 @@ record Page(@Nullable WatchResponse response, WatchCursor end, int heapBytes) {
   }
 
   /** Returns a page with the events that fit in the serialized size, or null if none does. */
-  @Nullable Page truncate(int maxBytes) {
+  @Nullable Page truncate(int maxBytes, WatchTarget target) {
     if (response == null || heapBytes <= maxBytes) {
       return this;
     }
@@ -61,11 +64,29 @@ record Page(@Nullable WatchResponse response, WatchCursor end, int heapBytes) {
       }
       part.addEvents(event);
     }
+    for (int i = part.getEventsCount() - 1; i >= 0 && !target.mayEndPage(part.getEvents(i)); i--) {
+      part.removeEvents(i);
+    }
     if (part.getEventsCount() == 0) {
       return null;
     }
     WatchCursor last = WatchCursor.decode(part.getEventsList().getLast().getCursor());
     return new Page(finish(part, last), last, heapBytes);
+  }
+
+  /** Returns this page, which follows a cursor, without the events after a revision. */
+  Page upTo(long revision, WatchCursor after) {
+    if (response == null || end.revision() < revision) {
+      return this;
+    }
+    List<WatchEvent> events =
+        response.getEventsList().stream()
+            .takeWhile(event -> event.getRevision() <= revision)
+            .toList();
+    WatchCursor last =
+        (events.isEmpty() ? after : WatchCursor.decode(events.getLast().getCursor()))
+            .withRevision(revision);
+    return new Page(finish(WatchResponse.newBuilder().addAllEvents(events), last), last, heapBytes);
   }
 
   /**

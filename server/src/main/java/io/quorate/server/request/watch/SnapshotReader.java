@@ -102,7 +102,7 @@ final class SnapshotReader {
       return ChangeBatch.read(view, cursor)
           .toPage(
               change -> target.matches(change) && Bytes.copyOf(change.key()).compareTo(sent) <= 0,
-              target.keysOnly());
+              target);
     }
     WatchCursor head = WatchStart.head(view, cursor.group());
     Bytes from = sent.isEmpty() ? sent : sent.concat(LOWEST_SUFFIX);
@@ -112,14 +112,12 @@ final class SnapshotReader {
             : keys(view, from, head);
     return events.isEmpty()
         ? Page.snapshotComplete(head)
-        : Page.of(events, events.getLast().cursor());
+        : Page.of(events, events.getLast().cursor(), target);
   }
 
   private List<Event> keys(StateView view, Bytes from, WatchCursor head) {
-    Bytes name = Bytes.copyOf(target.name());
-    Bytes end =
-        target.kind() == WatchTarget.Kind.KEY ? name.concat(LOWEST_SUFFIX) : name.prefixEnd();
-    Bytes start = from.isEmpty() ? name : from;
+    Bytes start = from.isEmpty() ? Bytes.copyOf(target.name()) : from;
+    Bytes end = Bytes.copyOf(target.end());
     if (start.equals(end) && !end.isEmpty()) {
       return List.of();
     }

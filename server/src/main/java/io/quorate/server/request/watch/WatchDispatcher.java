@@ -11,6 +11,7 @@ import io.quorate.server.concurrent.NodeThreads;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -41,6 +42,11 @@ final class WatchDispatcher implements AutoCloseable {
   private final FeedIndex feeds;
 
   private final Set<Watcher> urgentWatchers = ConcurrentHashMap.newKeySet();
+
+  /**
+   * The watchers to signal once a revision has been dispatched, even if it has no event for them.
+   */
+  private final Map<Watcher, Long> awaitedRevisions = new ConcurrentHashMap<>();
 
   /** Null while there are no watchers. Written under the lock, after the feeds. */
   private volatile @Nullable Position position;
@@ -107,12 +113,30 @@ final class WatchDispatcher implements AutoCloseable {
 
   synchronized void unsubscribe(Feed feed, Watcher watcher) {
     urgentWatchers.remove(watcher);
+    awaitedRevisions.remove(watcher);
     if (feed.watchers.remove(watcher) && feed.watchers.isEmpty()) {
       feeds.remove(feed);
       if (feeds.isEmpty()) {
         position = null;
       }
     }
+  }
+
+  void signalAt(long revision, Watcher watcher) {
+    awaitedRevisions.put(watcher, revision);
+    wakeUp.signal();
+  }
+
+  private void signalReached() {
+    WatchCursor reached = dispatched();
+    awaitedRevisions.forEach(
+        (watcher, revision) -> {
+          if (reached != null
+              && revision <= reached.revision()
+              && awaitedRevisions.remove(watcher, revision)) {
+            watcher.signal();
+          }
+        });
   }
 
   /** Returns the position up to which all changes are in the feeds, or null without watchers. */
@@ -150,6 +174,7 @@ final class WatchDispatcher implements AutoCloseable {
             .filter(watcher -> watcher.generation() == current.generation)
             .forEach(watcher -> watcher.fail(error));
       }
+      signalReached();
       if (tick.isPast()) {
         onTick.accept(watchers());
         tick = Deadline.after(TICK);

@@ -202,16 +202,10 @@ sealed interface WatchStart {
     if (key == null || key.isEmpty()) {
       return;
     }
-    boolean inTarget =
-        switch (target.kind()) {
-          case KEY -> key.toByteString().equals(target.name());
-          case PREFIX -> key.toByteString().startsWith(target.name());
-          case COLLECTION -> true;
-        };
-    if (!inTarget) {
+    if (target.kind() != WatchTarget.Kind.COLLECTION && !target.contains(key.toByteString())) {
       throw RequestException.invalid(
-          "the cursor belongs to the snapshot of other keys; resume it with the same key or"
-              + " prefix");
+          "the cursor belongs to the snapshot of other keys; resume it with the same key,"
+              + " prefix or range");
     }
   }
 

@@ -19,6 +19,7 @@ final class Watcher implements WatchStream {
   private static final long PROGRESS_NANOS = Duration.ofMillis(850).toNanos();
 
   private static final int UNLIMITED = -1;
+  private static final long NONE = Long.MAX_VALUE;
 
   /** The parts that the watchers of a node share. */
   record Shared(
@@ -48,6 +49,10 @@ final class Watcher implements WatchStream {
 
   @GuardedBy("this")
   private boolean established;
+
+  /** The revision that the consumer has asked this watch to report. */
+  @GuardedBy("this")
+  private long requested = NONE;
 
   Watcher(
       Shared shared,
@@ -108,20 +113,25 @@ final class Watcher implements WatchStream {
     if (!established) {
       established = true;
       response = Page.finish(WatchResponse.newBuilder().setNode(shared.nodeName), cursor);
+    } else if (cursor.revision() >= requested) {
+      response = null;
     } else if (maxBytes == UNLIMITED) {
       response = nextEvents(dispatched);
     } else {
       Page recent = feed.read(cursor, dispatched);
-      Page page = recent == null ? null : recent.truncate(maxBytes);
+      Page page = recent == null ? null : recent.truncate(maxBytes, feed.target);
       if (page == null) {
         // Without progress marks, the client notices the delay and can move to another node.
         return null;
       }
-      cursor = page.end();
-      response = page.response();
+      response = advance(page);
     }
     long now = shared.clock.getAsLong();
-    if (response == null && now - lastResponseNanos >= PROGRESS_NANOS) {
+    boolean reached = cursor.revision() >= requested;
+    if (reached) {
+      requested = NONE;
+    }
+    if (response == null && (reached || now - lastResponseNanos >= PROGRESS_NANOS)) {
       response = Page.finish(WatchResponse.newBuilder(), cursor);
     }
     if (response != null) {
@@ -131,18 +141,30 @@ final class Watcher implements WatchStream {
     return response;
   }
 
-  private @Nullable WatchResponse nextEvents(WatchCursor dispatched) {
+  private synchronized @Nullable WatchResponse nextEvents(WatchCursor dispatched) {
     while (true) {
       Page recent = feed.read(cursor, dispatched);
       Page page = recent != null ? recent : stored(cursor);
       if (page == null) {
         return null;
       }
-      cursor = page.end();
-      if (recent != null || page.response() != null) {
-        return page.response();
+      WatchResponse response = advance(page);
+      if (recent != null || response != null || cursor.revision() >= requested) {
+        return response;
       }
     }
+  }
+
+  private synchronized @Nullable WatchResponse advance(Page page) {
+    Page taken = page.upTo(requested, cursor);
+    cursor = taken.end();
+    return taken.response();
+  }
+
+  @Override
+  public synchronized void requestProgress(long revision) {
+    requested = revision;
+    shared.dispatcher.signalAt(revision, this);
   }
 
   /** Returns the page after a cursor if it has been read from disk, and otherwise requests it. */
@@ -171,7 +193,7 @@ final class Watcher implements WatchStream {
 
   private Page readChanges(WatchCursor after) {
     try (StateView view = shared.source.view(generation)) {
-      return ChangeBatch.read(view, after).toPage(feed.target::matches, feed.target.keysOnly());
+      return ChangeBatch.read(view, after).toPage(feed.target::matches, feed.target);
     }
   }
 

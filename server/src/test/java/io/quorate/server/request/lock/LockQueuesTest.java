@@ -75,6 +75,9 @@ class LockQueuesTest {
     }
 
     @Override
+    public void requestProgress(long revision) {}
+
+    @Override
     public void onAvailable(Runnable listener) {}
 
     @Override

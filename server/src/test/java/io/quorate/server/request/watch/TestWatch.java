@@ -23,7 +23,7 @@ final class TestWatch implements AutoCloseable {
   /** The response that established the watch. */
   final WatchResponse first;
 
-  private final WatchStream stream;
+  final WatchStream stream;
   private final Semaphore available = new Semaphore(0);
 
   TestWatch(WatchStream stream) {

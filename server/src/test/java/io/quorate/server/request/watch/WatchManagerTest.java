@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -137,6 +138,59 @@ class WatchManagerTest {
     key.expect("PUT a/1=x;");
     all.expect("PUT a/1", "DELETE a/old", "PUT b;", "PUT a/10;");
     assertEquals(events, watch(node, PREFIX + at(prefix.first.getCursor())).events(3));
+  }
+
+  @Test
+  void aRangeSelectsItsKeysInNewChangesOlderChangesAndSnapshots() {
+    WatchedState node = node();
+    String range = "range { start: 'a/2' end: 'a/4' } ";
+    TestWatch bounded = watch(node, range);
+    TestWatch open = watch(node, "range { start: 'a/4' }");
+    watch(node, PREFIX).close();
+    List.of("a/1", "a/2", "a/4", "b", "a/39").forEach(key -> node.put(key, ""));
+
+    var expected = List.of("PUT a/2;", "PUT a/39;");
+    assertEquals(expected, describe(bounded.events(2)));
+    open.expect("PUT a/4;", "PUT b;");
+    bounded.close();
+    assertEquals(expected, describe(watch(node, range + "start_revision: 1").events(2)));
+    assertEquals(expected, describe(watch(node, range + SNAPSHOT).snapshot()));
+    assertEquals(ErrorCode.INVALID_ARGUMENT, rejection(node, "range { start: 'a' end: 'a' }"));
+  }
+
+  @Test
+  void aWholeTransactionIsSplitNeitherByThePageSizeNorByALackOfMemory() {
+    WatchedState node = node();
+    String whole = PREFIX + "whole_transactions: true ";
+    TestWatch first = watch(node, whole);
+    TestWatch second = watch(node, whole);
+    String large = "then { put { key: 'a/2' value: '" + "x".repeat(Page.MAX_BYTES) + "' } }";
+    node.write(
+        "transaction { then { put { key: 'a/1' } } " + large + " then { put { key: 'a/3' } } }",
+        "put { key: 'a/4' }");
+
+    assertEquals(3, first.next().getEventsCount());
+    assertNull(second.stream.pollRecent(1000));
+    first.close();
+    second.close();
+    assertEquals(3, watch(node, whole + "start_revision: 1").next().getEventsCount());
+  }
+
+  @Test
+  void requestedProgressArrivesWithoutDelayAndBeforeLaterEvents() {
+    WatchedState node = node();
+    TestWatch busy = watch(node, PREFIX);
+    TestWatch idle = watch(node, "key: 'idle'");
+    long revision = busy.first.getRevision() + 2;
+    busy.stream.requestProgress(revision);
+    idle.stream.requestProgress(revision);
+    node.write("put { key: 'a/1' }", "put { key: 'b' }", "put { key: 'a/2' }");
+
+    assertEquals(revision + 1, idle.next().getRevision());
+    WatchResponse progress = busy.next();
+    assertEquals(revision, progress.getRevision());
+    assertEquals(List.of("PUT a/1;"), describe(progress.getEventsList()));
+    busy.expect("PUT a/2;");
   }
 
   @Test
