@@ -137,7 +137,14 @@ final class FakeKv extends KvGrpc.KvImplBase {
               .build();
       case LIST_COLLECTIONS, GET_DOCUMENTS, QUERY_DOCUMENTS, COUNT_DOCUMENTS, SEARCH_DOCUMENTS ->
           cluster.store().read(view -> documents(view, request, reply)).build();
-      case LEASE_GET, LIST_CHANGES, HISTORY, LIST_LOCKS, USAGE, KIND_NOT_SET ->
+      case LEASE_GET,
+          LIST_CHANGES,
+          HISTORY,
+          LIST_LOCKS,
+          GET_RANGE,
+          TRANSACTION,
+          USAGE,
+          KIND_NOT_SET ->
           throw new IllegalArgumentException("this read type is not implemented by the fake");
     };
   }

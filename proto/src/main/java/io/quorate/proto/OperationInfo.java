@@ -2,6 +2,7 @@ package io.quorate.proto;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import io.quorate.proto.v1.Compare;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Transaction;
@@ -9,6 +10,7 @@ import io.quorate.proto.v1.WriteTarget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Consumer;
 
 /**
  * Describes which data an operation uses, and how. Code that treats operations alike, such as key
@@ -19,7 +21,7 @@ import java.util.Locale;
  * @param collection the name of the collection, or empty
  * @param ids the IDs of the documents
  * @param valueBytes the size of the largest value, document or update that the operation stores
- * @param leaseId the lease that the operation attaches its keys to, or 0
+ * @param usesLease whether the operation may leave its keys attached to a lease
  * @param returnsValues whether the result may contain stored values, and may therefore be large
  */
 public record OperationInfo(
@@ -29,7 +31,7 @@ public record OperationInfo(
     String collection,
     List<String> ids,
     int valueBytes,
-    long leaseId,
+    boolean usesLease,
     boolean returnsValues) {
   /** The kind of data that an operation uses. */
   public enum Scope {
@@ -70,17 +72,21 @@ public record OperationInfo(
             Effect.STORE,
             List.of(put.getKey()),
             put.getValue().size(),
-            put.getLeaseId(),
+            put.getLeaseId() != 0 || put.getKeepLease(),
             put.getReturnPrevious());
       }
       case DELETE -> {
         var delete = operation.getDelete();
-        yield onKeys(Effect.DELETE, List.of(delete.getKey()), 0, 0, delete.getReturnPrevious());
+        yield onKeys(Effect.DELETE, List.of(delete.getKey()), 0, false, delete.getReturnPrevious());
       }
-      case GET -> onKeys(Effect.READ, List.of(operation.getGet().getKey()), 0, 0, true);
+      case GET -> onKeys(Effect.READ, List.of(operation.getGet().getKey()), 0, false, true);
       case DELETE_RANGE -> {
         var range = operation.getDeleteRange();
-        yield onRange(Effect.DELETE, range.getStart(), range.getEnd());
+        yield onRange(Effect.DELETE, range.getStart(), range.getEnd(), range.getReturnPrevious());
+      }
+      case GET_RANGE -> {
+        var range = operation.getGetRange();
+        yield onRange(Effect.READ, range.getStart(), range.getEnd(), true);
       }
       case PUT_DOCUMENTS -> {
         var documents = operation.getPutDocuments().getDocumentsList();
@@ -117,33 +123,38 @@ public record OperationInfo(
       case OPEN_SESSION, CLOSE_SESSION -> on(Scope.SESSION, Effect.OTHER, false);
       case COMPACT -> on(Scope.HISTORY, Effect.OTHER, false);
       case RESOLVE -> on(Scope.SESSION, Effect.OTHER, true);
-      case KIND_NOT_SET -> onKeys(Effect.READ, List.of(), 0, 0, false);
+      case KIND_NOT_SET -> onKeys(Effect.READ, List.of(), 0, false, false);
     };
   }
 
   private static OperationInfo onKeys(
-      Effect effect, List<ByteString> keys, int valueBytes, long leaseId, boolean returnsValues) {
+      Effect effect,
+      List<ByteString> keys,
+      int valueBytes,
+      boolean usesLease,
+      boolean returnsValues) {
     return new OperationInfo(
-        Scope.KEYS, effect, keys, "", List.of(), valueBytes, leaseId, returnsValues);
+        Scope.KEYS, effect, keys, "", List.of(), valueBytes, usesLease, returnsValues);
   }
 
-  private static OperationInfo onRange(Effect effect, ByteString start, ByteString end) {
+  private static OperationInfo onRange(
+      Effect effect, ByteString start, ByteString end, boolean returnsValues) {
     return new OperationInfo(
-        Scope.KEY_RANGE, effect, List.of(start, end), "", List.of(), 0, 0, false);
+        Scope.KEY_RANGE, effect, List.of(start, end), "", List.of(), 0, false, returnsValues);
   }
 
   private static OperationInfo onDocuments(
       Effect effect, String collection, List<String> ids, int valueBytes) {
     return new OperationInfo(
-        Scope.DOCUMENTS, effect, List.of(), collection, ids, valueBytes, 0, false);
+        Scope.DOCUMENTS, effect, List.of(), collection, ids, valueBytes, false, false);
   }
 
   private static OperationInfo onCollection(Effect effect, String name) {
-    return new OperationInfo(Scope.COLLECTION, effect, List.of(), name, List.of(), 0, 0, false);
+    return new OperationInfo(Scope.COLLECTION, effect, List.of(), name, List.of(), 0, false, false);
   }
 
   private static OperationInfo on(Scope scope, Effect effect, boolean returnsValues) {
-    return new OperationInfo(scope, effect, List.of(), "", List.of(), 0, 0, returnsValues);
+    return new OperationInfo(scope, effect, List.of(), "", List.of(), 0, false, returnsValues);
   }
 
   /** Returns the name of an operation's kind, such as {@code delete_range}. */
@@ -157,14 +168,34 @@ public record OperationInfo(
     return (Message) operation.getField(Operation.getDescriptor().findFieldByNumber(number));
   }
 
-  /** Returns the operations in both branches of a transaction, or else the operation itself. */
+  /**
+   * Returns the operations in both branches of a transaction, or else the operation itself. A
+   * nested transaction is replaced by its own steps.
+   */
   public static List<Operation> steps(Operation operation) {
     if (!operation.hasTransaction()) {
       return List.of(operation);
     }
-    var steps = new ArrayList<>(operation.getTransaction().getThenList());
-    steps.addAll(operation.getTransaction().getOtherwiseList());
+    var steps = new ArrayList<Operation>();
+    walk(operation, steps::add);
+    steps.removeIf(Operation::hasTransaction);
     return steps;
+  }
+
+  /** Returns the comparisons of an operation, including those of all nested transactions. */
+  public static List<Compare> compares(Operation operation) {
+    if (!operation.hasTransaction()) {
+      return List.of();
+    }
+    var compares = new ArrayList<Compare>();
+    walk(operation, step -> compares.addAll(step.getTransaction().getComparesList()));
+    return compares;
+  }
+
+  private static void walk(Operation operation, Consumer<Operation> visitor) {
+    visitor.accept(operation);
+    operation.getTransaction().getThenList().forEach(step -> walk(step, visitor));
+    operation.getTransaction().getOtherwiseList().forEach(step -> walk(step, visitor));
   }
 
   /** Returns the operations that a transaction runs, given whether its comparisons hold. */

@@ -37,6 +37,7 @@ public sealed interface Command {
         case PUT,
             DELETE,
             GET,
+            GET_RANGE,
             DELETE_RANGE,
             LEASE_GRANT,
             LEASE_KEEP_ALIVE,

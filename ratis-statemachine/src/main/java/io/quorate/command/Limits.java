@@ -16,8 +16,20 @@ public final class Limits {
    */
   public static final int ENTRY_COMMANDS = 4096;
 
-  /** The maximum number of operations in a transaction, counting the compares and both branches. */
+  /**
+   * The maximum number of operations in a transaction, counting the compares and both branches at
+   * every level.
+   */
   public static final int TRANSACTION_OPERATIONS = 512;
+
+  /**
+   * The maximum number of levels of nested transactions, including the outermost. With the deepest
+   * document or filter, a log entry must stay within protobuf's limit of 100 nested messages.
+   */
+  public static final int TRANSACTION_DEPTH = 8;
+
+  /** The size that each record of a range adds to a result, apart from its key and value. */
+  public static final long RECORD_OVERHEAD_BYTES = 128;
 
   /** The maximum number of rolled-back requests that one transaction restores. */
   public static final int REPLAYED_REQUESTS = 256;

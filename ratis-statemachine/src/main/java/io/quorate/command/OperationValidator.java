@@ -10,6 +10,7 @@ import io.quorate.proto.v1.DeleteDocuments;
 import io.quorate.proto.v1.DeleteRange;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Fields;
+import io.quorate.proto.v1.GetRange;
 import io.quorate.proto.v1.LeaseGrant;
 import io.quorate.proto.v1.OpenSession;
 import io.quorate.proto.v1.Operation;
@@ -39,16 +40,25 @@ import java.util.List;
  * <p>A stricter check here would reject entries that are already logged. Add it to the server's
  * {@code WriteValidator} instead.
  */
-final class OperationValidator {
-  private boolean inTransaction;
+public final class OperationValidator {
+  /** Whether the operation is served from a snapshot instead of being logged. */
+  private final boolean readOnly;
+
+  /** The number of transactions that enclose the current operation. */
+  private int depth;
+
+  /** The number of comparisons and steps in the transactions checked so far. */
+  private int operations;
 
   /** The size of the keys, IDs and data checked so far, for the limit of a transaction. */
   private long bytes;
 
-  /** The number of documents in the current branch of a transaction. */
+  /** The highest number of documents that the steps up to the current one can write. */
   private int documents;
 
-  private OperationValidator() {}
+  private OperationValidator(boolean readOnly) {
+    this.readOnly = readOnly;
+  }
 
   /**
    * Returns the normalized operation.
@@ -56,7 +66,18 @@ final class OperationValidator {
    * @throws InvalidCommandException if the operation is invalid or too large
    */
   static Operation validate(Operation operation) {
-    return new OperationValidator().normalize(operation);
+    return new OperationValidator(false).normalize(operation);
+  }
+
+  /** Validates an operation that will be served from a snapshot, and therefore must not write. */
+  public static Operation validateRead(Operation operation) {
+    for (Operation step : OperationInfo.steps(operation)) {
+      if (OperationInfo.of(step).effect() != OperationInfo.Effect.READ) {
+        throw new InvalidCommandException(
+            "a read-only transaction cannot contain writes; found " + OperationInfo.name(step));
+      }
+    }
+    return new OperationValidator(true).normalize(operation);
   }
 
   private Operation normalize(Operation operation) {
@@ -72,6 +93,10 @@ final class OperationValidator {
       }
       case GET -> {
         checkKey(operation.getGet().getKey());
+        yield operation;
+      }
+      case GET_RANGE -> {
+        check(operation.getGetRange());
         yield operation;
       }
       case DELETE_RANGE ->
@@ -156,7 +181,7 @@ final class OperationValidator {
           "invalid precondition: specify either absent, or a positive revision, version or"
               + " create revision");
     }
-    if (inTransaction) {
+    if (depth > 0) {
       throw new InvalidCommandException(
           "operations in a transaction cannot have preconditions; use compares instead");
     }
@@ -175,6 +200,33 @@ final class OperationValidator {
     if (put.hasTtlMs() && put.getLeaseId() != 0) {
       throw new InvalidCommandException("a key can have a time to live or a lease, but not both");
     }
+    if (put.getKeepValue() && !put.getValue().isEmpty()) {
+      throw new InvalidCommandException("a put that keeps the value cannot also specify one");
+    }
+    if (put.getKeepLease() && (put.hasTtlMs() || put.getLeaseId() != 0)) {
+      throw new InvalidCommandException(
+          "a put that keeps the lease cannot also specify a lease or a time to live");
+    }
+  }
+
+  private void check(GetRange range) {
+    checkBounds(range.getStart(), range.getEnd());
+    if (range.getOrder() == GetRange.Order.UNRECOGNIZED) {
+      throw new InvalidCommandException(
+          "order " + range.getOrderValue() + " is not supported by this version");
+    }
+    if (range.getMinRevision() < 0
+        || range.getMaxRevision() < 0
+        || range.getMinCreateRevision() < 0
+        || range.getMaxCreateRevision() < 0) {
+      throw new InvalidCommandException("the revision filters of a range must be 0 to 2^63 - 1");
+    }
+  }
+
+  /** The bound directly after a key is one byte longer than that key. */
+  private void checkBounds(ByteString start, ByteString end) {
+    checkSize("range start", start, Limits.KEY_BYTES + 1);
+    checkSize("range end", end, Limits.KEY_BYTES + 1);
   }
 
   private static void checkId(String name, long id) {
@@ -184,28 +236,37 @@ final class OperationValidator {
   }
 
   private DeleteRange normalize(DeleteRange range) {
+    if (range.getComplete() && range.getLimit() != 0) {
+      throw new InvalidCommandException("a complete range delete cannot have a limit");
+    }
     int limit = range.getLimit() == 0 ? Limits.KEYS_PER_CHUNK : range.getLimit();
     if (limit < 1 || limit > Limits.KEYS_PER_CHUNK) {
       throw new InvalidCommandException(
           "delete-range limit must be 1 to " + Limits.KEYS_PER_CHUNK + "; found " + limit);
     }
-    checkSize("range start", range.getStart(), Limits.KEY_BYTES);
-    checkSize("range end", range.getEnd(), Limits.KEY_BYTES);
+    checkBounds(range.getStart(), range.getEnd());
     Bytes start = Bytes.copyOf(range.getStart());
     Bytes end = Bytes.copyOf(range.getEnd());
     if (!end.isEmpty() && start.compareTo(end) >= 0) {
       throw new InvalidCommandException(
           "the range is empty: start " + start + " is not before end " + end);
     }
-    return range.toBuilder().setLimit(limit).build();
+    return range.getComplete() ? range : range.toBuilder().setLimit(limit).build();
   }
 
   private Transaction normalize(Transaction transaction) {
-    int operations =
+    if (transaction.hasReplay() && (depth > 0 || readOnly)) {
+      throw new InvalidCommandException("a nested or read-only transaction cannot replay requests");
+    }
+    if (++depth > Limits.TRANSACTION_DEPTH) {
+      throw new TooLargeException(
+          "transactions may be nested at most %s levels deep".formatted(Limits.TRANSACTION_DEPTH));
+    }
+    operations +=
         transaction.getComparesCount()
             + transaction.getThenCount()
             + transaction.getOtherwiseCount();
-    if (operations == 0 && !transaction.hasReplay()) {
+    if (operations == 0 && !readOnly && !transaction.hasReplay()) {
       throw new InvalidCommandException("a transaction needs at least one compare or operation");
     }
     if (operations > Limits.TRANSACTION_OPERATIONS) {
@@ -213,13 +274,17 @@ final class OperationValidator {
           "transaction has %s compares and operations, but at most %s are allowed"
               .formatted(operations, Limits.TRANSACTION_OPERATIONS));
     }
-    inTransaction = true;
     var normalized = Transaction.newBuilder();
     for (Compare compare : transaction.getComparesList()) {
       normalized.addCompares(normalize(compare));
     }
+    int documentsBefore = documents;
     normalized.addAllThen(normalizeBranch(transaction.getThenList()));
+    int documentsAfterThen = documents;
+    documents = documentsBefore;
     normalized.addAllOtherwise(normalizeBranch(transaction.getOtherwiseList()));
+    documents = Math.max(documents, documentsAfterThen);
+    depth--;
     if (bytes > Limits.TRANSACTION_BYTES) {
       throw new TooLargeException(
           "transaction has %s bytes, but at most %s are allowed"
@@ -233,13 +298,12 @@ final class OperationValidator {
   }
 
   private List<Operation> normalizeBranch(List<Operation> steps) {
-    documents = 0;
     var normalized = new ArrayList<Operation>(steps.size());
     for (Operation step : steps) {
       normalized.add(
           switch (OperationInfo.of(step).scope()) {
-            case KEYS, KEY_RANGE, DOCUMENTS -> normalize(step);
-            case COLLECTION, TRANSACTION, LEASE, SESSION, HISTORY ->
+            case KEYS, KEY_RANGE, DOCUMENTS, TRANSACTION -> normalize(step);
+            case COLLECTION, LEASE, SESSION, HISTORY ->
                 throw new InvalidCommandException(
                     "a transaction may contain only operations on keys and documents; found "
                         + OperationInfo.name(step));
@@ -261,6 +325,9 @@ final class OperationValidator {
     DocumentValidator.checkCollectionName(compare.getDocument().getCollection());
     Compare inner = compare.getDocument().getCompare();
     check(inner);
+    if (compare.hasEnd() || inner.hasEnd()) {
+      throw new InvalidCommandException("cannot compare a range of documents");
+    }
     if (inner.hasValue() || inner.hasLeaseId()) {
       throw new InvalidCommandException(
           "cannot compare the %s of a document; only keys have one"
@@ -285,7 +352,11 @@ final class OperationValidator {
       throw new InvalidCommandException(
           "relation " + compare.getRelationValue() + " is not supported by this version");
     }
-    checkKey(compare.getKey());
+    if (compare.hasEnd()) {
+      checkBounds(compare.getKey(), compare.getEnd());
+    } else {
+      checkKey(compare.getKey());
+    }
     checkValue(compare.getValue());
     if (number < 0) {
       throw new InvalidCommandException(
@@ -406,7 +477,7 @@ final class OperationValidator {
     Fields filter = DocumentValidator.normalize(delete.getFilter(), true);
     var _ = Filter.of(filter);
     checkBatch(ids.size(), size(ids) + filter.getSerializedSize());
-    boolean atomic = inTransaction || !PreconditionCheck.isNone(delete.getPrecondition());
+    boolean atomic = depth > 0 || !PreconditionCheck.isNone(delete.getPrecondition());
     return delete.toBuilder()
         .clearIds()
         .addAllIds(ids)

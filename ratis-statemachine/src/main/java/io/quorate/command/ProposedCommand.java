@@ -96,7 +96,7 @@ public record ProposedCommand(
       return false;
     }
     OperationInfo info = OperationInfo.of(operation);
-    return info.scope() == OperationInfo.Scope.KEYS && info.leaseId() == 0;
+    return info.scope() == OperationInfo.Scope.KEYS && !info.usesLease();
   }
 
   /** Returns the client's operation, or an empty message if the leader proposed this command. */
@@ -115,6 +115,8 @@ public record ProposedCommand(
     return operation().hasPut()
         && PreconditionCheck.isNone(put.getPrecondition())
         && put.getLeaseId() == 0
+        && !put.getKeepValue()
+        && !put.getKeepLease()
         && !put.getReturnPrevious()
         && idempotencyKey == null;
   }

@@ -2,10 +2,14 @@ package io.quorate.command;
 
 import io.quorate.proto.v1.Empty;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.GetResult;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Rejected;
 import io.quorate.proto.v1.ResolveResult;
 import io.quorate.proto.v1.TransactionResult;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Common results of commands. A result is identical on all nodes, and the same message is stored in
@@ -53,10 +57,45 @@ public final class Results {
     return result.hasRejected()
         || (result.hasTransaction()
             && !transaction.getSucceeded()
-            && transaction.getResultsList().stream().allMatch(OperationResult::hasGet));
+            && steps(result).allMatch(Results::isRead));
   }
 
-  /** Returns the size of the stored values that a result contains. */
+  /** Returns the results of a transaction's steps at all levels, or else the result itself. */
+  public static Stream<OperationResult> steps(OperationResult result) {
+    return result.hasTransaction()
+        ? result.getTransaction().getResultsList().stream().flatMap(Results::steps)
+        : Stream.of(result);
+  }
+
+  public static boolean isRead(OperationResult result) {
+    return result.hasGet() || result.hasGetRange();
+  }
+
+  /** Returns the result of a get, given the key's record or null if it is absent. */
+  public static OperationResult found(@Nullable KeyValue record) {
+    var result = GetResult.newBuilder();
+    if (record != null) {
+      result.setFound(true).setKv(record.toProto());
+    }
+    return OperationResult.newBuilder().setGet(result).build();
+  }
+
+  /** Returns the rejection of a request whose {@link #valueBytes} would exceed a limit. */
+  public static OperationResult tooLarge(long maxBytes) {
+    return rejected(
+        ErrorCode.RESULT_TOO_LARGE,
+        "the records that the request returns exceed the limit of "
+            + maxBytes
+            + " bytes; read fewer keys at a time");
+  }
+
+  private static long recordBytes(List<io.quorate.proto.v1.KeyValue> records) {
+    return records.stream()
+        .mapToLong(kv -> Limits.RECORD_OVERHEAD_BYTES + kv.getKey().size() + kv.getValue().size())
+        .sum();
+  }
+
+  /** Returns the size of the stored values in a result, and of the whole records of ranges. */
   public static long valueBytes(OperationResult result) {
     return switch (result.getKindCase()) {
       case PUT -> result.getPut().getPrevious().getValue().size();
@@ -65,8 +104,9 @@ public final class Results {
       case TRANSACTION ->
           result.getTransaction().getResultsList().stream().mapToLong(Results::valueBytes).sum();
       case RESOLVE -> valueBytes(result.getResolve().getResult());
-      case DELETE_RANGE,
-          LEASE,
+      case GET_RANGE -> recordBytes(result.getGetRange().getKvsList());
+      case DELETE_RANGE -> recordBytes(result.getDeleteRange().getPreviousList());
+      case LEASE,
           SESSION,
           REJECTED,
           EMPTY,

@@ -29,6 +29,7 @@ import io.quorate.store.BigEndianLongs;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Hash128;
 import io.quorate.store.Keyspace;
+import io.quorate.store.StateReader;
 import io.quorate.store.WorkBudget;
 import java.util.ArrayList;
 import java.util.List;
@@ -429,9 +430,9 @@ public final class DocumentTable {
    * Returns a document without its metadata, for evaluating a transaction's conditions. Returns
    * null if the document does not exist.
    */
-  public @Nullable Document find(String collection, String id) {
-    StoredCollection stored = StoredCollection.find(batch, collection);
-    DocumentRecord record = stored == null ? null : DocumentRecord.find(batch, stored.keyOf(id));
+  public static @Nullable Document find(StateReader state, String collection, String id) {
+    StoredCollection stored = StoredCollection.find(state, collection);
+    DocumentRecord record = stored == null ? null : DocumentRecord.find(state, stored.keyOf(id));
     return record == null ? null : record.describe(id).build();
   }
 

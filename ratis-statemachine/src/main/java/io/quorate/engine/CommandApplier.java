@@ -32,6 +32,7 @@ import io.quorate.lease.LeaseTable;
 import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.AuthPolicy;
 import io.quorate.proto.v1.Collection;
+import io.quorate.proto.v1.DeleteRange;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.OpenSession;
@@ -154,6 +155,9 @@ final class CommandApplier {
     /** The user of the command that is being executed. */
     private Requester requester = Requester.NONE;
 
+    /** The number of keys that the current transaction's partial range deletes may still remove. */
+    private int remainingDeletes;
+
     EntryContext(Batch batch) {
       this.batch = batch;
       this.idempotency = new IdempotencyTable(batch, IdempotencyTable.Quota.DEFAULT);
@@ -244,10 +248,12 @@ final class CommandApplier {
         return true;
       }
       batch.budget().beginOperation();
-      boolean finished =
+      // Keys in the other branches are skipped, because they could exhaust the work limit.
+      List<Operation> steps =
           operation.hasTransaction()
-              ? applierOf(operation.getTransaction()).expireKeys()
-              : kv.expireKeysOf(List.of(operation));
+              ? new TransactionPlan(operation.getTransaction(), kv.keys(), batch).steps()
+              : List.of(operation);
+      boolean finished = !batch.budget().isExhausted() && kv.expireKeysOf(steps);
       if (changes.hasDataChanges()) {
         var _ = revisions.take(batch);
       }
@@ -356,7 +362,9 @@ final class CommandApplier {
         case PUT -> kv.put(operation.getPut());
         case DELETE -> kv.delete(operation.getDelete());
         case GET -> kv.get(operation.getGet());
-        case DELETE_RANGE -> kv.deleteRange(operation.getDeleteRange());
+        case GET_RANGE -> atomically(() -> kv.getRange(operation.getGetRange()));
+        case DELETE_RANGE ->
+            kv.deleteRange(operation.getDeleteRange(), operation.getDeleteRange().getComplete());
         case TRANSACTION -> transaction(operation.getTransaction(), proposed, ordinal);
         case LEASE_GRANT ->
             leases.grant(operation.getLeaseGrant(), derivedId(ordinal), requester.user());
@@ -387,7 +395,8 @@ final class CommandApplier {
 
     private OperationResult transaction(
         Transaction transaction, ProposedCommand proposed, int ordinal) {
-      OperationResult foreignLease = leases.checkCompares(transaction.getComparesList(), requester);
+      OperationResult foreignLease =
+          leases.checkCompares(OperationInfo.compares(proposed.operation()), requester);
       if (foreignLease != null) {
         return foreignLease;
       }
@@ -396,16 +405,35 @@ final class CommandApplier {
             .setTransaction(TransactionResult.getDefaultInstance())
             .build();
       }
+      remainingDeletes = Limits.KEYS_PER_CHUNK;
       OperationResult result =
-          atomically(() -> applierOf(transaction).apply(step -> execute(step, proposed, ordinal)));
+          atomically(
+              () -> {
+                var plan = new TransactionPlan(transaction, kv.keys(), batch);
+                return batch.budget().isExhausted()
+                    ? batch.budget().rejection()
+                    : plan.run(
+                        Limits.TRANSACTION_BYTES,
+                        (step, _) -> executeStep(step, proposed, ordinal));
+              });
       if (result.getTransaction().getSucceeded()) {
         transaction.getReplay().getRequestsList().forEach(this::recordReplayed);
       }
       return result;
     }
 
-    private TransactionApplier applierOf(Transaction transaction) {
-      return new TransactionApplier(transaction, batch.budget(), kv, documents);
+    private OperationResult executeStep(Operation step, ProposedCommand proposed, int ordinal) {
+      if (batch.budget().isExhausted()) {
+        return batch.budget().rejection();
+      }
+      DeleteRange range = step.getDeleteRange();
+      if (!step.hasDeleteRange() || range.getComplete()) {
+        return execute(step, proposed, ordinal);
+      }
+      int limit = Math.min(range.getLimit(), remainingDeletes);
+      OperationResult result = kv.deleteRange(range.toBuilder().setLimit(limit).build(), true);
+      remainingDeletes -= result.getDeleteRange().getDeleted();
+      return result;
     }
 
     /** Another epoch may reuse the counters of the change log, so the client must read it again. */
@@ -443,7 +471,7 @@ final class CommandApplier {
      * have changed before the replay, so a watch must fail instead of continuing from the replay.
      */
     private static long readRevision(OperationResult result) {
-      return result.getTransaction().getResultsList().stream().anyMatch(OperationResult::hasGet)
+      return Results.steps(result).anyMatch(Results::isRead)
           ? AppliedCommand.stateRevision(result)
           : 0;
     }

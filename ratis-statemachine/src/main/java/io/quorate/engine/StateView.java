@@ -13,6 +13,7 @@ import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.KeyValue;
 import io.quorate.command.Requester;
+import io.quorate.command.Results;
 import io.quorate.command.TermIndex;
 import io.quorate.digest.DigestVerification;
 import io.quorate.digest.RangeDigest;
@@ -20,8 +21,10 @@ import io.quorate.document.DocumentQuery;
 import io.quorate.document.DocumentSearch;
 import io.quorate.document.RecallScan;
 import io.quorate.document.SearchIndex;
+import io.quorate.kv.KeySource;
 import io.quorate.kv.KvCache;
 import io.quorate.kv.KvQuery;
+import io.quorate.kv.RangeQuery;
 import io.quorate.kv.RangeScanPage;
 import io.quorate.lease.LeaseInfo;
 import io.quorate.lease.LeaseQuery;
@@ -36,6 +39,8 @@ import io.quorate.proto.v1.GetDocuments;
 import io.quorate.proto.v1.History;
 import io.quorate.proto.v1.ListChanges;
 import io.quorate.proto.v1.ListCollections;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.QueryDocuments;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.SearchDocuments;
@@ -226,6 +231,31 @@ public final class StateView implements AutoCloseable {
       Bytes start, Bytes end, int limit, long byteBudget, boolean keysOnly) {
     return KvQuery.scan(
         reader, reader::scanDescending, head.timeMs(), start, end, limit, byteBudget, keysOnly);
+  }
+
+  /**
+   * Runs a validated get, range read or read-only transaction.
+   *
+   * @param maxBytes the limit on {@link Results#valueBytes}, above which the result is a rejection
+   */
+  public OperationResult evaluate(Operation operation, long maxBytes) {
+    return operation.hasTransaction()
+        ? new TransactionPlan(operation.getTransaction(), keys(), reader)
+            .run(maxBytes, (step, usedBytes) -> evaluateStep(step, maxBytes, usedBytes))
+        : evaluateStep(operation, maxBytes, 0);
+  }
+
+  private OperationResult evaluateStep(Operation step, long maxBytes, long usedBytes) {
+    if (step.hasGetRange()) {
+      return RangeQuery.run(keys(), step.getGetRange(), maxBytes, usedBytes);
+    }
+    OperationResult result = Results.found(keys().get(Bytes.copyOf(step.getGet().getKey())));
+    reader.retain((long) RangeQuery.COPIES * result.getSerializedSize());
+    return result;
+  }
+
+  private KeySource keys() {
+    return new KeySource(reader, head.timeMs(), key -> get(key).orElse(null));
   }
 
   public Optional<LeaseInfo> lease(long leaseId) {

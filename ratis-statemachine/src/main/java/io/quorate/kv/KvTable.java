@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.quorate.command.Bytes;
 import io.quorate.command.Command;
 import io.quorate.command.KeyValue;
+import io.quorate.command.Limits;
 import io.quorate.command.PreconditionCheck;
 import io.quorate.command.ProposedCommand;
 import io.quorate.command.Results;
@@ -12,8 +13,9 @@ import io.quorate.proto.v1.Delete;
 import io.quorate.proto.v1.DeleteRange;
 import io.quorate.proto.v1.DeleteRangeResult;
 import io.quorate.proto.v1.DeleteResult;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Get;
-import io.quorate.proto.v1.GetResult;
+import io.quorate.proto.v1.GetRange;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Precondition;
@@ -31,6 +33,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,6 +73,7 @@ public final class KvTable {
   private final HeaderTable headers;
   private final KeyExpiryIndex expiries;
   private final Listener effects;
+  private final KeySource keys;
 
   /** The headers that {@link #prefetch} has found, as they were before the entry. */
   private final Map<Bytes, RecordHeader> prefetched = new LinkedHashMap<>();
@@ -84,6 +88,44 @@ public final class KvTable {
     this.headers = headers;
     this.expiries = expiries;
     this.effects = effects;
+    this.keys = new LiveKeys();
+  }
+
+  /** Returns the current keys. Reading a key whose time to live has passed deletes it instead. */
+  public KeySource keys() {
+    return keys;
+  }
+
+  private final class LiveKeys extends KeySource {
+    LiveKeys() {
+      super(batch, batch.timeMs(), KvTable.this::getOrExpire);
+    }
+
+    @Override
+    public boolean isExhausted() {
+      return batch.budget().isExhausted();
+    }
+
+    @Override
+    void scan(Bytes start, Bytes end, boolean descending, Predicate<Row> visitor) {
+      // The seek is work even if it finds nothing.
+      batch.budget().read(start.size());
+      var due = new ArrayList<KeyValue>();
+      super.scan(
+          start,
+          end,
+          descending,
+          row -> {
+            if (isExhausted()) {
+              return false;
+            }
+            boolean expired = mayHaveExpiredKeys() && row.load(false).ttlMs() <= 0;
+            return expired ? due.add(row.load(false)) : visitor.test(row);
+          });
+      for (int i = 0; i < due.size() && !isExhausted(); i++) {
+        remove(due.get(i), true);
+      }
+    }
   }
 
   /**
@@ -139,18 +181,30 @@ public final class KvTable {
 
   public OperationResult put(Put put) {
     Bytes key = Bytes.copyOf(put.getKey());
-    KeyValue old = put.getReturnPrevious() ? get(key) : withoutValue(key);
+    KeyValue old = put.getReturnPrevious() || put.getKeepValue() ? get(key) : withoutValue(key);
     OperationResult rejection = check(put.getPrecondition(), key, old);
     if (rejection != null) {
       return rejection;
     }
-    OperationResult unusable = put.getLeaseId() == 0 ? null : effects.checkAttach(put.getLeaseId());
+    ByteString value = put.getValue();
+    long leaseId = put.getLeaseId();
+    long ttlMs = put.hasTtlMs() ? put.getTtlMs() : KeyValue.NO_TTL;
+    if (put.getKeepValue() || put.getKeepLease()) {
+      if (old == null) {
+        return Results.rejected(
+            ErrorCode.PRECONDITION_FAILED,
+            "cannot keep the value or lease of key " + key + "; it is absent");
+      }
+      value = put.getKeepValue() ? old.value().toByteString() : value;
+      leaseId = put.getKeepLease() ? old.leaseId() : leaseId;
+      ttlMs = put.getKeepLease() ? old.ttlMs() : ttlMs;
+    }
+    OperationResult unusable = leaseId == 0 ? null : effects.checkAttach(leaseId);
     if (unusable != null) {
       var rejected = unusable.getRejected().toBuilder().setCurrentVersion(version(old));
       return OperationResult.newBuilder().setRejected(rejected).build();
     }
-    long ttlMs = put.hasTtlMs() ? put.getTtlMs() : KeyValue.NO_TTL;
-    KeyValue record = write(key, put.getValue(), put.getLeaseId(), ttlMs, old);
+    KeyValue record = write(key, value, leaseId, ttlMs, old);
     var result =
         PutResult.newBuilder()
             .setVersion(record.version())
@@ -215,14 +269,26 @@ public final class KvTable {
   }
 
   /**
-   * Deletes the keys that the operations name, if their time to live has passed.
+   * Deletes the keys that the operations name or visit, if their time to live has passed. A range
+   * read with a limit visits further keys if an earlier step deletes some, and those expire with
+   * the transaction's own revision.
    *
    * @return false if the work limit was reached before all keys were checked
    */
   public boolean expireKeysOf(List<Operation> operations) {
     var checked = new HashSet<ByteString>();
     for (Operation operation : operations) {
+      DeleteRange delete = operation.getDeleteRange();
+      if (operation.hasGetRange()) {
+        var _ = RangeQuery.run(keys, operation.getGetRange(), Limits.TRANSACTION_BYTES, 0);
+      } else if (delete.getComplete()) {
+        keys.visit(
+            Bytes.copyOf(delete.getStart()), Bytes.copyOf(delete.getEnd()), false, _ -> true);
+      }
       OperationInfo info = OperationInfo.of(operation);
+      if (info.scope() == OperationInfo.Scope.KEY_RANGE && keys.isExhausted()) {
+        return false;
+      }
       for (ByteString key : info.keys()) {
         if (info.scope() == OperationInfo.Scope.KEYS && checked.add(key)) {
           if (batch.budget().isExhausted()) {
@@ -243,7 +309,7 @@ public final class KvTable {
   }
 
   /** Returns the record of a key, or deletes it and returns null if its time to live has passed. */
-  public @Nullable KeyValue getOrExpire(Bytes key) {
+  private @Nullable KeyValue getOrExpire(Bytes key) {
     KeyValue record = get(key);
     if (record == null || record.ttlMs() > 0) {
       return record;
@@ -266,11 +332,23 @@ public final class KvTable {
     return Results.DONE;
   }
 
-  /** Deletes the first keys of the range, stopping early at the operation's work limit. */
-  public OperationResult deleteRange(DeleteRange range) {
-    var chunk = new Chunk(range.getLimit());
+  /**
+   * Deletes the first keys of the range, up to its limit.
+   *
+   * @param atomic whether to reject the operation, instead of stopping early, at the limit on its
+   *     work or on the size of its result
+   */
+  public OperationResult deleteRange(DeleteRange range, boolean atomic) {
+    var chunk = new Chunk(range);
     batch.scan(
         ColumnFamily.KV, Bytes.copyOf(range.getStart()), Bytes.copyOf(range.getEnd()), chunk);
+    if (atomic && !chunk.resume.isEmpty() && chunk.headers.size() < chunk.limit) {
+      return Results.rejected(
+          ErrorCode.TOO_LARGE,
+          "the range is too large to delete atomically: only its first "
+              + chunk.headers.size()
+              + " keys fit in one operation; nothing was changed, delete it in parts");
+    }
     chunk.headers.forEach(
         (key, header) -> {
           batch.setBase(ColumnFamily.KV, key, Hash128.read(header.array(), 0));
@@ -279,6 +357,7 @@ public final class KvTable {
     var result =
         DeleteRangeResult.newBuilder()
             .setDeleted(chunk.headers.size())
+            .addAllPrevious(chunk.previous)
             .setMore(!chunk.resume.isEmpty())
             .setResume(chunk.resume.toByteString());
     return OperationResult.newBuilder().setDeleteRange(result).build();
@@ -303,17 +382,25 @@ public final class KvTable {
 
     private final int limit;
     private final Map<Bytes, Bytes> headers = new LinkedHashMap<>();
+    private final boolean returnsPrevious;
+    private final List<io.quorate.proto.v1.KeyValue> previous = new ArrayList<>();
+    private long recordBytes;
     private long keyBytes;
     private Bytes resume = Bytes.EMPTY;
 
-    Chunk(int limit) {
-      this.limit = limit;
+    Chunk(DeleteRange range) {
+      limit = range.getComplete() ? Integer.MAX_VALUE : range.getLimit();
+      returnsPrevious = range.getReturnPrevious();
     }
 
     @Override
     public boolean visit(Bytes key, StateReader.Value value) {
       long keys = headers.size();
+      if (returnsPrevious) {
+        recordBytes += Limits.RECORD_OVERHEAD_BYTES + key.size() + value.size() - KvRecord.HEADER;
+      }
       if (keys >= limit
+          || recordBytes > Limits.TRANSACTION_BYTES
           || (keys > 0
               && batch
                   .budget()
@@ -323,17 +410,21 @@ public final class KvTable {
       }
       headers.put(key, value.head(KvRecord.HEADER));
       keyBytes += key.size();
+      if (returnsPrevious) {
+        previous.add(KvRecord.decode(key, value.bytes(), batch.timeMs()).toProto());
+      }
       return true;
     }
   }
 
+  /** Reads a range. If it is rejected, the caller must roll back the batch. */
+  public OperationResult getRange(GetRange range) {
+    OperationResult result = RangeQuery.run(keys, range, Limits.TRANSACTION_BYTES, 0);
+    return keys.isExhausted() ? batch.budget().rejection() : result;
+  }
+
   public OperationResult get(Get get) {
-    KeyValue record = get(Bytes.copyOf(get.getKey()));
-    var result = GetResult.newBuilder();
-    if (record != null) {
-      result.setFound(true).setKv(record.toProto());
-    }
-    return OperationResult.newBuilder().setGet(result).build();
+    return Results.found(get(Bytes.copyOf(get.getKey())));
   }
 
   private @Nullable KeyValue get(Bytes key) {

@@ -205,15 +205,31 @@ public final class LeaseTable {
     for (Compare compare : compares) {
       if (requester.restricted()
           && compare.hasLeaseId()
-          && batch.get(
-                  ColumnFamily.LEASE,
-                  Keyspace.leaseKey(compare.getLeaseId(), Bytes.copyOf(compare.getKey())))
-              != null
+          && hasAttachedKey(compare)
           && find(compare.getLeaseId(), requester) == null) {
         return notFound(compare.getLeaseId());
       }
     }
     return null;
+  }
+
+  private boolean hasAttachedKey(Compare compare) {
+    Bytes prefix = Keyspace.leaseKey(compare.getLeaseId(), Bytes.EMPTY);
+    Bytes start = prefix.concat(Bytes.copyOf(compare.getKey()));
+    if (!compare.hasEnd()) {
+      return batch.get(ColumnFamily.LEASE, start) != null;
+    }
+    Bytes end =
+        compare.getEnd().isEmpty()
+            ? prefix.prefixEnd()
+            : prefix.concat(Bytes.copyOf(compare.getEnd()));
+    var found = new ArrayList<Bytes>(1);
+    batch.budget().read(start.size());
+    // The transaction is rejected anyway once the budget is exhausted.
+    if (start.compareTo(end) < 0 && !batch.budget().isExhausted()) {
+      batch.scan(ColumnFamily.LEASE, start, end, (key, _) -> !found.add(key));
+    }
+    return !found.isEmpty();
   }
 
   /**

@@ -4,6 +4,7 @@ import io.quorate.command.Bytes;
 import io.quorate.store.BatchIndex.Slot;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.EnumMap;
 import java.util.Iterator;
@@ -138,33 +139,38 @@ public final class Batch implements StateReader {
 
   @Override
   public void scan(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
-    var sorted = slots(columnFamily).sorted();
-    var pendingWrites =
-        (end.isEmpty() ? sorted.tailMap(start, true) : sorted.subMap(start, true, end, false))
-            .entrySet()
-            .iterator();
-    var merge = new MergingVisitor(columnFamily, pendingWrites, visitor);
+    var merge = new MergingVisitor(columnFamily, start, end, false, visitor);
     store.scan(columnFamily, start, end, merge);
     merge.visitRemaining();
   }
 
+  @Override
+  public void scanDescending(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
+    var merge = new MergingVisitor(columnFamily, start, end, true, visitor);
+    store.scanDescending(columnFamily, start, end, merge);
+    merge.visitRemaining();
+  }
+
   /**
-   * Merges the batch's own writes into a scan of the store, in key order. A write in the batch
+   * Merges the batch's own writes into a scan of the store, in its order. A write in the batch
    * overrides the stored record.
    */
   private final class MergingVisitor implements Visitor {
     private final ColumnFamily columnFamily;
     private final Iterator<Map.Entry<Bytes, Slot>> pendingWrites;
+    private final Comparator<Bytes> order;
     private final Visitor visitor;
     private Map.@Nullable Entry<Bytes, Slot> next;
     private boolean stopped;
 
     MergingVisitor(
-        ColumnFamily columnFamily,
-        Iterator<Map.Entry<Bytes, Slot>> pendingWrites,
-        Visitor visitor) {
+        ColumnFamily columnFamily, Bytes start, Bytes end, boolean descending, Visitor visitor) {
+      var sorted = slots(columnFamily).sorted();
+      var range =
+          end.isEmpty() ? sorted.tailMap(start, true) : sorted.subMap(start, true, end, false);
       this.columnFamily = columnFamily;
-      this.pendingWrites = pendingWrites;
+      this.pendingWrites = (descending ? range.descendingMap() : range).entrySet().iterator();
+      this.order = descending ? Comparator.reverseOrder() : Comparator.naturalOrder();
       this.visitor = visitor;
       advance();
     }
@@ -188,7 +194,7 @@ public final class Batch implements StateReader {
     @Override
     public boolean visit(Bytes key, Value value) {
       var pending = next;
-      while (pending != null && pending.getKey().compareTo(key) < 0) {
+      while (pending != null && order.compare(pending.getKey(), key) < 0) {
         if (!visitPending(pending)) {
           return false;
         }

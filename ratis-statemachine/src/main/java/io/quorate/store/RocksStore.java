@@ -420,6 +420,12 @@ public final class RocksStore implements StateReader, AutoCloseable {
     scan(columnFamily, start, end, null, true, false, visitor);
   }
 
+  @Override
+  public void scanDescending(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
+    use("scanning", this::drainWriteBuffer);
+    scan(columnFamily, start, end, null, true, true, visitor);
+  }
+
   /**
    * Scans the latest state without filling the block cache, so that a long scan does not evict
    * blocks that other readers need.

@@ -29,9 +29,9 @@ public interface StateReader {
    */
   void scan(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor);
 
-  /** Visits the records in [start, end) from last to first. Only snapshots support this. */
+  /** Visits the records in [start, end) from last to first. This is optional. */
   default void scanDescending(ColumnFamily columnFamily, Bytes start, Bytes end, Visitor visitor) {
-    throw new UnsupportedOperationException("only a snapshot can be scanned in descending order");
+    throw new UnsupportedOperationException("this reader cannot be scanned in descending order");
   }
 
   /** Visits every record whose key starts with the prefix. */

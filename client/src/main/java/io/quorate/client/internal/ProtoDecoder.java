@@ -147,7 +147,7 @@ final class ProtoDecoder {
               result.getDeleteDocuments().getDeleted(), result.getDeleteDocuments().getRemaining());
       case UPDATE_DOCUMENTS ->
           new OpResult.UpdateDocuments(result.getUpdateDocuments().getVersionsList());
-      case SESSION, RESOLVE, REJECTED, EMPTY, KIND_NOT_SET -> new OpResult.Done();
+      case GET_RANGE, SESSION, RESOLVE, REJECTED, EMPTY, KIND_NOT_SET -> new OpResult.Done();
     };
   }
 

@@ -18,6 +18,8 @@ public interface ReadApi {
   /** Returns whether a read may visit any number of records, and is therefore worth canceling. */
   static boolean mayTakeLong(ReadRequestOrBuilder read) {
     return read.hasScan()
+        || read.hasGetRange()
+        || read.hasTransaction()
         || read.hasUsage()
         || read.hasListLocks()
         || read.hasQueryDocuments()

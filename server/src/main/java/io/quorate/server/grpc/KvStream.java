@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.quorate.command.Results;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ReadOptions;
@@ -552,6 +553,11 @@ final class KvStream implements StreamObserver<ByteString> {
   }
 
   private Reply readReply(long id, ReadReply reply) {
+    if (reply.getSerializedSize() > MAX_UNREAD_BYTES) {
+      String message = Results.tooLarge(MAX_UNREAD_BYTES).getRejected().getMessage();
+      return errorReply(
+          id, RequestException.of(ErrorCode.RESULT_TOO_LARGE, Outcome.NOT_APPLIED, message));
+    }
     return unreadBytes.get() + reply.getSerializedSize() <= MAX_UNREAD_BYTES
         ? Reply.newBuilder().setId(id).setRead(reply).build()
         : errorReply(

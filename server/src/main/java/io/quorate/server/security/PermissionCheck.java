@@ -49,6 +49,8 @@ record PermissionCheck(Identity caller) {
       case DELETE -> delete(operation.getDelete());
       case DELETE_RANGE -> deleteRange(operation.getDeleteRange());
       case GET -> key(READ, operation.getGet().getKey());
+      case GET_RANGE ->
+          range(READ, operation.getGetRange().getStart(), operation.getGetRange().getEnd());
       case TRANSACTION -> transaction(operation.getTransaction());
       // The state machine checks the owners of leases and sessions.
       case LEASE_GRANT, LEASE_KEEP_ALIVE, LEASE_REVOKE -> leases();
@@ -74,6 +76,8 @@ record PermissionCheck(Identity caller) {
     return switch (read.getKindCase()) {
       case GET -> key(READ, read.getGet().getKey());
       case MULTI_GET -> read.getMultiGet().getKeysList().stream().allMatch(key -> key(READ, key));
+      case GET_RANGE -> range(READ, read.getGetRange().getStart(), read.getGetRange().getEnd());
+      case TRANSACTION -> transaction(read.getTransaction());
       case SCAN -> scan(read.getScan());
       case LEASE_GET, LEASE_LIST -> leases();
       case LIST_LOCKS -> readPrefix(read.getListLocks().getPrefixBytes());
@@ -127,7 +131,9 @@ record PermissionCheck(Identity caller) {
   private boolean compare(Compare compare) {
     return switch (compare.getTargetCase()) {
       case VERSION, VALUE, EXISTS, LEASE_ID, REVISION, CREATE_REVISION ->
-          key(READ, compare.getKey());
+          compare.hasEnd()
+              ? range(READ, compare.getKey(), compare.getEnd())
+              : key(READ, compare.getKey());
       case DOCUMENT -> {
         if (compare.getDocument().getCompare().hasDocument()) {
           throw RequestException.invalid("a document comparison cannot contain another one");
@@ -139,7 +145,11 @@ record PermissionCheck(Identity caller) {
   }
 
   private boolean put(Put put) {
-    boolean reads = isConditional(put.getPrecondition()) || put.getReturnPrevious();
+    boolean reads =
+        isConditional(put.getPrecondition())
+            || put.getReturnPrevious()
+            || put.getKeepValue()
+            || put.getKeepLease();
     return key(WRITE, put.getKey()) && (!reads || key(READ, put.getKey()));
   }
 

@@ -170,7 +170,15 @@ public final class TransactionRoutes {
           var json = new DeletedDocumentCount(result.getDeleteDocuments().getDeleted());
           yield new StepResult(null, null, null, null, null, null, json);
         }
-        case TRANSACTION, LEASE, SESSION, RESOLVE, REJECTED, EMPTY, COLLECTION, KIND_NOT_SET ->
+        case GET_RANGE,
+            TRANSACTION,
+            LEASE,
+            SESSION,
+            RESOLVE,
+            REJECTED,
+            EMPTY,
+            COLLECTION,
+            KIND_NOT_SET ->
             new StepResult(null, null, null, null, null, null, null);
       };
     }

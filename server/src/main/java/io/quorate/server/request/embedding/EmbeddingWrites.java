@@ -127,22 +127,24 @@ public record EmbeddingWrites(
 
   private Operation embed(Operation operation, RequestContext context) {
     Operation.Builder embedded = operation.toBuilder();
-    Stream<PutDocuments.Builder> puts;
-    if (operation.hasTransaction()) {
-      var transaction = embedded.getTransactionBuilder();
-      puts =
-          Stream.of(transaction.getThenBuilderList(), transaction.getOtherwiseBuilderList())
-              .flatMap(List::stream)
-              .filter(Operation.Builder::hasPutDocuments)
-              .map(Operation.Builder::getPutDocumentsBuilder);
-    } else {
-      puts = Stream.of(embedded.getPutDocumentsBuilder());
-    }
     long bytes = operation.getSerializedSize();
-    for (PutDocuments.Builder put : puts.filter(PutDocuments.Builder::getEmbed).toList()) {
+    for (PutDocuments.Builder put :
+        documentPuts(embedded).filter(PutDocuments.Builder::getEmbed).toList()) {
       bytes += embed(put.clearEmbed(), Limits.TRANSACTION_BYTES - bytes, context);
     }
     return embedded.build();
+  }
+
+  private static Stream<PutDocuments.Builder> documentPuts(Operation.Builder operation) {
+    if (!operation.hasTransaction()) {
+      return operation.hasPutDocuments()
+          ? Stream.of(operation.getPutDocumentsBuilder())
+          : Stream.empty();
+    }
+    var transaction = operation.getTransactionBuilder();
+    return Stream.of(transaction.getThenBuilderList(), transaction.getOtherwiseBuilderList())
+        .flatMap(List::stream)
+        .flatMap(EmbeddingWrites::documentPuts);
   }
 
   /** Adds the missing vectors to the documents, and returns their size in bytes. */

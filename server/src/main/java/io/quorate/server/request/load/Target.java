@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.common.base.Ascii;
 import com.google.protobuf.ByteString;
+import io.quorate.command.Bytes;
+import io.quorate.kv.KeySource;
 import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.Compare;
 import io.quorate.proto.v1.LoadTarget;
@@ -57,6 +59,9 @@ record Target(Kind kind, String name) {
               .limit(MAX_PER_REQUEST)
               .map(Target::key)
               .toList();
+      case GET_RANGE -> List.of(range(read.getGetRange().getStart(), read.getGetRange().getEnd()));
+      case TRANSACTION ->
+          allOf(Operation.newBuilder().setTransaction(read.getTransaction()).build());
       case SCAN -> {
         ScanRequest scan = read.getScan();
         yield List.of(
@@ -85,16 +90,18 @@ record Target(Kind kind, String name) {
       OperationInfo info = OperationInfo.of(step);
       switch (info.scope()) {
         case KEYS -> info.keys().forEach(key -> targets.add(key(key)));
-        case KEY_RANGE -> targets.add(of(Kind.RANGE, info.keys().getFirst()));
+        case KEY_RANGE -> targets.add(range(info.keys().getFirst(), info.keys().getLast()));
         case DOCUMENTS, COLLECTION -> targets.add(collection(info.collection()));
         case TRANSACTION, LEASE, SESSION, HISTORY -> {}
       }
     }
-    for (Compare compare : first(operation.getTransaction().getComparesList())) {
+    for (Compare compare : first(OperationInfo.compares(operation))) {
       targets.add(
           compare.hasDocument()
               ? collection(compare.getDocument().getCollection())
-              : key(compare.getKey()));
+              : compare.hasEnd()
+                  ? range(compare.getKey(), compare.getEnd())
+                  : key(compare.getKey()));
     }
     return targets;
   }
@@ -105,6 +112,11 @@ record Target(Kind kind, String name) {
 
   private static Target key(ByteString key) {
     return of(Kind.KEY, key);
+  }
+
+  private static Target range(ByteString start, ByteString end) {
+    boolean single = KeySource.isSingleKey(Bytes.copyOf(start), Bytes.copyOf(end));
+    return of(single ? Kind.KEY : Kind.RANGE, start);
   }
 
   private static Target collection(String name) {

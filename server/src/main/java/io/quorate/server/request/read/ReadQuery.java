@@ -17,6 +17,7 @@ import io.quorate.proto.v1.GetResult;
 import io.quorate.proto.v1.LeaseListResult;
 import io.quorate.proto.v1.ListChanges;
 import io.quorate.proto.v1.MultiGetResult;
+import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
@@ -63,6 +64,10 @@ interface ReadQuery {
             request.getMultiGet().getKeysList().stream().map(ReadQuery::key).toList(),
             call.memory());
       }
+      case GET_RANGE ->
+          OperationQuery.of(Operation.newBuilder().setGetRange(request.getGetRange()));
+      case TRANSACTION ->
+          OperationQuery.of(Operation.newBuilder().setTransaction(request.getTransaction()));
       case LEASE_GET ->
           new SingleLease(
               request.getLeaseGet().getLeaseId(), request.getLeaseGet().getKeys(), requester(call));

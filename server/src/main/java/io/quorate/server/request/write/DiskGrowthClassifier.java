@@ -29,7 +29,8 @@ final class DiskGrowthClassifier {
   }
 
   private static boolean stores(Operation operation) {
-    return OperationInfo.of(operation).effect() == OperationInfo.Effect.STORE;
+    return OperationInfo.steps(operation).stream()
+        .anyMatch(step -> OperationInfo.of(step).effect() == OperationInfo.Effect.STORE);
   }
 
   /**
@@ -46,10 +47,12 @@ final class DiskGrowthClassifier {
     Put put = writes.getFirst().getPut();
     return exists.getRelation() == Relation.EQUAL
         && exists.getCreateRevision() != 0
+        && !exists.hasEnd()
         && isLockKey(exists.getKey())
         && transaction.getThenList().stream()
             .anyMatch(step -> step.getDelete().getKey().equals(exists.getKey()))
         && isLockKey(put.getKey())
+        && !put.getKeepValue()
         && put.getLeaseId() != 0
         && put.getValue().size() <= LockKeyFormat.MAX_VALUE_BYTES;
   }

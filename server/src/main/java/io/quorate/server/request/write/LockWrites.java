@@ -5,9 +5,12 @@ import io.quorate.command.Bytes;
 import io.quorate.lease.LockKeyFormat;
 import io.quorate.proto.OperationInfo;
 import io.quorate.proto.WritePriority;
+import io.quorate.proto.v1.Compare;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.TransactionResult;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * Recognizes the writes that grant or extend a lock. They need a majority in every mode, or else an
@@ -28,6 +31,7 @@ final class LockWrites {
     }
     List<Operation> steps = OperationInfo.steps(operation);
     if (steps.isEmpty()
+        || OperationInfo.compares(operation).stream().anyMatch(Compare::hasEnd)
         || !steps.stream().map(OperationInfo::of).allMatch(LockWrites::usesLockKey)) {
       return WritePriority.NORMAL;
     }
@@ -42,10 +46,11 @@ final class LockWrites {
   /** Decides by the recorded result, so that a deduplicated retry is treated like the original. */
   static boolean needsMajority(Operation operation, OperationResult result) {
     if (result.hasTransaction()) {
-      return OperationInfo.branch(
-              operation.getTransaction(), result.getTransaction().getSucceeded())
-          .stream()
-          .anyMatch(LockWrites::writesLockKey);
+      TransactionResult outcome = result.getTransaction();
+      List<Operation> steps =
+          OperationInfo.branch(operation.getTransaction(), outcome.getSucceeded());
+      return IntStream.range(0, Math.min(steps.size(), outcome.getResultsCount()))
+          .anyMatch(i -> needsMajority(steps.get(i), outcome.getResults(i)));
     }
     return result.getLease().getUsedByLock()
         || result.getResolve().getResult().getLease().getUsedByLock()
@@ -54,7 +59,7 @@ final class LockWrites {
 
   private static boolean writesLockKey(Operation operation) {
     OperationInfo info = OperationInfo.of(operation);
-    return info.leaseId() != 0 && usesLockKey(info);
+    return info.usesLease() && usesLockKey(info);
   }
 
   private static boolean usesLockKey(OperationInfo info) {
