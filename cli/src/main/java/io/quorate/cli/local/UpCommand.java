@@ -14,6 +14,7 @@ import io.quorate.harness.local.NodeProcess;
 import io.quorate.harness.local.PendingRestarts;
 import io.quorate.server.backup.BackupStore;
 import io.quorate.server.backup.restore.RestoreJob;
+import io.quorate.server.config.EtcdSettings;
 import io.quorate.server.config.IntendedRole;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -48,6 +49,7 @@ import picocli.CommandLine.Option;
       "Examples:",
       "  quorate up --nodes 3 --learners 1",
       "  quorate up --mirrors 2",
+      "  quorate up --etcd",
       "  quorate up --tls"
     })
 public final class UpCommand extends Subcommand {
@@ -106,6 +108,13 @@ public final class UpCommand extends Subcommand {
   private boolean witness;
 
   @Option(
+      names = "--etcd",
+      description =
+          "Also serves etcd's v3 API, which requires consensus mode. Same as --set"
+              + " etcd.enabled=true; undo it with --unset etcd.enabled.")
+  private boolean etcd;
+
+  @Option(
       names = "--mode",
       paramLabel = "MODE",
       description = {
@@ -161,6 +170,7 @@ public final class UpCommand extends Subcommand {
     if (restore == null && selector.isSpecified())
       throw usage(selector.arguments() + " requires --restore");
     var startedAt = System.nanoTime();
+    if (etcd) enableEtcd();
     settings.keySet().forEach(this::requireShared);
     settings.replaceAll(UpCommand::withAbsolutePath);
     LocalCluster cluster;
@@ -177,6 +187,13 @@ public final class UpCommand extends Subcommand {
     return ExitCode.OK;
   }
 
+  private void enableEtcd() {
+    var key = EtcdSettings.ENABLED.name();
+    if (unset.contains(key) || !settings.getOrDefault(key, "true").equals("true"))
+      throw usage("--etcd conflicts with the --set or --unset option for " + key);
+    settings.put(key, "true");
+  }
+
   /** Creates the cluster's files, or applies the command-line options to the existing ones. */
   private LocalCluster configure() throws IOException {
     var existing = ClusterFile.load(root().dataDirectory());
@@ -187,6 +204,8 @@ public final class UpCommand extends Subcommand {
     }
     var file =
         applyMirrors(applyTls(existing.isPresent() ? reconfigure(existing.get()) : newCluster()));
+    if (etcd && file.mode().equals(ClusterFile.PRIMARY_REPLICA))
+      throw usage("--etcd cannot be used in primary-replica mode: " + EtcdSettings.NEEDS_CONSENSUS);
     var secured = existing.filter(before -> before.tls() != file.tls()).isPresent();
     var moved = existing.filter(before -> before.basePort() != file.basePort()).isPresent();
     var extended = file.mirrors().size() > existing.map(old -> old.mirrors().size()).orElse(0);

@@ -7,9 +7,13 @@ import io.quorate.harness.local.LocalNode;
 import io.quorate.harness.local.PendingRestarts;
 import io.quorate.harness.text.CliCommandName;
 import io.quorate.json.Json;
+import io.quorate.server.config.EtcdSettings;
 import io.quorate.server.config.IntendedRole;
+import io.quorate.server.security.CommandText;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * Prints the nodes that {@code quorate up} has started, and commands to try next.
@@ -39,6 +43,35 @@ record UpReport(ClusterFile file, Output output, boolean hasDataOption) {
     }
     consoleUrl().ifPresent(url -> output.line("Console: " + url));
     output.text(pending.nodes().isEmpty() ? nextSteps() : restartAdvice(pending));
+    if ("true".equals(file.settings().get(EtcdSettings.ENABLED.name()))) {
+      output.line(pending.nodes().isEmpty() ? "Try etcd's API:" : "Then try etcd's API:");
+      output.line("  " + etcdctl() + " put greeting hello");
+    }
+  }
+
+  /** Returns an etcdctl command line for the members that store data. */
+  private String etcdctl() {
+    var scheme = file.clientsUseTls() ? "https://" : "";
+    var command =
+        file.nodes().stream()
+            .filter(node -> node.intended() != IntendedRole.WITNESS)
+            .map(node -> scheme + node.grpc())
+            .collect(Collectors.joining(",", "etcdctl --endpoints ", ""));
+    return file.adminTls().isPresent() ? command + " " + tlsOptions() : command;
+  }
+
+  /** Returns the options with which curl and etcdctl connect as the administrator. */
+  private String tlsOptions() {
+    var tls = file.certificates();
+    return "--cacert %s --cert %s --key %s"
+        .formatted(
+            quote(tls.ca()),
+            quote(tls.certificate(CertificateDirectory.ADMIN)),
+            quote(tls.key(CertificateDirectory.ADMIN)));
+  }
+
+  private static String quote(Path path) {
+    return CommandText.quote(path.toString());
   }
 
   private String restartAdvice(PendingRestarts pending) {
@@ -47,7 +80,7 @@ record UpReport(ClusterFile file, Output output, boolean hasDataOption) {
             String.join(", ", pending.nodes()),
             String.join(", ", pending.settings()),
             CliCommandName.NAME,
-            hasDataOption ? " --data " + file.directory() : "");
+            hasDataOption ? " --data " + quote(file.directory()) : "");
   }
 
   private Optional<String> consoleUrl() {
@@ -65,7 +98,7 @@ record UpReport(ClusterFile file, Output output, boolean hasDataOption) {
   }
 
   private String nextSteps() {
-    var dataOption = hasDataOption ? " --data " + file.directory() : "";
+    var dataOption = hasDataOption ? " --data " + quote(file.directory()) : "";
     if (file.adminTls().isPresent()) return nextStepsWithTls(dataOption);
     var exportLine =
         file.basePort() == UpCommand.DEFAULT_BASE_PORT
@@ -89,7 +122,6 @@ record UpReport(ClusterFile file, Output output, boolean hasDataOption) {
   }
 
   private String nextStepsWithTls(String dataOption) {
-    var tls = file.certificates();
     return """
     The certificates are in %3$s. These commands run as the user admin.
     Try next:
@@ -97,16 +129,14 @@ record UpReport(ClusterFile file, Output output, boolean hasDataOption) {
       %1$s auth whoami%2$s
       %1$s status%2$s
       %1$s token create admin%2$s  # to log in to the console
-      curl --cacert %4$s --cert %5$s --key %6$s %7$s/status
+      curl %4$s %5$s/status
       %1$s down%2$s
     """
         .formatted(
             CliCommandName.NAME,
             dataOption,
-            tls.path(),
-            tls.ca(),
-            tls.certificate(CertificateDirectory.ADMIN),
-            tls.key(CertificateDirectory.ADMIN),
+            file.certificates().path(),
+            tlsOptions(),
             file.httpUrl(file.nodes().getFirst()));
   }
 }

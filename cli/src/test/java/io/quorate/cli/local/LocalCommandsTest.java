@@ -37,6 +37,21 @@ class LocalCommandsTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "--mode=primary-replica, requires consensus mode",
+    "--set=replication.mode=async, requires consensus mode",
+    "--set=etcd.enabled=false, --etcd conflicts",
+    "--unset=etcd.enabled, --etcd conflicts",
+  })
+  void rejectsOptionsThatConflictWithEtcd(String option, String expectedError) {
+    var data = directory.resolve("cluster");
+    var ran = CliResult.of("up", "--data", data.toString(), "--etcd", option);
+    assertEquals(ExitCode.USAGE, ran.code(), ran::toString);
+    assertTrue(ran.err().contains(expectedError), ran::toString);
+    assertTrue(Files.notExists(data), ran::toString);
+  }
+
   @Test
   void rejectsTopologyChangesToAnExistingCluster() throws Exception {
     ClusterFile.of(directory, 3, 0, 7400, Map.of()).save();
