@@ -25,6 +25,7 @@ class ArchitectureTest {
   private static final JavaClasses CLASSES =
       new ClassFileImporter()
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+          .withImportOption(location -> !location.contains("/io/quorate/etcd/proto/"))
           .withImportOption(location -> !location.contains("/io/quorate/proto/"))
           .importPackages("io.quorate");
 
@@ -67,6 +68,28 @@ class ArchitectureTest {
     layers
         .ensureAllClassesAreContainedInArchitectureIgnoring(SERVER)
         .check(CLASSES.that(resideInAPackage(SERVER + "..")));
+  }
+
+  @Test
+  void onlyTheWiringDependsOnTheEtcdAdapter() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackages(SERVER + ".etcd..", SERVER + ".node..")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage(SERVER + ".etcd..")
+        .check(CLASSES);
+  }
+
+  @Test
+  void onlyTheEtcdAdapterDependsOnItsProtocol() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage(SERVER + ".etcd..")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("io.quorate.etcd.proto..")
+        .check(CLASSES);
   }
 
   @Test

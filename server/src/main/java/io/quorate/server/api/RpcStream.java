@@ -14,7 +14,9 @@ public interface RpcStream<Q, R> {
    */
   CompletableFuture<?> receive(Q request);
 
-  /** Notes that the client will send no more requests. The call stays open. */
+  /**
+   * Notes that the client of a bidirectional call will send no more requests. The call stays open.
+   */
   default void endOfRequests() {}
 
   /**

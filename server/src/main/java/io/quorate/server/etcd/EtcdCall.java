@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
-import java.util.function.LongFunction;
 
 /**
  * One call of etcd's API, which reads, writes and watches with the caller's permissions. Each such
@@ -30,14 +29,15 @@ import java.util.function.LongFunction;
 final class EtcdCall {
   private final RpcCall transport;
   private final KvApi api;
-  private final LongFunction<ResponseHeader> headers;
+  private final EtcdMember member;
   private final boolean detached;
-  private final CompletableFuture<Void> ended = new CompletableFuture<>();
+  private final CompletableFuture<Void> ended;
 
-  EtcdCall(RpcCall transport, KvApi api, LongFunction<ResponseHeader> headers, boolean detached) {
+  EtcdCall(RpcCall transport, KvApi api, EtcdMember member, boolean detached) {
     this.transport = transport;
     this.api = api;
-    this.headers = headers;
+    this.member = member;
+    this.ended = detached ? new CompletableFuture<>() : transport.ended();
     this.detached = detached;
   }
 
@@ -69,11 +69,11 @@ final class EtcdCall {
 
   /** Returns a view whose operations outlive the call and its deadline, for cleaning up. */
   EtcdCall detached() {
-    return new EtcdCall(transport, api, headers, true);
+    return new EtcdCall(transport, api, member, true);
   }
 
   ResponseHeader header(long revision) {
-    return headers.apply(revision);
+    return member.header(revision);
   }
 
   /** Returns a future that completes on {@link #executor} when the call ends for any reason. */
@@ -83,6 +83,14 @@ final class EtcdCall {
 
   Caller caller() {
     return transport.caller();
+  }
+
+  EtcdMember member() {
+    return member;
+  }
+
+  boolean isEncrypted() {
+    return transport.isEncrypted();
   }
 
   boolean isGateway() {

@@ -1,7 +1,12 @@
 package io.quorate.server.etcd;
 
+import com.google.common.base.Ascii;
 import com.google.rpc.Code;
+import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Outcome;
+import io.quorate.server.api.Caller;
+import io.quorate.server.api.Credentials;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RpcException;
@@ -29,8 +34,10 @@ enum EtcdError {
   PERMISSION_DENIED(Code.PERMISSION_DENIED, "permission denied"),
   NO_LEADER(Code.UNAVAILABLE, "no leader"),
   STOPPED(Code.UNAVAILABLE, "server stopped"),
-  TIMEOUT(Code.UNAVAILABLE, "request timed out"),
-  CORRUPT(Code.DATA_LOSS, "corrupt cluster");
+  TIMEOUT(Code.UNAVAILABLE, "request timed out");
+
+  /** Keeps a message that quotes a key within the size limit of gRPC's trailers. */
+  private static final int MAX_MESSAGE_LENGTH = 512;
 
   private final Code code;
   private final String text;
@@ -56,5 +63,50 @@ enum EtcdError {
   /** Returns whether a possibly wrapped failure is a native error with the given code. */
   static boolean hasCode(Throwable failure, ErrorCode code) {
     return ExceptionCauses.of(failure) instanceof RequestException e && e.error().getCode() == code;
+  }
+
+  /**
+   * Translates a native error. Clients repeat a write after some errors, such as an invalid token,
+   * so the outcome takes precedence over the code.
+   *
+   * @param stream whether the error ends a stream. Clients reopen one only after UNAVAILABLE, and
+   *     not after {@link #NO_LEADER}
+   */
+  static RpcException of(Error error, Caller caller, boolean stream) {
+    if (error.getOutcome() != Outcome.NOT_APPLIED) {
+      return switch (error.getCode()) {
+        case INTERNAL -> withNativeText(Code.INTERNAL, error);
+        case RESULT_TOO_LARGE -> withNativeText(Code.UNKNOWN, error);
+        default -> TIMEOUT.exception();
+      };
+    }
+    return switch (error.getCode()) {
+      case TIMEOUT -> TIMEOUT.exception();
+      case NOT_LEADER -> stream ? withNativeText(Code.UNAVAILABLE, error) : NO_LEADER.exception();
+      case OVERLOADED ->
+          stream ? withNativeText(Code.UNAVAILABLE, error) : TOO_MANY_REQUESTS.exception();
+      case NOT_FOUND -> LEASE_NOT_FOUND.exception();
+      case ALREADY_EXISTS -> LEASE_EXISTS.exception();
+      case PRECONDITION_FAILED -> KEY_NOT_FOUND.exception();
+      case CURSOR_EXPIRED, ROLLED_BACK -> COMPACTED.exception();
+      case FUTURE_REVISION -> FUTURE_REVISION.exception();
+      case DISK_FULL -> NO_SPACE.exception();
+      case PERMISSION_DENIED -> PERMISSION_DENIED.exception();
+      case UNAUTHENTICATED ->
+          switch (caller.credentials()) {
+            case Credentials.Anonymous _ -> USER_EMPTY.exception();
+            case Credentials.Token _ -> INVALID_AUTH_TOKEN.exception();
+            default -> PERMISSION_DENIED.exception();
+          };
+      case INVALID_ARGUMENT, TOO_LARGE, RESULT_TOO_LARGE ->
+          withNativeText(Code.INVALID_ARGUMENT, error);
+      case REFUSED -> withNativeText(Code.FAILED_PRECONDITION, error);
+      default -> withNativeText(Code.UNAVAILABLE, error);
+    };
+  }
+
+  private static RpcException withNativeText(Code code, Error error) {
+    return new RpcException(
+        code, "quorate: " + Ascii.truncate(error.getMessage(), MAX_MESSAGE_LENGTH, "..."));
   }
 }

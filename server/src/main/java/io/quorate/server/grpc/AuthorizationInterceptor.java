@@ -27,7 +27,6 @@ import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.config.ClientLimits;
 import io.quorate.server.rpc.CallerInterceptor;
 import io.quorate.server.rpc.GroupIdentityInterceptor;
 import io.quorate.server.rpc.GrpcErrorMapper;
@@ -42,7 +41,8 @@ import java.util.stream.Stream;
  * Checks every call against the rule of its method and the caller's limits, before the service or
  * its placeholder sees the call. A method without a rule is denied, even while access control is
  * off. The Node and LogShipping services and full syncs are exempt, because they check the
- * certificate of a node or mirror instead.
+ * certificate of a node or mirror instead. An {@code RpcService} makes these checks itself, for
+ * both ports.
  *
  * @param dataCalls counts the open calls for data, apart from watches and lock requests
  * @param healthWatches counts the health watches, which need no credentials
@@ -122,14 +122,9 @@ record AuthorizationInterceptor(
     this(
         authorizer,
         errors,
-        limiter("open calls", DATA_CALL_BYTES),
+        ClientLimiter.ofCalls("open calls", DATA_CALL_BYTES),
         ClientLimiter.ofHealthWatches(maxConnections),
-        limiter("administrative calls", ADMIN_CALL_BYTES));
-  }
-
-  private static ClientLimiter limiter(String calls, int bytesEach) {
-    var limits = new ClientLimits(Integer.MAX_VALUE, Integer.MAX_VALUE).withinHeap(bytesEach);
-    return new ClientLimiter(calls, limits, "memory.budget", "memory.budget");
+        ClientLimiter.ofCalls("administrative calls", ADMIN_CALL_BYTES));
   }
 
   private Authorizer.Registration openCall(Caller caller, Rule rule) {
@@ -162,6 +157,7 @@ record AuthorizationInterceptor(
     Rule rule = RULES.get(action);
     if (NodeGrpc.SERVICE_NAME.equals(method.getServiceName())
         || LogShippingGrpc.SERVICE_NAME.equals(method.getServiceName())
+        || GrpcRpcCall.serves(method)
         || SnapshotService.isFullSync(method, headers)) {
       return next.startCall(call, headers);
     }

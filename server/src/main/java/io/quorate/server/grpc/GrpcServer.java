@@ -11,6 +11,7 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.quorate.proto.v1.GroupIdentity;
+import io.quorate.server.api.RpcService;
 import io.quorate.server.api.StartupException;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.ClientLimits;
@@ -146,6 +147,11 @@ public final class GrpcServer {
     registry.add(service);
   }
 
+  /** Serves an additional protocol, which {@link #suspend} does not affect. */
+  public void extend(RpcService service) {
+    registry.extend(service);
+  }
+
   /** Registers a service behind the check of node certificates, which every call must pass. */
   public void addForPeers(BindableService service, PeerVerifier verifier) {
     registry.add(service, new PeerAuthInterceptor(verifier, errors));
@@ -202,17 +208,24 @@ public final class GrpcServer {
         .forEach(service -> health.setStatus(service.getServiceDescriptor().getName(), status));
   }
 
+  /** Closes the port, and tells the clients to start new calls elsewhere. Open calls continue. */
+  public void stopAccepting() {
+    if (!server.isShutdown()) {
+      health.enterTerminalState();
+      server.shutdown();
+    }
+  }
+
   /**
    * Shuts the server down gracefully: rejects new calls, blocks for up to {@code grace} while
    * in-flight calls finish, and then cancels the rest. Long-lived streams must be closed beforehand
    * (see {@link KvService#close}).
    */
   public void stop(Duration grace) {
-    if (server.isShutdown()) {
+    if (blockingExecutor.isShutdown()) {
       return;
     }
-    health.enterTerminalState();
-    server.shutdown();
+    stopAccepting();
     try {
       if (!server.awaitTermination(grace.toMillis(), TimeUnit.MILLISECONDS)) {
         LOG.debug(
@@ -230,7 +243,8 @@ public final class GrpcServer {
   private final class ExecutorByService implements ServerCallExecutorSupplier {
     @Override
     public <Q, R> @Nullable Executor getExecutor(ServerCall<Q, R> call, Metadata headers) {
-      return registry.isNonBlocking(call.getMethodDescriptor().getServiceName())
+      return GrpcRpcCall.serves(call.getMethodDescriptor())
+              || registry.isNonBlocking(call.getMethodDescriptor().getServiceName())
           ? null
           : blockingExecutor;
     }

@@ -8,6 +8,7 @@ import io.grpc.Status;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.v1.SnapshotsGrpc;
+import io.quorate.server.api.Caller;
 import io.quorate.server.api.ReceiveBufferLimiter;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.rpc.AsyncCalls;
@@ -57,10 +58,14 @@ final class InboundMemoryLimit extends ServerStreamTracer {
    * exceed the memory limit.
    */
   static void onExceeded(Consumer<RequestException> abort) {
-    InboundMemoryLimit current = KEY.get();
+    onExceeded(Context.current(), CallerInterceptor.caller(), abort);
+  }
+
+  static void onExceeded(Context call, Caller caller, Consumer<RequestException> abort) {
+    InboundMemoryLimit current = KEY.get(call);
     if (current != null) {
       current.abort = abort;
-      current.buffered.chargeTo(CallerInterceptor.caller().client());
+      current.buffered.chargeTo(caller.client());
     }
   }
 

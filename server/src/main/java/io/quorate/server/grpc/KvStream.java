@@ -24,6 +24,7 @@ import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.TopologySource;
 import io.quorate.server.api.WriteApi;
+import io.quorate.server.concurrent.CoalescingSerialTask;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import java.util.ArrayList;

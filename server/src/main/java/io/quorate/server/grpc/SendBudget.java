@@ -1,17 +1,30 @@
 package io.quorate.server.grpc;
 
+import com.google.common.cache.CacheBuilder;
+import com.google.common.cache.CacheLoader;
+import com.google.common.cache.LoadingCache;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.server.api.FairLimit;
+import io.quorate.server.concurrent.CoalescingSerialTask;
+import io.quorate.server.config.HeapShare;
 import java.util.LinkedHashSet;
 import java.util.SequencedSet;
 
 /**
  * Limits the responses that the streams of one connection have passed to gRPC, but that the client
  * has not accepted yet. gRPC limits only each stream, and a connection can have thousands. Streams
- * that find the budget exhausted take turns. The connections of a node share a {@link FairLimit},
- * but each may always have one response outstanding. Thread-safe.
+ * that find the budget exhausted take turns. The connections of a process share a {@link
+ * FairLimit}, but each may always have one response outstanding. Thread-safe.
  */
 final class SendBudget {
+  private static final FairLimit UNSENT = new FairLimit(HeapShare.WATCH_UNSENT.bytes());
+
+  /** The budgets by remote address. Each one is dropped after the last call of its connection. */
+  private static final LoadingCache<String, SendBudget> BUDGETS =
+      CacheBuilder.newBuilder()
+          .weakValues()
+          .build(CacheLoader.from(connection -> new SendBudget(connection, UNSENT)));
+
   private final String connection;
 
   /** The limit that all connections share. Access requires its monitor. */
@@ -26,6 +39,10 @@ final class SendBudget {
   SendBudget(String connection, FairLimit node) {
     this.connection = connection;
     this.node = node;
+  }
+
+  static SendBudget of(String connection) {
+    return BUDGETS.getUnchecked(connection);
   }
 
   private synchronized boolean hasRoom() {

@@ -17,6 +17,8 @@ import io.quorate.proto.v1.LockGrpc;
 import io.quorate.proto.v1.SnapshotsGrpc;
 import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RpcMethod;
+import io.quorate.server.api.RpcService;
 import io.quorate.server.peer.SnapshotRequester.Kind;
 import io.quorate.server.rpc.GroupIdentityInterceptor;
 import io.quorate.server.rpc.GrpcErrorMapper;
@@ -44,6 +46,7 @@ final class ServiceRegistry extends HandlerRegistry {
   private final GrpcErrorMapper errors;
   private final Supplier<String> unavailableReason;
   private volatile boolean suspended;
+  private volatile RpcService extension = RpcService.NONE;
 
   /**
    * Creates an empty registry.
@@ -90,6 +93,10 @@ final class ServiceRegistry extends HandlerRegistry {
     suspended = false;
   }
 
+  void extend(RpcService service) {
+    extension = service;
+  }
+
   boolean isNonBlocking(@Nullable String service) {
     return service != null && nonBlocking.contains(service);
   }
@@ -106,7 +113,8 @@ final class ServiceRegistry extends HandlerRegistry {
     ServerServiceDefinition service =
         name == null || (suspended && !isAlwaysServed(name, method)) ? null : services.get(name);
     if (service == null) {
-      return rejectingMethods.get(method);
+      RpcMethod other = method.startsWith("/") ? null : extension.find(method);
+      return other == null ? rejectingMethods.get(method) : GrpcRpcCall.bind(method, other);
     }
     ServerMethodDefinition<?, ?> found = service.getMethod(method);
     return found != null && suspended && SnapshotsGrpc.SERVICE_NAME.equals(name)

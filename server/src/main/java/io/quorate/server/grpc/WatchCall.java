@@ -3,6 +3,7 @@ package io.quorate.server.grpc;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.proto.v1.WatchResponse;
 import io.quorate.server.api.WatchApi.WatchStream;
+import io.quorate.server.concurrent.CoalescingSerialTask;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.rpc.GrpcErrorMapper;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +20,7 @@ final class WatchCall {
    * The size of a response that a stream may send although its connection's budget is exhausted, so
    * that stalled streams do not block the others. A stream that stalls holds at most one.
    */
-  private static final int SMALL_RESPONSE_BYTES = 8 << 10;
+  static final int SMALL_RESPONSE_BYTES = 8 << 10;
 
   private final SingleRequestCall<WatchResponse> exchange;
   private final ServerCallStreamObserver<WatchResponse> responses;

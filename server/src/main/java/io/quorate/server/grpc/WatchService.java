@@ -2,8 +2,6 @@ package io.quorate.server.grpc;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
-import com.google.common.cache.CacheLoader;
-import com.google.common.cache.LoadingCache;
 import com.google.protobuf.ByteString;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
@@ -16,7 +14,6 @@ import io.grpc.stub.StreamObserver;
 import io.quorate.proto.v1.WatchGrpc;
 import io.quorate.proto.v1.WatchRequest;
 import io.quorate.proto.v1.WatchResponse;
-import io.quorate.server.api.FairLimit;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.WatchApi;
@@ -34,19 +31,12 @@ public final class WatchService implements NonBlockingService {
   private static final int MAX_REQUEST_BYTES = 16 << 10;
 
   /** The amount of unsent data at which a stream stops taking responses. */
-  private static final int READY_THRESHOLD_BYTES = 8 << 10;
+  static final int READY_THRESHOLD_BYTES = 8 << 10;
 
   private static final long ENCODED_CACHE_BYTES = HeapShare.WATCH_RESPONSES.bytes();
 
   private final WatchApi watches;
   private final GrpcErrorMapper errors;
-  private final FairLimit unsent = new FairLimit(HeapShare.WATCH_UNSENT.bytes());
-
-  /** The budgets by remote address. Each one is dropped after the last call of its connection. */
-  private final LoadingCache<String, SendBudget> budgets =
-      CacheBuilder.newBuilder()
-          .weakValues()
-          .build(CacheLoader.from(connection -> new SendBudget(connection, unsent)));
 
   public WatchService(WatchApi watches, GrpcErrorMapper errors) {
     this.watches = watches;
@@ -82,7 +72,7 @@ public final class WatchService implements NonBlockingService {
         RequestDecoder.decode(encoded, WatchRequest.getDefaultInstance(), exchange.memory());
     RequestContext context =
         KvService.requestContext(request.getOptions().getTimeoutMs(), exchange.memory());
-    new WatchCall(exchange, errors, budgets.getUnchecked(context.caller().name()))
+    new WatchCall(exchange, errors, SendBudget.of(context.caller().name()))
         .start(AsyncCalls.call(() -> watches.watch(request, context)));
   }
 

@@ -38,27 +38,43 @@ public record AccessControl(
    * @throws RequestException if the caller does not satisfy the route's rule
    */
   Caller check(Route<?, ?> route, Caller caller, Function<String, @Nullable String> headers) {
-    String hostHeader = headers.apply("Host");
-    if (local
-        && route.rule() != Rule.PUBLIC
-        && (route.mutating() || !route.isParameterless())
-        && hostHeader != null
-        && !isOwnHost(hostHeader)) {
+    if (route.rule() != Rule.PUBLIC && (route.mutating() || !route.isParameterless())) {
+      checkHost(headers.apply("Host"));
+    }
+    if (route.mutating()) {
+      checkOrigin(headers);
+    }
+    Caller authorized = authorize(route, caller);
+    checkAnonymous(route.mutating(), authorized);
+    return authorized;
+  }
+
+  /**
+   * Makes the same checks for an authorized {@link GatewayCall}. Any page can post a form to the
+   * gateway, which accepts all content types, so the origin of reads is checked too.
+   */
+  void checkGateway(
+      boolean mutating, Caller authorized, Function<String, @Nullable String> headers) {
+    checkHost(headers.apply("Host"));
+    checkOrigin(headers);
+    checkAnonymous(mutating, authorized);
+  }
+
+  private void checkHost(@Nullable String hostHeader) {
+    if (local && hostHeader != null && !isOwnHost(hostHeader)) {
       throw forbidden(
           "this port accepts only local requests; connect via localhost or an IP address, or add "
               + hostName(hostHeader)
               + " to listen.http_allowed_hosts");
     }
-    if (route.mutating()) {
-      checkOrigin(hostHeader, headers.apply("Origin"), headers.apply("Sec-Fetch-Site"));
-    }
-    Caller authorized = authorize(route, caller);
-    if (route.mutating() && !local && !insecure && authorized.principal().name().isEmpty()) {
+  }
+
+  private void checkAnonymous(boolean mutating, Caller authorized) {
+    if (mutating && !local && !insecure && authorized.principal().name().isEmpty()) {
       throw forbidden(
           "changes without credentials are disabled because this port is reachable from other"
               + " machines; present a client certificate or a token, or set insecure: true");
     }
-    return authorized;
   }
 
   Caller authorize(Route<?, ?> route, Caller caller) {
@@ -92,8 +108,10 @@ public record AccessControl(
    * The origin must also be a known name, because an attacker can point any DNS name at this node
    * (DNS rebinding).
    */
-  private void checkOrigin(
-      @Nullable String hostHeader, @Nullable String origin, @Nullable String site) {
+  private void checkOrigin(Function<String, @Nullable String> headers) {
+    String hostHeader = headers.apply("Host");
+    String origin = headers.apply("Origin");
+    String site = headers.apply("Sec-Fetch-Site");
     if (site != null && !List.of("same-origin", "none").contains(site)) {
       throw forbidden("cross-origin requests are not allowed to modify state");
     }

@@ -4,6 +4,7 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
+import io.quorate.server.api.RpcService;
 import io.quorate.server.http.route.HttpException;
 import io.quorate.server.http.route.KvRequestExecutor;
 import java.util.Map;
@@ -26,6 +27,7 @@ final class ExchangeHandler extends Handler.Abstract.NonBlocking {
   private final KvRequestExecutor requests;
   private final LeaderRedirects redirects;
   private final AtomicInteger inFlight = new AtomicInteger();
+  volatile RpcService extension = RpcService.NONE;
 
   ExchangeHandler(
       Router router,
@@ -56,7 +58,7 @@ final class ExchangeHandler extends Handler.Abstract.NonBlocking {
     }
     HttpRequestExchange exchange = begin(request, response, callback);
     if (config.security().mode().acceptsPlaintext() || exchange.tlsSession() != null) {
-      exchange.run(router, console);
+      exchange.run(router, console, extension);
     } else {
       exchange.fail(
           new HttpException(

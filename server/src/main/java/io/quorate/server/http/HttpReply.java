@@ -26,7 +26,7 @@ record HttpReply(
   private static final String METRICS = "text/plain; version=0.0.4; charset=utf-8";
 
   /** The headers that keep caches and nginx from holding back the events of a stream. */
-  private static final Map<String, String> UNBUFFERED =
+  static final Map<String, String> UNBUFFERED =
       Map.of("Cache-Control", "no-store", "X-Accel-Buffering", "no");
 
   /** A response body that determines its own HTTP status code, such as a failed health probe. */

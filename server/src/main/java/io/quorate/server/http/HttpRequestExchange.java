@@ -11,6 +11,8 @@ import io.quorate.server.api.LimitExceededException;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
+import io.quorate.server.api.RpcMethod;
+import io.quorate.server.api.RpcService;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.http.route.AdminCalls;
 import io.quorate.server.http.route.ApiCall;
@@ -63,7 +65,7 @@ final class HttpRequestExchange {
    * The multiple of a request body's size that is reserved in memory. The body exists in up to four
    * forms: the receive buffer, a byte array, the decoded strings and the command for the log.
    */
-  private static final long BODY_COPIES = 4;
+  static final long BODY_COPIES = 4;
 
   /** The size of the largest body that is parsed on a selector thread. */
   static final int MAX_NON_BLOCKING_BODY_BYTES = 16 << 10;
@@ -99,7 +101,7 @@ final class HttpRequestExchange {
     this.scheduler = request.getComponents().getScheduler();
   }
 
-  void run(Router router, ConsoleFiles console) {
+  void run(Router router, ConsoleFiles console, RpcService extension) {
     // Ignore Jetty's idle timeout while the request is being handled. Handlers have their own
     // deadlines, which may be longer.
     request.addIdleTimeoutListener(_ -> false);
@@ -111,6 +113,16 @@ final class HttpRequestExchange {
         respondInPool(
             () ->
                 CompletableFuture.completedFuture(console.get(method, path, request.getHeaders())));
+        return;
+      }
+      Map<String, String> document = extension.document(path);
+      if (document != null) {
+        finish(HttpReply.json(200, Map.of(), document));
+        return;
+      }
+      RpcMethod rpc = extension.find(path);
+      if (rpc != null) {
+        new GatewayCall(rpc, this, config, memory, response, callback).open();
         return;
       }
       match = router.find(method, path);
@@ -180,7 +192,7 @@ final class HttpRequestExchange {
     return reply.exceptionallyCompose(failure -> redirectOrFail(route, failure));
   }
 
-  private void admitConnection(Caller caller) {
+  void admitConnection(Caller caller) {
     if (request.getConnectionMetaData().getConnector() instanceof LocalConnector) {
       return; // HttpWarmup uses no socket.
     }
@@ -302,7 +314,7 @@ final class HttpRequestExchange {
   }
 
   /** Returns the client, with the credentials of its Authorization header or its connection. */
-  private Caller caller() {
+  Caller caller() {
     return new Caller(
             Caller.Origin.CLIENT,
             Request.getRemoteAddr(request) + ":" + Request.getRemotePort(request),
@@ -357,7 +369,7 @@ final class HttpRequestExchange {
    * Reads and discards the rest of the request body, then sends the response. The body must be
    * consumed first, because a client that is still sending it would not see the response.
    */
-  private void finish(HttpReply reply) {
+  void finish(HttpReply reply) {
     memory.resize(reply.size());
     if (request.getLength() == 0 || request.getHeaders().contains(HttpHeader.EXPECT)) {
       send(reply);
@@ -406,7 +418,7 @@ final class HttpRequestExchange {
                 new TimeoutException("timed out waiting for the client to read the response")));
   }
 
-  private void failRequestUnlessDone(CompletableFuture<?> read) {
+  void failRequestUnlessDone(CompletableFuture<?> read) {
     scheduleTimeout(read, () -> request.fail(new TimeoutException()));
   }
 

@@ -11,6 +11,7 @@ import io.quorate.server.api.KvApi;
 import io.quorate.server.api.LockApi;
 import io.quorate.server.api.ReloadResult;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RpcService;
 import io.quorate.server.http.compat.KvRoutes;
 import io.quorate.server.http.compat.ReplicationRoutes;
 import io.quorate.server.http.route.AdminCalls;
@@ -276,6 +277,11 @@ public final class HttpServer implements AutoCloseable {
     group.set(keys, cluster, auth);
   }
 
+  /** Serves an additional protocol as JSON, which {@link #suspend} does not affect. */
+  public void extend(RpcService service) {
+    exchanges.extension = service;
+  }
+
   /** Enables the lock endpoints until the next call of {@link #suspend}. */
   public void serveLocks(LockApi locks) {
     group.setLocks(locks);
@@ -343,11 +349,14 @@ public final class HttpServer implements AutoCloseable {
       }
     }
 
-    record Health(@JsonProperty("status") String state, @Nullable String reason)
+    /** The field {@code health} is the string that etcd's tools look for. */
+    record Health(@JsonProperty("status") String state, String health, @Nullable String reason)
         implements ProbeReply {
       static Health of(Optional<String> failureReason) {
         return new Health(
-            failureReason.isEmpty() ? "healthy" : "unhealthy", failureReason.orElse(null));
+            failureReason.isEmpty() ? "healthy" : "unhealthy",
+            String.valueOf(failureReason.isEmpty()),
+            failureReason.orElse(null));
       }
     }
 

@@ -71,6 +71,7 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
     KvApi api = group.metered(group.kv());
     servers.serveClients(
         api, group.clusterApi(), group.authApi(), group.topology(), group::epochOfRevision);
+    servers.serveEtcd(group);
     servers.grpc.resume();
     current = group;
   }
@@ -93,6 +94,7 @@ final class GroupLifecycle implements GroupPromotionParticipant.Lifecycle, AutoC
   /** Ends the watches, and waits briefly for in-flight client requests to complete. */
   @Override
   public void close() {
+    servers.drainEtcd();
     Group group = current;
     if (group != null) {
       group.closeWatches();

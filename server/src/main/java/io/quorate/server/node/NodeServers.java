@@ -4,10 +4,14 @@ import io.quorate.server.api.AuthApi;
 import io.quorate.server.api.ClusterApi;
 import io.quorate.server.api.GroupIdentities;
 import io.quorate.server.api.KvApi;
+import io.quorate.server.api.RpcService;
 import io.quorate.server.api.TopologySource;
 import io.quorate.server.concurrent.BackgroundTask;
+import io.quorate.server.config.EtcdSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.SecuritySettings;
+import io.quorate.server.etcd.EtcdRefusal;
+import io.quorate.server.etcd.EtcdServer;
 import io.quorate.server.grpc.AuthService;
 import io.quorate.server.grpc.ClusterService;
 import io.quorate.server.grpc.GrpcLockService;
@@ -19,6 +23,7 @@ import io.quorate.server.grpc.WatchService;
 import io.quorate.server.http.HttpConfig;
 import io.quorate.server.http.HttpServer;
 import io.quorate.server.http.NodeHealth;
+import io.quorate.server.node.group.Group;
 import io.quorate.server.replication.snapshot.SnapshotServer;
 import io.quorate.server.request.lock.LockService;
 import io.quorate.server.rpc.GrpcErrorMapper;
@@ -28,8 +33,10 @@ import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.PeerVerifier;
 import io.quorate.server.shipping.LogShipper;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The gRPC and HTTP servers of a member or a mirror, and the services that both kinds offer. */
@@ -45,10 +52,11 @@ public final class NodeServers {
   private final NodeConfig config;
   private final Authorizer authorizer;
   private final NodeHandlers handlers;
+  private final @Nullable EtcdServer etcd;
   private volatile @Nullable ClientServices clients;
 
   /** The services that have requests in flight, which must end when the node stops serving. */
-  private record ClientServices(KvService kv, LockService locks) {}
+  private record ClientServices(KvService kv, LockService locks, KvApi authorized) {}
 
   /** Creates the servers without opening their ports. */
   public NodeServers(
@@ -63,11 +71,23 @@ public final class NodeServers {
         new GrpcServer(config, errors, health::notServingMessage, node.security, authorizer);
     this.http =
         new HttpServer(HttpConfig.of(config, node.security, authorizer), errors, health, handlers);
+    boolean member = node instanceof Node;
+    this.etcd =
+        member && config.get(EtcdSettings.ENABLED)
+            ? new EtcdServer(config, authorizer, errors, health::notServingMessage)
+            : null;
+    RpcService refusal = member ? EtcdRefusal.DISABLED : EtcdRefusal.MIRROR;
+    RpcService extension = etcd == null ? refusal : etcd.service();
+    grpc.extend(extension);
+    http.extend(extension);
   }
 
   /** Opens the gRPC port, and starts to reload the TLS files when they change. */
   public void startGrpc() {
     grpc.start();
+    if (etcd != null) {
+      node.resources.add(node.ticker.newTask(etcd::check).every(EtcdServer.CHECK_INTERVAL));
+    }
     if (node.security.mode().acceptsTls()) {
       node.resources.add(
           new BackgroundTask("quorate-tls-reload", node.security::poll)
@@ -126,8 +146,12 @@ public final class NodeServers {
     var httpApi = new KvApi(overHttp, overHttp, overHttp);
     var service = new KvService(overGrpc, overGrpc, topology, errors);
     var locks = new LockService(httpApi, api.watches(), config.lockWaitLimits(), epochOfRevision);
-    clients = new ClientServices(service, locks);
-    node.load.setStreams(service::callers);
+    clients = new ClientServices(service, locks, httpApi);
+    node.load.setStreams(
+        () ->
+            etcd == null
+                ? service.callers()
+                : Stream.concat(service.callers().stream(), etcd.callers()).toList());
     grpc.add(service);
     // The interceptor counts a watch toward the rate limit, like any other call.
     grpc.add(new WatchService(overHttp, errors));
@@ -136,6 +160,25 @@ public final class NodeServers {
     grpc.add(new AuthService(auth, authorizer, errors));
     http.serveLocks(locks);
     http.serve(httpApi, cluster, auth);
+  }
+
+  /** Serves etcd's API, if it is on, through the request path of {@link #serveClients}. */
+  void serveEtcd(Group group) {
+    if (etcd != null) {
+      etcd.serve(Objects.requireNonNull(clients).authorized(), group.etcdMember());
+    }
+  }
+
+  /** Sends etcd's clients to other nodes, while this one can still complete their calls. */
+  void drainEtcd() {
+    if (etcd != null) {
+      grpc.stopAccepting();
+      try {
+        etcd.drain(DRAIN_TIMEOUT);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
   }
 
   /** Tells clients which cluster and epoch this node belongs to, and rejects those of others. */
@@ -152,6 +195,9 @@ public final class NodeServers {
   public void suspend() {
     grpc.suspend();
     http.suspend();
+    if (etcd != null) {
+      etcd.suspend();
+    }
   }
 
   /** Ends the lock requests and the clients' streams, without waiting for them. */

@@ -83,9 +83,8 @@ public final class CallerInterceptor implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    String address =
-        String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR))
-            .replaceFirst("^/", "");
+    String remote = String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+    String address = remote.startsWith("/") ? remote.substring(1) : remote;
     Credentials connection =
         security.identify(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
     DelegatedCaller client = security.isPeer(connection) ? delegatedCaller(headers) : null;

@@ -43,6 +43,12 @@ public final class ClientLimiter {
         "connections", limits, "listen.max_connections_per_client", TOTAL_CONNECTIONS);
   }
 
+  /** Creates a limiter for open calls, which only the heap limits. */
+  public static ClientLimiter ofCalls(String calls, int bytesEach) {
+    var limits = new ClientLimits(Integer.MAX_VALUE, Integer.MAX_VALUE).withinHeap(bytesEach);
+    return new ClientLimiter(calls, limits, "memory.budget", "memory.budget");
+  }
+
   /** Creates the limiter for gRPC health watches, which allows an address one per connection. */
   public static ClientLimiter ofHealthWatches(int maxConnections) {
     var limits = new ClientLimits(maxConnections, maxConnections * 5 / 4 + 1);

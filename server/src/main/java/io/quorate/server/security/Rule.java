@@ -2,7 +2,7 @@ package io.quorate.server.security;
 
 /** What a gRPC method or an HTTP route requires of its caller while access control is enforced. */
 public enum Rule {
-  /** Requires nothing. Only health probes have this rule. */
+  /** Requires nothing. Only health probes and the calls that precede a login have this rule. */
   PUBLIC,
 
   /**

@@ -17,7 +17,7 @@ import org.eclipse.jetty.util.thread.Scheduler;
  * connection between the end of a request and its response, so this class polls the connection
  * without blocking, on Jetty's scheduler thread.
  */
-final class DisconnectMonitor {
+public final class DisconnectMonitor {
   private static final long POLL_MS = 200;
   private static final int READ_BYTES = 1024;
 
@@ -44,7 +44,7 @@ final class DisconnectMonitor {
    *     then be closed after the response, which tells the client to repeat that request
    * @return the result of the wait, which the response must await instead of {@code wait}
    */
-  static <T> CompletableFuture<T> start(
+  public static <T> CompletableFuture<T> start(
       Request request, CompletableFuture<T> wait, Runnable onDiscard) {
     var monitor = new DisconnectMonitor(request, wait, onDiscard);
     monitor.schedule();

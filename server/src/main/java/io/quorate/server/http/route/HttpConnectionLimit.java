@@ -126,7 +126,7 @@ public final class HttpConnectionLimit
    *
    * @throws LimitExceededException if such requests have used up their share of the capacity
    */
-  void exempt(Request request, LongRequest kind) {
+  public void exempt(Request request, LongRequest kind) {
     SelectableChannel channel = channelOf(request);
     beginExemption(channel, kind);
     Request.addCompletionListener(request, _ -> endExemption(channel, kind));

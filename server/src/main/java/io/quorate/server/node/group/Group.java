@@ -28,6 +28,7 @@ import io.quorate.server.config.EtcdSettings;
 import io.quorate.server.config.SecuritySettings;
 import io.quorate.server.config.SharedSettings;
 import io.quorate.server.config.WatchSettings;
+import io.quorate.server.etcd.EtcdMember;
 import io.quorate.server.peer.GrpcPeerAdminClient;
 import io.quorate.server.peer.PeerRequestDispatcher;
 import io.quorate.server.raft.GroupSpec;
@@ -270,6 +271,16 @@ public final class Group implements AutoCloseable {
   /** Returns the epoch in which a revision was assigned, or 0 unless that is the latest epoch. */
   public long epochOfRevision(long revision) {
     return core.state.query(engine -> engine.epochOfRevision(revision)).orElse(0L);
+  }
+
+  public EtcdMember etcdMember() {
+    return new EtcdMember(
+        spec().groupId(),
+        core.replicator,
+        core.state,
+        id -> id.equals(core.replicator.self()) ? core.witness : core.memberCache.isWitness(id),
+        core::hasLeader,
+        this::status);
   }
 
   public TopologySource topology() {

@@ -1,4 +1,4 @@
-package io.quorate.server.grpc;
+package io.quorate.server.concurrent;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

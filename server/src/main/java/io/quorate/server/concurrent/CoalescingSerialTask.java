@@ -1,4 +1,4 @@
-package io.quorate.server.grpc;
+package io.quorate.server.concurrent;
 
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -8,12 +8,12 @@ import java.util.concurrent.atomic.AtomicInteger;
  * that happened before its signal. Signals that arrive during a run are coalesced into one
  * additional run. Thread-safe.
  */
-final class CoalescingSerialTask {
+public final class CoalescingSerialTask {
   private final AtomicInteger signals = new AtomicInteger();
   private final Executor executor;
   private final Runnable step;
 
-  CoalescingSerialTask(Executor executor, Runnable step) {
+  public CoalescingSerialTask(Executor executor, Runnable step) {
     this.executor = executor;
     this.step = step;
   }
@@ -22,7 +22,7 @@ final class CoalescingSerialTask {
    * Schedules the task to run on the executor. If the task is already scheduled or running, ensures
    * that it runs once more after this call.
    */
-  void signal() {
+  public void signal() {
     if (signals.getAndIncrement() == 0) {
       executor.execute(this::run);
     }
@@ -32,7 +32,7 @@ final class CoalescingSerialTask {
    * Runs the task on the calling thread. If the task is already scheduled or running, only ensures
    * that it runs once more after this call.
    */
-  void signalInline() {
+  public void signalInline() {
     if (signals.getAndIncrement() == 0) {
       run();
     }

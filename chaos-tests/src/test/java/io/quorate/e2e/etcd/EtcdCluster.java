@@ -1,0 +1,49 @@
+package io.quorate.e2e.etcd;
+
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterBuilder;
+import io.quorate.chaos.cluster.ClusterNode;
+import java.net.http.HttpRequest;
+
+/** Starts clusters that serve etcd's API, and calls their nodes without a client library. */
+final class EtcdCluster {
+  private EtcdCluster() {}
+
+  static ClusterBuilder named(String name) {
+    return Cluster.named(name).inProcess().set("etcd.enabled", "true");
+  }
+
+  /** Opens a plaintext channel for the generated stubs, which closes with the cluster. */
+  static ManagedChannel channel(Cluster cluster, ClusterNode node) {
+    var channel =
+        Grpc.newChannelBuilder(node.address(), InsecureChannelCredentials.create())
+            .maxInboundMessageSize(Integer.MAX_VALUE)
+            .build();
+    cluster.onClose(channel::shutdownNow);
+    return channel;
+  }
+
+  static Channel withMetadata(Channel channel, String name, String value) {
+    var metadata = new Metadata();
+    metadata.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value);
+    return ClientInterceptors.intercept(
+        channel, MetadataUtils.newAttachHeadersInterceptor(metadata));
+  }
+
+  /**
+   * Builds a request to the gateway as {@code curl -d} does. Single quotes become double quotes.
+   */
+  static HttpRequest.Builder post(Cluster cluster, ClusterNode node, String path, String json) {
+    return HttpRequest.newBuilder(cluster.security().uri(node, path))
+        .timeout(Cluster.TIMEOUT)
+        .header("Content-Type", "application/x-www-form-urlencoded")
+        .POST(HttpRequest.BodyPublishers.ofString(json.replace('\'', '"')));
+  }
+}

@@ -1,0 +1,77 @@
+package io.quorate.server.etcd;
+
+import io.quorate.etcd.proto.AuthStatusRequest;
+import io.quorate.etcd.proto.AuthStatusResponse;
+import io.quorate.etcd.proto.AuthenticateRequest;
+import io.quorate.etcd.proto.AuthenticateResponse;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.api.Caller;
+import io.quorate.server.api.Credentials;
+import io.quorate.server.api.Principal;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RpcCall;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.Rule;
+import java.util.concurrent.CompletableFuture;
+
+/** Serves etcd's authentication. A Quorate token is both the password and the resulting token. */
+record EtcdAuth(Authorizer authorizer) {
+  private static final String ACTION = "etcdserverpb.Auth/Authenticate";
+
+  void register(EtcdMethods methods) {
+    methods.unary("Authenticate", AuthenticateRequest.getDefaultInstance(), this::authenticate);
+    methods.unary(
+        "AuthStatus",
+        AuthStatusRequest.getDefaultInstance(),
+        (_, call) ->
+            CompletableFuture.completedFuture(
+                AuthStatusResponse.newBuilder()
+                    .setHeader(call.member().header())
+                    .setEnabled(authorizer.isEnforced())
+                    .setAuthRevision(1)
+                    .build()));
+  }
+
+  /** Returns the sender of a call, with its token if it sent one in the way of etcd's clients. */
+  static Caller callerOf(RpcCall call) {
+    String token = call.metadata("token");
+    if (token == null && call.caller().credentials() instanceof Credentials.Token) {
+      token = call.metadata("authorization");
+    }
+    return token == null || token.isEmpty() ? call.caller() : withToken(call.caller(), token);
+  }
+
+  private static Caller withToken(Caller caller, String token) {
+    String header = token.contains(" ") ? token : "Bearer " + token;
+    return new Caller(
+        Caller.Origin.CLIENT,
+        caller.name(),
+        Credentials.of(caller.credentials(), header),
+        Principal.NONE,
+        caller.clientName());
+  }
+
+  private CompletableFuture<AuthenticateResponse> authenticate(
+      AuthenticateRequest request, EtcdCall call) {
+    if (!authorizer.isEnforced()) {
+      throw EtcdError.AUTH_NOT_ENABLED.exception();
+    }
+    String token = request.getPassword().strip();
+    try {
+      Caller user =
+          authorizer.authorize(withToken(call.caller(), token), Rule.AUTHENTICATED, ACTION);
+      if (!user.principal().user().equals(request.getName())) {
+        throw authorizer.denied(
+            user, ACTION, RequestException.unauthenticated("the token belongs to another user"));
+      }
+      authorizer.countRequest(user);
+    } catch (RequestException e) {
+      throw EtcdError.hasCode(e, ErrorCode.UNAUTHENTICATED) ? EtcdError.AUTH_FAILED.exception() : e;
+    }
+    return CompletableFuture.completedFuture(
+        AuthenticateResponse.newBuilder()
+            .setHeader(call.member().header())
+            .setToken(token)
+            .build());
+  }
+}

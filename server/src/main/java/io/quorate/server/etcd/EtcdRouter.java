@@ -1,0 +1,141 @@
+package io.quorate.server.etcd;
+
+import com.google.common.collect.ImmutableMap;
+import com.google.protobuf.Message;
+import io.quorate.server.api.RpcCall;
+import io.quorate.server.api.RpcMethod;
+import io.quorate.server.api.RpcMethod.Kind;
+import io.quorate.server.api.RpcService;
+import io.quorate.server.api.RpcStream;
+import io.quorate.server.security.Rule;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds etcd's methods by their gRPC names and gateway paths. Read-only once the node has started.
+ */
+final class EtcdRouter implements RpcService, EtcdMethods {
+  /** The size limit for requests that an open stream keeps, or that need no credentials. */
+  private static final int SMALL_REQUEST_BYTES = 64 << 10;
+
+  private static final EtcdRefusal UNKNOWN =
+      new EtcdRefusal("this method is not part of etcd " + EtcdProtocol.VERSION + "'s protocol");
+
+  /**
+   * The implementation of a method.
+   *
+   * @param action the name of the method in the audit log
+   */
+  record Endpoint(
+      String action, Rule rule, Function<EtcdCall, RpcStream<Message, ? extends Message>> open) {}
+
+  private final Map<String, RpcMethod> methods = new HashMap<>();
+  private final BiConsumer<Endpoint, RpcCall> server;
+
+  EtcdRouter(BiConsumer<Endpoint, RpcCall> server) {
+    this.server = server;
+    EtcdProtocol.METHODS.forEach(
+        (name, method) -> {
+          var refusal = RpcMethod.refusing(EtcdProtocol.refusal(name));
+          EtcdProtocol.addresses(method).forEach(address -> methods.put(address, refusal));
+        });
+  }
+
+  @Override
+  public @Nullable RpcMethod find(String nameOrPath) {
+    RpcMethod method = methods.get(nameOrPath);
+    return method != null ? method : UNKNOWN.find(nameOrPath);
+  }
+
+  @Override
+  public @Nullable Map<String, String> document(String path) {
+    return path.equals("/version")
+        ? ImmutableMap.of("etcdserver", EtcdProtocol.VERSION, "etcdcluster", "3.5.0")
+        : null;
+  }
+
+  @Override
+  public <Q extends Message> void unary(
+      String name,
+      Q prototype,
+      BiFunction<Q, EtcdCall, CompletableFuture<? extends Message>> handler) {
+    add(name, Kind.UNARY, prototype, call -> new SingleReply<Q>(q -> handler.apply(q, call)));
+  }
+
+  @Override
+  public <Q extends Message> void waiting(
+      String name,
+      Q prototype,
+      BiFunction<Q, EtcdCall, CompletableFuture<? extends Message>> handler) {
+    add(name, Kind.WAITING, prototype, call -> new SingleReply<Q>(q -> handler.apply(q, call)));
+  }
+
+  @Override
+  public <Q extends Message> void stream(
+      String name, Q prototype, Function<EtcdCall, RpcStream<Q, ? extends Message>> open) {
+    boolean both = Objects.requireNonNull(EtcdProtocol.METHODS.get(name)).isClientStreaming();
+    add(name, both ? Kind.BIDIRECTIONAL : Kind.SERVER_STREAMING, prototype, open);
+  }
+
+  @SuppressWarnings("unchecked") // The transports decode each request with the prototype.
+  private <Q extends Message> void add(
+      String name,
+      Kind kind,
+      Q prototype,
+      Function<EtcdCall, RpcStream<Q, ? extends Message>> open) {
+    var descriptor = Objects.requireNonNull(EtcdProtocol.METHODS.get(name), name);
+    List<String> addresses = EtcdProtocol.addresses(descriptor);
+    Rule rule = EtcdProtocol.PUBLIC.contains(name) ? Rule.PUBLIC : Rule.AUTHENTICATED;
+    var endpoint =
+        new Endpoint(
+            addresses.getFirst(),
+            rule,
+            call -> (RpcStream<Message, ? extends Message>) open.apply(call));
+    boolean small = rule == Rule.PUBLIC || descriptor.isServerStreaming();
+    var method =
+        new RpcMethod(
+            kind,
+            prototype,
+            !EtcdProtocol.READ_ONLY.contains(name),
+            small ? SMALL_REQUEST_BYTES : Integer.MAX_VALUE,
+            call -> server.accept(endpoint, call));
+    addresses.forEach(address -> methods.put(address, method));
+  }
+
+  private static final class SingleReply<Q> implements RpcStream<Q, Message> {
+    private final Function<Q, CompletableFuture<? extends Message>> handler;
+    private volatile @Nullable Message reply;
+    private boolean finished;
+
+    SingleReply(Function<Q, CompletableFuture<? extends Message>> handler) {
+      this.handler = handler;
+    }
+
+    @Override
+    public CompletableFuture<?> receive(Q request) {
+      return handler.apply(request).thenAccept(result -> reply = result);
+    }
+
+    @Override
+    public @Nullable Message poll(int maxBytes) {
+      Message result = reply;
+      if (result != null) {
+        finished = true;
+        reply = null;
+      }
+      return result;
+    }
+
+    @Override
+    public boolean isFinished() {
+      return finished;
+    }
+  }
+}

@@ -1,0 +1,122 @@
+package io.quorate.server.etcd;
+
+import io.quorate.etcd.proto.AlarmRequest;
+import io.quorate.etcd.proto.AlarmResponse;
+import io.quorate.etcd.proto.AlarmType;
+import io.quorate.etcd.proto.MemberListRequest;
+import io.quorate.etcd.proto.MemberListResponse;
+import io.quorate.etcd.proto.StatusRequest;
+import io.quorate.etcd.proto.StatusResponse;
+import io.quorate.proto.v1.Empty;
+import io.quorate.proto.v1.NodeStatus;
+import io.quorate.proto.v1.ReadRequest;
+import io.quorate.server.raft.Membership;
+import io.quorate.server.raft.PeerAddress;
+import io.quorate.server.rpc.AsyncCalls;
+import io.quorate.server.security.Authorizer;
+import io.quorate.server.security.Rule;
+import io.quorate.status.NodeState;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Serves the member list, and this member's status and alarms. */
+record EtcdStatus(Authorizer authorizer) {
+  /** A cheap linearizable read that every user may make. */
+  private static final ReadRequest BARRIER =
+      ReadRequest.newBuilder().setHistory(Empty.getDefaultInstance()).build();
+
+  void register(EtcdMethods methods) {
+    methods.unary("MemberList", MemberListRequest.getDefaultInstance(), this::memberList);
+    methods.unary(
+        "Status",
+        StatusRequest.getDefaultInstance(),
+        (_, call) -> CompletableFuture.supplyAsync(() -> status(call.member()), AsyncCalls.SCANS));
+    methods.unary(
+        "Alarm",
+        AlarmRequest.getDefaultInstance(),
+        (request, call) ->
+            CompletableFuture.supplyAsync(() -> alarms(request, call.member()), AsyncCalls.SCANS));
+  }
+
+  private CompletableFuture<MemberListResponse> memberList(
+      MemberListRequest request, EtcdCall call) {
+    if (!request.getLinearizable()
+        && authorizer.isEnforced()
+        && !authorizer.maySeeProbeReason(call.caller())) {
+      return CompletableFuture.completedFuture(members(call, false));
+    }
+    authorizer.countRequest(
+        authorizer.authorize(call.caller(), Rule.AUTHENTICATED, "etcdserverpb.Cluster/MemberList"));
+    return request.getLinearizable()
+        ? call.read(BARRIER).thenApply(_ -> members(call, true))
+        : CompletableFuture.completedFuture(members(call, true));
+  }
+
+  /** Lists the members, with client URLs for the protocol that the caller is using. */
+  private static MemberListResponse members(EtcdCall call, boolean authenticated) {
+    EtcdMember self = call.member();
+    Membership membership = self.raft.membership();
+    String scheme = call.isEncrypted() ? "https://" : "http://";
+    var response = MemberListResponse.newBuilder().setHeader(self.header(0));
+    List<PeerAddress> peers = new ArrayList<>(membership.peers());
+    peers.sort(Comparator.comparingLong(peer -> EtcdMember.id(peer.id())));
+    for (PeerAddress peer : peers) {
+      var member =
+          response
+              .addMembersBuilder()
+              .setID(EtcdMember.id(peer.id()))
+              .setIsLearner(!membership.voters().contains(peer.id()));
+      String address = call.isGateway() ? peer.http() : peer.grpc();
+      if (!address.isEmpty() && !self.isWitness.test(peer.id())) {
+        member.addClientURLs(scheme + address);
+      }
+      if (authenticated) {
+        member.setName(peer.name()).addPeerURLs(scheme + peer.raft());
+      }
+    }
+    return response.build();
+  }
+
+  private static StatusResponse status(EtcdMember member) {
+    NodeStatus status = member.status.get();
+    var header = member.header();
+    var response =
+        StatusResponse.newBuilder()
+            .setHeader(header)
+            .setVersion(EtcdProtocol.VERSION)
+            .setDbSize(status.getDataBytes())
+            .setDbSizeInUse(status.getDataBytes())
+            .setRaftTerm(header.getRaftTerm())
+            .setRaftIndex(status.getCommitIndex())
+            .setRaftAppliedIndex(status.getAppliedIndex())
+            .setIsLearner(!status.getVoter());
+    String leader = member.raft.leadership().leader();
+    if (leader.isEmpty() || !member.hasLeader.getAsBoolean()) {
+      response.addErrors(EtcdError.NO_LEADER.text());
+    } else {
+      response.setLeader(EtcdMember.id(leader));
+    }
+    if (NodeState.of(status) == NodeState.DISK_FULL) {
+      response.addErrors("memberID:" + header.getMemberId() + " alarm:NOSPACE");
+    }
+    return response.build();
+  }
+
+  private static AlarmResponse alarms(AlarmRequest request, EtcdMember member) {
+    if (request.getAction() != AlarmRequest.AlarmAction.GET) {
+      throw EtcdError.unsupported(
+          "alarms are raised and cleared automatically; see `quorate status` for their cause");
+    }
+    var response = AlarmResponse.newBuilder().setHeader(member.header());
+    if (request.getAlarm() != AlarmType.CORRUPT
+        && NodeState.of(member.status.get()) == NodeState.DISK_FULL) {
+      response
+          .addAlarmsBuilder()
+          .setMemberID(response.getHeader().getMemberId())
+          .setAlarm(AlarmType.NOSPACE);
+    }
+    return response.build();
+  }
+}

@@ -1,0 +1,288 @@
+package io.quorate.server.http;
+
+import com.google.common.collect.ImmutableMap;
+import com.google.common.util.concurrent.MoreExecutors;
+import com.google.protobuf.Message;
+import com.google.rpc.Code;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.ExceptionCauses;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemoryLimiter;
+import io.quorate.server.api.RpcException;
+import io.quorate.server.api.RpcMethod;
+import io.quorate.server.http.route.ApiJson;
+import io.quorate.server.http.route.DisconnectMonitor;
+import io.quorate.server.http.route.HttpConnectionLimit;
+import io.quorate.server.http.route.HttpException;
+import io.quorate.server.rpc.AsyncCalls;
+import io.quorate.server.rpc.RpcDriver;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongConsumer;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.thread.Invocable.InvocationType;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves one call of an {@link RpcMethod} in the format of grpc-gateway 1, on Jetty's thread pool.
+ * The body holds all requests of the call, and each response of a stream is one HTTP chunk.
+ */
+final class GatewayCall extends RpcDriver {
+  private final HttpRequestExchange exchange;
+  private final HttpConfig config;
+  private final RequestMemoryLimiter.Reservation memory;
+  private final Request request;
+  private final Response response;
+  private final Callback callback;
+  private final boolean encrypted;
+
+  private CompletableFuture<?> bodyRead = CompletableFuture.completedFuture(null);
+  private CompletableFuture<?> written = CompletableFuture.completedFuture(null);
+  private @Nullable Queue<Message> requests;
+  private @Nullable HttpReply reply;
+  private long requestBytes;
+  private boolean streaming;
+  private volatile boolean inputDiscarded;
+
+  GatewayCall(
+      RpcMethod method,
+      HttpRequestExchange exchange,
+      HttpConfig config,
+      RequestMemoryLimiter.Reservation memory,
+      Response response,
+      Callback callback) {
+    super(
+        method,
+        exchange.caller(),
+        MoreExecutors.newSequentialExecutor(response.getRequest().getComponents().getExecutor()));
+    this.exchange = exchange;
+    this.config = config;
+    this.memory = memory;
+    this.request = response.getRequest();
+    this.response = response;
+    this.callback = callback;
+    this.encrypted = exchange.tlsSession() != null;
+  }
+
+  void open() {
+    executor().execute(() -> method.open().accept(this));
+  }
+
+  @Override
+  protected void onAdmitted(boolean authenticated) {
+    if (!request.getMethod().equals("POST")) {
+      throw new RpcException(Code.UNIMPLEMENTED, "this endpoint requires the method POST");
+    }
+    try {
+      config.access().checkGateway(method.mutating(), caller(), request.getHeaders()::get);
+    } catch (HttpException e) {
+      throw toRpcException(e);
+    }
+    memory.transferTo(caller().client());
+    if (authenticated) {
+      exchange.admitConnection(caller());
+    }
+    int maxBytes = Math.min(config.maxBodyBytes(), method.maxRequestBytes());
+    var body = new BodyReader(request, caller().client(), maxBytes, InvocationType.BLOCKING);
+    body.run();
+    exchange.failRequestUnlessDone(body);
+    bodyRead = body.thenAcceptAsync(this::parse, executor());
+    AsyncCalls.whenDone(
+        bodyRead,
+        (_, failure) -> {
+          if (failure != null) {
+            fail(
+                ExceptionCauses.of(failure) instanceof HttpException e
+                    ? toRpcException(e)
+                    : failure);
+          }
+        });
+  }
+
+  private static RpcException toRpcException(HttpException e) {
+    return new RpcException(
+        e.status() == 403 ? Code.PERMISSION_DENIED : Code.INVALID_ARGUMENT,
+        String.valueOf(e.getMessage()));
+  }
+
+  private void parse(byte[] body) {
+    memory.grow(HttpRequestExchange.BODY_COPIES * body.length + ApiJson.heapBytes(body));
+    requestBytes = memory.bytes();
+    List<Message> messages = GatewayJson.parse(body, method.prototype());
+    if (method.kind() != RpcMethod.Kind.BIDIRECTIONAL && messages.size() != 1) {
+      if (!messages.isEmpty()) {
+        throw RequestException.invalid("the request body must be a single JSON object");
+      }
+      messages = List.of(method.prototype());
+    }
+    if (method.isPassive()) {
+      beginLongRequest();
+    }
+    requests = new ArrayDeque<>(messages);
+    wake();
+  }
+
+  private void beginLongRequest() {
+    HttpConnectionLimit.of(request)
+        .exempt(
+            request,
+            method.isStreaming()
+                ? HttpConnectionLimit.LongRequest.WATCH
+                : HttpConnectionLimit.LongRequest.LOCK_WAIT);
+    EndPoint client = request.getConnectionMetaData().getConnection().getEndPoint();
+    Request.addCompletionListener(
+        request,
+        _ -> {
+          if (inputDiscarded) {
+            client.close();
+          }
+        });
+    AsyncCalls.whenDone(
+        DisconnectMonitor.start(request, ended().copy(), () -> inputDiscarded = true),
+        (_, _) -> cancel());
+  }
+
+  @Override
+  protected boolean hasRequest() {
+    return requests != null && !requests.isEmpty();
+  }
+
+  @Override
+  protected boolean isHalfClosed() {
+    return requests != null;
+  }
+
+  @Override
+  protected Message takeRequest(RequestMemoryLimiter.Reservation unused) {
+    return Objects.requireNonNull(requests).remove();
+  }
+
+  @Override
+  protected int sendableBytes() {
+    if (!written.isDone() || written.isCompletedExceptionally()) {
+      return 0;
+    }
+    if (streaming) {
+      memory.resize(hasRequest() ? requestBytes : 0);
+    }
+    return Integer.MAX_VALUE;
+  }
+
+  @Override
+  protected void send(Message message) {
+    // The reply to a write must be delivered, because an error would claim that it had no effect.
+    LongConsumer reserve = method.mutating() ? _ -> {} : memory::grow;
+    if (!method.isStreaming()) {
+      reply = HttpReply.of(200, GatewayJson.toTree(message), reserve);
+      return;
+    }
+    ByteBuffer chunk = line(Map.of("result", GatewayJson.toTree(message)), reserve);
+    if (!streaming) {
+      streaming = true;
+      HttpReply.UNBUFFERED.forEach(response.getHeaders()::put);
+      response.getHeaders().put(HttpHeader.CONTENT_TYPE, "application/json");
+    }
+    written = Callback.Completable.with(done -> response.write(false, chunk, done));
+    AsyncCalls.whenDone(
+        written,
+        (_, failure) -> {
+          if (failure != null) {
+            cancel();
+          }
+          wake();
+        });
+  }
+
+  private static ByteBuffer line(Object json, LongConsumer reserve) {
+    List<ByteBuffer> parts = ApiJson.chunks(json, reserve);
+    var line = ByteBuffer.allocate(parts.stream().mapToInt(ByteBuffer::remaining).sum() + 1);
+    parts.forEach(line::put);
+    return line.put((byte) '\n').flip();
+  }
+
+  @Override
+  protected void finish(@Nullable RpcException error) {
+    if (streaming) {
+      ByteBuffer last = error == null ? ByteBuffer.allocate(0) : line(toJson(error), _ -> {});
+      AsyncCalls.whenDone(
+          written,
+          (_, failure) -> {
+            if (failure == null) {
+              response.write(true, last, callback);
+            } else {
+              callback.failed(failure);
+            }
+          });
+      return;
+    }
+    HttpReply whole =
+        error != null
+            ? HttpReply.json(status(error.code()), Map.of(), toJson(error))
+            : Objects.requireNonNullElse(
+                reply, new HttpReply(200, Map.of(), "application/json", List.of(), null));
+    AsyncCalls.whenDone(bodyRead, (_, _) -> exchange.finish(whole));
+  }
+
+  private Object toJson(RpcException error) {
+    String text = String.valueOf(error.getMessage());
+    int code = error.code().getNumber();
+    int status = status(error.code());
+    return method.isStreaming()
+        ? Map.of(
+            "error",
+            ImmutableMap.of(
+                "grpc_code",
+                code,
+                "http_code",
+                status,
+                "message",
+                text,
+                "http_status",
+                HttpStatus.getMessage(status)))
+        : ImmutableMap.of("error", text, "code", code, "message", text);
+  }
+
+  private static int status(Code code) {
+    return switch (code) {
+      case INVALID_ARGUMENT, FAILED_PRECONDITION, OUT_OF_RANGE -> 400;
+      case UNAUTHENTICATED -> 401;
+      case PERMISSION_DENIED -> 403;
+      case NOT_FOUND -> 404;
+      case CANCELLED -> 408;
+      case RESOURCE_EXHAUSTED -> 429;
+      case UNIMPLEMENTED -> 501;
+      case UNAVAILABLE -> 503;
+      default -> 500;
+    };
+  }
+
+  @Override
+  public @Nullable Deadline deadline() {
+    return null;
+  }
+
+  @Override
+  public @Nullable String metadata(String name) {
+    return request.getHeaders().get(name.equals("authorization") ? name : "Grpc-Metadata-" + name);
+  }
+
+  @Override
+  public boolean isHttp() {
+    return true;
+  }
+
+  @Override
+  public boolean isEncrypted() {
+    return encrypted;
+  }
+}
