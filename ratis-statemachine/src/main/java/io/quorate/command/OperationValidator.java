@@ -191,7 +191,6 @@ public final class OperationValidator {
     checkKey(put.getKey());
     checkValue(put.getValue());
     check(put.getPrecondition());
-    checkId("lease", put.getLeaseId());
     if (put.hasTtlMs() && (put.getTtlMs() < 1 || put.getTtlMs() > Limits.KEY_TTL_MAX_MS)) {
       throw new InvalidCommandException(
           "time to live must be 1 ms to 10 years; found %s ms"

@@ -41,7 +41,6 @@ class OperationValidatorTest {
       tooLarge(kind + " { key: '" + LONG_KEY + "' }", "key has 4097 bytes");
     }
     tooLarge("put { key: 'k' value: 'v" + LARGEST_VALUE + "' }", "value has");
-    invalid("put { key: 'k' lease_id: " + HUGE + " }", "lease ID");
     for (String ttl : List.of("0", HUGE, Long.toString(Limits.KEY_TTL_MAX_MS + 1))) {
       invalid("put { key: 'k' ttl_ms: " + ttl + " }", "found " + ttl);
     }
