@@ -278,8 +278,8 @@ public final class StateView implements AutoCloseable {
   }
 
   /** Returns the first keys that are attached to a lease. */
-  public List<Bytes> leaseKeys(long leaseId, int limit) {
-    return LeaseQuery.keys(reader, leaseId, limit);
+  public List<Bytes> leaseKeys(long leaseId, int limit, long maxBytes) {
+    return LeaseQuery.keys(reader, leaseId, limit, maxBytes);
   }
 
   /** Returns the names of locks, as described in {@link LeaseQuery#lockNames}. */

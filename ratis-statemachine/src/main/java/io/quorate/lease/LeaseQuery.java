@@ -1,6 +1,7 @@
 package io.quorate.lease;
 
 import io.quorate.command.Bytes;
+import io.quorate.command.Limits;
 import io.quorate.command.Requester;
 import io.quorate.store.ColumnFamily;
 import io.quorate.store.Keyspace;
@@ -68,16 +69,18 @@ public final class LeaseQuery {
     return next[0];
   }
 
-  /** Returns the first keys that are attached to a lease. */
-  public static List<Bytes> keys(StateReader state, long leaseId, int limit) {
+  /** Returns the first keys that are attached to a lease, until either limit is reached. */
+  public static List<Bytes> keys(StateReader state, long leaseId, int limit, long maxBytes) {
+    long[] bytes = {0};
     var keys = new ArrayList<Bytes>();
     state.scanPrefix(
         ColumnFamily.LEASE,
         Keyspace.leaseKeys(leaseId),
         (key, _) -> {
-          state.retain(2L * key.size());
+          state.retain(2L * key.size() + Limits.RECORD_OVERHEAD_BYTES);
+          bytes[0] += key.size();
           keys.add(Keyspace.userKey(key));
-          return keys.size() < limit;
+          return keys.size() < limit && bytes[0] < maxBytes;
         });
     return keys;
   }

@@ -155,7 +155,7 @@ public final class LeaseTable {
    */
   private OperationResult deleteKeys(Lease ending, int maxKeys) {
     int deleted = 0;
-    for (Bytes key : LeaseQuery.keys(batch, ending.id(), maxKeys)) {
+    for (Bytes key : LeaseQuery.keys(batch, ending.id(), maxKeys, Long.MAX_VALUE)) {
       if (deleted > 0 && batch.budget().isExhausted()) {
         break;
       }

@@ -14,6 +14,7 @@ import io.quorate.engine.StateView;
 import io.quorate.lease.LeaseInfo;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.GetResult;
+import io.quorate.proto.v1.LeaseGet;
 import io.quorate.proto.v1.LeaseListResult;
 import io.quorate.proto.v1.ListChanges;
 import io.quorate.proto.v1.MultiGetResult;
@@ -68,9 +69,7 @@ interface ReadQuery {
           OperationQuery.of(Operation.newBuilder().setGetRange(request.getGetRange()));
       case TRANSACTION ->
           OperationQuery.of(Operation.newBuilder().setTransaction(request.getTransaction()));
-      case LEASE_GET ->
-          new SingleLease(
-              request.getLeaseGet().getLeaseId(), request.getLeaseGet().getKeys(), requester(call));
+      case LEASE_GET -> new SingleLease(request.getLeaseGet(), requester(call));
       case LIST_LOCKS -> new LockListQuery(request.getListLocks(), requester(call));
       case USAGE -> new UsageQuery(request.getUsage(), call);
       case LEASE_LIST -> {
@@ -258,22 +257,31 @@ interface ReadQuery {
   }
 
   /** A query that looks up one lease by its ID. */
-  record SingleLease(long id, boolean withKeys, Requester requester) implements ReadQuery {
+  record SingleLease(LeaseGet request, Requester requester) implements ReadQuery {
     @Override
     public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
+      long id = request.getLeaseId();
       reply.setLease(
           view.lease(id, requester)
               .map(ReadQuery::result)
               .orElseGet(() -> io.quorate.proto.v1.LeaseInfo.newBuilder().setLeaseId(id).build()));
-      if (withKeys && reply.getLease().getFound()) {
-        view.leaseKeys(id, MAX_LEASE_KEYS)
+      if (isLongRunning() && reply.getLease().getFound()) {
+        view.leaseKeys(id, request.getAllKeys() ? Integer.MAX_VALUE : MAX_LEASE_KEYS, MAX_BYTES)
             .forEach(key -> reply.getLeaseBuilder().addAttachedKeys(key.toByteString()));
+      }
+      if (request.getAllKeys()
+          && reply.getLease().getAttachedKeysCount() < reply.getLease().getKeys()) {
+        throw RequestException.of(
+            ErrorCode.RESULT_TOO_LARGE,
+            Outcome.NOT_APPLIED,
+            "the keys of lease %d exceed %d bytes; `quorate lease show` lists the first %d"
+                .formatted(id, MAX_BYTES, MAX_LEASE_KEYS));
       }
     }
 
     @Override
     public boolean isLongRunning() {
-      return withKeys;
+      return request.getKeys() || request.getAllKeys();
     }
   }
 
