@@ -65,10 +65,14 @@ public final class KeyExpiryProposer implements AutoCloseable {
     }
   }
 
-  /** Returns the cluster time of the next proposal, or {@code Long.MAX_VALUE} if no key expires. */
+  /** Returns the cluster time of the next proposal, or {@code Long.MAX_VALUE} if none is due. */
   private static long dueMs(Engine engine) {
     long expiryMs = engine.nextKeyExpiryMs();
-    return expiryMs == Long.MAX_VALUE
+    // Clients of etcd's API expect the remaining time of a lease to decrease on an idle cluster
+    // too.
+    boolean timesLeases =
+        engine.settings().etcdApi() && engine.nextLeaseExpiryMs() != Long.MAX_VALUE;
+    return expiryMs == Long.MAX_VALUE && !timesLeases
         ? expiryMs
         : Math.min(expiryMs, engine.timeMs() + MAX_IDLE_MS);
   }
