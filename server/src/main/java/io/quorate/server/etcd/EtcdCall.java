@@ -6,7 +6,6 @@ import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.WatchRequest;
-import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.Caller;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.KvApi;
@@ -14,9 +13,7 @@ import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.RpcCall;
 import io.quorate.server.api.WatchApi.WatchStream;
-import io.quorate.server.api.WriteApi;
 import io.quorate.server.rpc.AsyncCalls;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -45,11 +42,19 @@ final class EtcdCall {
     return withContext(context -> api.reads().read(request, context));
   }
 
-  /** Writes without a session. The result fails if the state machine rejects the operation. */
+  /**
+   * Writes without a session, and at most once. The result fails if the state machine rejects the
+   * operation.
+   */
   CompletableFuture<OperationResult> write(Operation operation) {
-    var writes = List.of(WriteRequest.newBuilder().setOperation(operation).build());
-    return withContext(context -> api.writes().writeAll(writes, context, executor()).getFirst())
-        .thenApply(reply -> WriteApi.requireAccepted(reply).getResult());
+    return withContext(
+        context -> new RetriedWrite(api.writes(), operation, false, context, executor()).start());
+  }
+
+  /** Like {@link #write}, but also repeats the operation if a leader change hides its outcome. */
+  CompletableFuture<OperationResult> writeIdempotent(Operation operation) {
+    return withContext(
+        context -> new RetriedWrite(api.writes(), operation, true, context, executor()).start());
   }
 
   /** Establishes a watch, which the service must close even if the call has ended meanwhile. */
@@ -74,6 +79,14 @@ final class EtcdCall {
 
   ResponseHeader header(long revision) {
     return member.header(revision);
+  }
+
+  ResponseHeader header(ReadReply reply) {
+    return header(reply.getHeader().getRevision());
+  }
+
+  ResponseHeader header(OperationResult result) {
+    return header(result.getObservedRevision());
   }
 
   /** Returns a future that completes on {@link #executor} when the call ends for any reason. */

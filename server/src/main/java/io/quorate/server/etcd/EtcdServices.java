@@ -6,5 +6,9 @@ import io.quorate.server.config.NodeConfig;
 final class EtcdServices {
   private EtcdServices() {}
 
-  static void register(EtcdMethods methods, NodeConfig config) {}
+  static void register(EtcdMethods methods, NodeConfig config) {
+    EtcdKv.register(methods);
+    EtcdLeases.register(methods);
+    new EtcdLocks(config.lockWaitLimits()).register(methods);
+  }
 }

@@ -1,0 +1,234 @@
+package io.quorate.server.etcd;
+
+import static io.quorate.server.etcd.KvValidator.require;
+
+import io.quorate.command.Limits;
+import io.quorate.etcd.proto.LeaseGrantRequest;
+import io.quorate.etcd.proto.LeaseGrantResponse;
+import io.quorate.etcd.proto.LeaseKeepAliveRequest;
+import io.quorate.etcd.proto.LeaseKeepAliveResponse;
+import io.quorate.etcd.proto.LeaseLeasesRequest;
+import io.quorate.etcd.proto.LeaseLeasesResponse;
+import io.quorate.etcd.proto.LeaseRevokeRequest;
+import io.quorate.etcd.proto.LeaseRevokeResponse;
+import io.quorate.etcd.proto.LeaseStatus;
+import io.quorate.etcd.proto.LeaseTimeToLiveRequest;
+import io.quorate.etcd.proto.LeaseTimeToLiveResponse;
+import io.quorate.etcd.proto.ResponseHeader;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.LeaseGet;
+import io.quorate.proto.v1.LeaseGrant;
+import io.quorate.proto.v1.LeaseInfo;
+import io.quorate.proto.v1.LeaseKeepAlive;
+import io.quorate.proto.v1.LeaseList;
+import io.quorate.proto.v1.LeaseRevoke;
+import io.quorate.proto.v1.Operation;
+import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.ReadReply;
+import io.quorate.proto.v1.ReadRequest;
+import io.quorate.server.api.ExceptionCauses;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemoryLimiter;
+import io.quorate.server.api.RpcStream;
+import io.quorate.server.concurrent.NodeThreads;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Serves etcd's Lease service with native leases, whose IDs are positive 64-bit integers. */
+final class EtcdLeases {
+  /** The minimum that etcd derives from its default election timeout. */
+  private static final long MIN_TTL_SECONDS = 2;
+
+  /** The estimated heap for one lease in a list. */
+  private static final long LISTED_LEASE_BYTES = 200;
+
+  private EtcdLeases() {}
+
+  static void register(EtcdMethods methods) {
+    methods.unary("LeaseGrant", LeaseGrantRequest.getDefaultInstance(), EtcdLeases::grant);
+    methods.unary("LeaseRevoke", LeaseRevokeRequest.getDefaultInstance(), EtcdLeases::revoke);
+    methods.unary(
+        "LeaseTimeToLive", LeaseTimeToLiveRequest.getDefaultInstance(), EtcdLeases::timeToLive);
+    methods.unary("LeaseLeases", LeaseLeasesRequest.getDefaultInstance(), (_, call) -> list(call));
+    methods.stream("LeaseKeepAlive", LeaseKeepAliveRequest.getDefaultInstance(), KeepAlives::new);
+  }
+
+  static ReadRequest get(long id, boolean keys) {
+    return ReadRequest.newBuilder()
+        .setLeaseGet(LeaseGet.newBuilder().setLeaseId(id).setAllKeys(keys))
+        .build();
+  }
+
+  static CompletableFuture<LeaseGrantResponse> grant(LeaseGrantRequest request, EtcdCall call) {
+    long seconds = Math.max(MIN_TTL_SECONDS, request.getTTL());
+    require(seconds <= Limits.LEASE_TTL_MAX_MS / 1000, EtcdError.LEASE_TTL_TOO_LARGE);
+    var grant = LeaseGrant.newBuilder().setLeaseId(request.getID()).setTtlMs(seconds * 1000);
+    return call.write(Operation.newBuilder().setLeaseGrant(grant).build())
+        .thenApply(
+            result ->
+                LeaseGrantResponse.newBuilder()
+                    .setHeader(call.header(result))
+                    .setID(result.getLease().getLeaseId())
+                    .setTTL(seconds)
+                    .build());
+  }
+
+  private static CompletableFuture<LeaseRevokeResponse> revoke(
+      LeaseRevokeRequest request, EtcdCall call) {
+    var revoke = LeaseRevoke.newBuilder().setLeaseId(request.getID());
+    return call.write(Operation.newBuilder().setLeaseRevoke(revoke).build())
+        .thenCompose(
+            result -> {
+              if (!result.getLease().getMore()) {
+                return CompletableFuture.completedFuture(call.header(result));
+              }
+              var removed = new CompletableFuture<ResponseHeader>();
+              awaitRemoval(request.getID(), call, removed);
+              return removed;
+            })
+        .thenApply(header -> LeaseRevokeResponse.newBuilder().setHeader(header).build());
+  }
+
+  /** Polls until the leader has deleted the last key of a revoked lease. */
+  private static void awaitRemoval(
+      long id, EtcdCall call, CompletableFuture<ResponseHeader> removed) {
+    NodeThreads.whenDone(
+        call.read(get(id, false)),
+        (reply, failure) -> {
+          if (failure != null || call.ended().isDone()) {
+            // The read's own error could suggest that the lease was not revoked.
+            removed.completeExceptionally(EtcdError.TIMEOUT.exception());
+          } else if (!reply.getLease().getFound() || reply.getLease().getRemainingMs() > 0) {
+            // A lease with time left has been granted again.
+            removed.complete(call.header(reply));
+          } else {
+            RetriedWrite.AFTER_PAUSE.execute(() -> awaitRemoval(id, call, removed));
+          }
+        });
+  }
+
+  private static CompletableFuture<LeaseTimeToLiveResponse> timeToLive(
+      LeaseTimeToLiveRequest request, EtcdCall call) {
+    return call.read(get(request.getID(), request.getKeys()))
+        .thenApply(
+            reply -> {
+              LeaseInfo lease = reply.getLease();
+              // The native reply omits the keys that the caller may not read.
+              require(
+                  !request.getKeys() || lease.getAttachedKeysCount() == lease.getKeys(),
+                  EtcdError.PERMISSION_DENIED);
+              return LeaseTimeToLiveResponse.newBuilder()
+                  .setHeader(call.header(reply))
+                  .setID(request.getID())
+                  // Some time has passed since the last log entry, and etcd rounds down.
+                  .setTTL(lease.getFound() ? (lease.getRemainingMs() - 1) / 1000 : -1)
+                  .setGrantedTTL(lease.getTtlMs() / 1000)
+                  .addAllKeys(lease.getAttachedKeysList())
+                  .build();
+            });
+  }
+
+  /** Lists the leases in the order of their expiry. */
+  private static CompletableFuture<LeaseLeasesResponse> list(EtcdCall call) {
+    var leases = new ArrayList<LeaseInfo>();
+    var memory = RequestMemoryLimiter.ofThisProcess().open(call.caller().client());
+    return readPages(
+            0,
+            call,
+            page -> {
+              memory.grow(LISTED_LEASE_BYTES * page.size());
+              leases.addAll(page);
+            })
+        .thenApply(
+            last -> {
+              var response = LeaseLeasesResponse.newBuilder().setHeader(call.header(last));
+              leases.sort(Comparator.comparingLong(LeaseInfo::getRemainingMs));
+              leases.forEach(
+                  lease -> response.addLeases(LeaseStatus.newBuilder().setID(lease.getLeaseId())));
+              return response.build();
+            })
+        .whenComplete((_, _) -> memory.close());
+  }
+
+  private static CompletableFuture<ReadReply> readPages(
+      long from, EtcdCall call, Consumer<List<LeaseInfo>> pages) {
+    var list = ReadRequest.newBuilder().setLeaseList(LeaseList.newBuilder().setFrom(from));
+    return call.read(list.build())
+        .thenCompose(
+            reply -> {
+              pages.accept(reply.getLeases().getLeasesList());
+              long next = reply.getLeases().getNext();
+              return next == 0
+                  ? CompletableFuture.completedFuture(reply)
+                  : readPages(next, call, pages);
+            });
+  }
+
+  /** Renews leases concurrently, so that they share log entries, and replies in request order. */
+  private static final class KeepAlives
+      implements RpcStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
+    private static final int MAX_PENDING = 128;
+
+    private final EtcdCall call;
+    private final Queue<CompletableFuture<LeaseKeepAliveResponse>> pending = new ArrayDeque<>();
+    private boolean halfClosed;
+
+    KeepAlives(EtcdCall call) {
+      this.call = call;
+    }
+
+    @Override
+    public CompletableFuture<?> receive(LeaseKeepAliveRequest request) {
+      CompletableFuture<LeaseKeepAliveResponse> response = renew(request.getID());
+      pending.add(response);
+      NodeThreads.whenDone(response, (_, _) -> call.wake());
+      return pending.size() < MAX_PENDING
+          ? CompletableFuture.completedFuture(null)
+          : pending.element();
+    }
+
+    private CompletableFuture<LeaseKeepAliveResponse> renew(long id) {
+      var renewal =
+          Operation.newBuilder().setLeaseKeepAlive(LeaseKeepAlive.newBuilder().setLeaseId(id));
+      return call.writeIdempotent(renewal.build())
+          .exceptionally(KeepAlives::emptyIfNotFound)
+          .thenApply(
+              result ->
+                  LeaseKeepAliveResponse.newBuilder()
+                      .setHeader(call.header(result))
+                      .setID(id)
+                      .setTTL(result.getLease().getTtlMs() / 1000)
+                      .build());
+    }
+
+    private static OperationResult emptyIfNotFound(Throwable failure) {
+      if (ExceptionCauses.of(failure) instanceof RequestException e
+          && e.error().getCode() == ErrorCode.NOT_FOUND) {
+        return e.error().getWrite().getResult();
+      }
+      throw new CompletionException(ExceptionCauses.of(failure));
+    }
+
+    @Override
+    public @Nullable LeaseKeepAliveResponse poll(int maxBytes) {
+      return !pending.isEmpty() && pending.element().isDone() ? pending.remove().join() : null;
+    }
+
+    @Override
+    public void endOfRequests() {
+      halfClosed = true;
+    }
+
+    @Override
+    public boolean isFinished() {
+      return halfClosed && pending.isEmpty();
+    }
+  }
+}
