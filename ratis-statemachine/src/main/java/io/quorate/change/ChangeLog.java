@@ -460,9 +460,11 @@ public final class ChangeLog {
   }
 
   private boolean exceedsLimits(Segment oldest, long timeMs, ChangeLogRetention limits) {
+    boolean exempt =
+        limits.keepsLastRevision() && oldest.last.revision() == lastAppended.revision();
     return next - first > limits.operations()
         || bytes > limits.bytes()
-        || timeMs - oldest.lastTimeMs > limits.ageMs();
+        || (!exempt && timeMs - oldest.lastTimeMs > limits.ageMs());
   }
 
   private Bytes counters() {

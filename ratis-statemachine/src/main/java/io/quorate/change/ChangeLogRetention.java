@@ -5,8 +5,11 @@ package io.quorate.change;
  * change that it made.
  *
  * @param disksFull whether the disks are full, which lowers the size and age limits
+ * @param keepsLastRevision whether the last revision is exempt from the age limit. etcd's clients
+ *     start a watch at the revision of a read, however long the cluster has been idle
  */
-public record ChangeLogRetention(long operations, long bytes, long ageMs, boolean disksFull) {
+public record ChangeLogRetention(
+    long operations, long bytes, long ageMs, boolean disksFull, boolean keepsLastRevision) {
   /** The size limit on full disks, which exceeds the changes of the largest log entry. */
   public static final long FULL_DISK_BYTES = 32 << 20;
 

@@ -494,7 +494,8 @@ final class CommandApplier {
           settings.changeLogOperations(),
           settings.changeLogBytes(),
           settings.changeLogAgeMs(),
-          settings.disksFull());
+          settings.disksFull(),
+          settings.etcdApi());
     }
 
     @Override

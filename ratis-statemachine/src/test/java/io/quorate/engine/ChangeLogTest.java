@@ -63,7 +63,7 @@ class ChangeLogTest extends EngineFixture {
 
   @Test
   void closingASegmentCountsAFixedAmountOfWork(@TempDir Path other) {
-    var limits = new ChangeLogRetention(1_000_000, 1_000_000, 6_400, false);
+    var limits = new ChangeLogRetention(1_000_000, 1_000_000, 6_400, false, false);
     try (RocksStore store = new StateDirectory(other).open(StoreOptions.SMALL)) {
       ChangeLog log = ChangeLog.open(store);
       var first = new Batch(store, 1, 1, 1, 1, new RecordHasher());
@@ -81,6 +81,24 @@ class ChangeLogTest extends EngineFixture {
       assertTrue(budget.isExhaustedAfter(remaining, 1024 - 33));
       log.endEntry(second, limits);
       assertTrue(second.hasWritten(ColumnFamily.META, Keyspace.changeSegment(1)));
+    }
+  }
+
+  @Test
+  void theLastRevisionCanBeExemptFromTheAgeLimit(@TempDir Path other) {
+    var limits = new ChangeLogRetention(1_000_000, 1_000_000, 1_000, false, true);
+    try (RocksStore store = new StateDirectory(other).open(StoreOptions.SMALL)) {
+      ChangeLog log = ChangeLog.open(store);
+      long[] revisions = {2, 3, 3, 3, 4};
+      long[] trimmed = {0, 2, 2, 2, 3};
+      for (int i = 0; i < revisions.length; i++) {
+        var batch = new Batch(store, 1, i + 1, i * 5_000L, 1, new RecordHasher());
+        log.beginEntry(batch, limits);
+        log.lease(i, 1_000, "granted", batch);
+        log.endOperation(batch, 0, revisions[i], null, null);
+        log.endEntry(batch, limits);
+        assertEquals(trimmed[i], log.lastTrimmed().revision(), "entry " + i);
+      }
     }
   }
 

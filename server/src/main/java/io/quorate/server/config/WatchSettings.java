@@ -72,7 +72,8 @@ public final class WatchSettings {
           duration(ofMinutes(1), ofDays(365)),
           ofDays(7),
           "The maximum age of the changes in the change log. A watch cursor stays valid for longer"
-              + " if no later change has been removed.");
+              + " if no later change has been removed. With etcd.enabled, the changes of the"
+              + " current revision do not expire.");
 
   private WatchSettings() {}
 }
