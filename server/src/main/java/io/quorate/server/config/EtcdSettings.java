@@ -1,5 +1,7 @@
 package io.quorate.server.config;
 
+import java.time.Duration;
+
 /** The settings of the etcd-compatible API. */
 public final class EtcdSettings {
   static final SettingGroup GROUP = new SettingGroup();
@@ -12,6 +14,15 @@ public final class EtcdSettings {
           "Whether to serve etcd's v3 API on the gRPC and HTTP ports. Requires consensus mode. Set"
               + " it on every member: a node serves the API only while the leader has the setting"
               + " too.");
+
+  public static final Setting<Duration> PROGRESS_NOTIFY_INTERVAL =
+      GROUP.constant(
+          "etcd.progress_notify_interval",
+          SettingTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1)),
+          Duration.ofMinutes(10),
+          "How long an etcd watch with progress_notify may be idle before it receives the current"
+              + " revision. A shorter interval lets such a watch resume on a cluster whose change"
+              + " log is trimmed quickly.");
 
   /** The reason that is given whenever the API and another replication mode are combined. */
   public static final String NEEDS_CONSENSUS =

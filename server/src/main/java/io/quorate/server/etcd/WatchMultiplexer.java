@@ -1,0 +1,359 @@
+package io.quorate.server.etcd;
+
+import static io.quorate.server.etcd.WatchMessages.cancelReason;
+import static io.quorate.server.etcd.WatchMessages.isCompacted;
+import static io.quorate.server.etcd.WatchMessages.isEmptyRange;
+import static io.quorate.server.etcd.WatchMessages.resumable;
+import static io.quorate.server.etcd.WatchMessages.toNative;
+
+import com.google.common.collect.EvictingQueue;
+import io.quorate.etcd.proto.WatchCreateRequest;
+import io.quorate.etcd.proto.WatchRequest;
+import io.quorate.etcd.proto.WatchResponse;
+import io.quorate.proto.v1.Empty;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.History;
+import io.quorate.proto.v1.ReadRequest;
+import io.quorate.server.api.ExceptionCauses;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemoryLimiter;
+import io.quorate.server.api.RpcStream;
+import io.quorate.server.api.WatchApi;
+import io.quorate.server.api.WatchApi.WatchStream;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves one call of etcd's Watch service, with a native watch for each of its watches. They take
+ * turns, one response at a time, and no events are read before the client can accept them. Used
+ * only on the call's executor, except for {@link #wake}.
+ *
+ * <p>Clients resume from the revision in any header, so the header of a live watch never has a
+ * revision whose events are still to come.
+ */
+final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
+  private static final long NO_ID = -1;
+  private static final int MAX_COMPACTED_IDS = 256;
+  private static final ReadRequest HISTORY =
+      ReadRequest.newBuilder().setHistory(Empty.getDefaultInstance()).build();
+
+  private final EtcdCall call;
+  private final Duration notifyInterval;
+  private final Map<Long, EtcdWatch> watches = new HashMap<>();
+  private final WatchProgress progress = new WatchProgress(watches.values(), this::wake);
+
+  /** As in etcd, a compacted watch keeps its ID until the client cancels it. */
+  private final Queue<Long> compactedIds = EvictingQueue.create(MAX_COMPACTED_IDS);
+
+  /** The responses to send next. Clients cannot reassemble fragments that are not consecutive. */
+  private final Queue<WatchResponse> responses = new ArrayDeque<>();
+
+  private final RequestMemoryLimiter.Reservation fragmentMemory;
+
+  /** The watches that may have a response. Each round polls them once. */
+  private final Set<EtcdWatch> ready = ConcurrentHashMap.newKeySet();
+
+  private final Queue<EtcdWatch> round = new ArrayDeque<>();
+  private final Set<EtcdWatch> awaitingMemory = new HashSet<>();
+  private boolean inRound;
+
+  // The results of the latest read, which precedes each request.
+  private long revision;
+  private History history = History.getDefaultInstance();
+
+  private long nextId;
+  private CompletableFuture<?> lastRequest = CompletableFuture.completedFuture(null);
+  private boolean halfClosed;
+  private boolean closed;
+  private @Nullable Throwable failure;
+
+  WatchMultiplexer(EtcdCall call, Duration notifyInterval) {
+    this.call = call;
+    this.notifyInterval = notifyInterval;
+    this.fragmentMemory = RequestMemoryLimiter.ofThisProcess().open(call.caller().client());
+  }
+
+  @Override
+  public CompletableFuture<?> receive(WatchRequest request) {
+    lastRequest =
+        switch (request.getRequestUnionCase()) {
+          case CREATE_REQUEST -> create(request.getCreateRequest());
+          case CANCEL_REQUEST ->
+              afterRefresh(() -> cancel(request.getCancelRequest().getWatchId()));
+          case PROGRESS_REQUEST -> afterRefresh(() -> progress.request(revision));
+          case REQUESTUNION_NOT_SET -> CompletableFuture.completedFuture(null);
+        };
+    return lastRequest;
+  }
+
+  /**
+   * The read is linearizable, so that a lagging node cannot mistake a revision for a future one.
+   */
+  private CompletableFuture<Void> refresh() {
+    return call.read(HISTORY)
+        .thenAcceptAsync(
+            reply -> {
+              revision = Math.max(revision, reply.getHeader().getRevision());
+              history = reply.getHistory();
+            },
+            call.executor());
+  }
+
+  private CompletableFuture<?> afterRefresh(Runnable action) {
+    return refresh()
+        .thenRun(action)
+        .handleAsync(
+            (_, cause) -> {
+              if (cause != null) {
+                failure = cause;
+              }
+              call.wake();
+              return null;
+            },
+            call.executor());
+  }
+
+  private CompletableFuture<?> create(WatchCreateRequest request) {
+    if (request.getStartRevision() < 0) {
+      return afterRefresh(() -> refuse(EtcdError.COMPACTED.text()));
+    }
+    return refresh()
+        .thenCompose(_ -> create(request, revision + 1))
+        .exceptionallyAsync(
+            cause -> {
+              boolean empty =
+                  EtcdError.hasCode(cause, ErrorCode.INVALID_ARGUMENT) && isEmptyRange(request);
+              refuse(empty ? "mvcc: watcher range is empty" : cancelReason(cause));
+              return null;
+            },
+            call.executor());
+  }
+
+  private CompletableFuture<?> create(WatchCreateRequest request, long nextRevision) {
+    long start = request.getStartRevision() == 0 ? nextRevision : request.getStartRevision();
+    return call.watch(toNative(request, start))
+        // A watch of a future revision starts now, and skips the earlier events.
+        .exceptionallyCompose(
+            cause ->
+                EtcdError.hasCode(cause, ErrorCode.FUTURE_REVISION)
+                    ? call.watch(toNative(request, nextRevision))
+                    : CompletableFuture.failedFuture(cause))
+        .handleAsync(
+            (stream, cause) -> {
+              if (cause == null) {
+                established(request, start, stream);
+              } else if (isCompacted(cause) && start < nextRevision) {
+                confirm(request, start).ifPresent(id -> compacted(id, start));
+              } else {
+                throw new CompletionException(ExceptionCauses.of(cause));
+              }
+              return null;
+            },
+            call.executor());
+  }
+
+  private void established(WatchCreateRequest request, long start, WatchStream stream) {
+    OptionalLong id = closed ? OptionalLong.empty() : confirm(request, start);
+    if (id.isEmpty() || start < history.getCompactRevision()) {
+      stream.close();
+      id.ifPresent(assigned -> compacted(assigned, start));
+      return;
+    }
+    var watch =
+        new EtcdWatch(
+            id.getAsLong(), start, request, stream, history.getCompactRevision(), notifyInterval);
+    watches.put(watch.id, watch);
+    stream.onAvailable(() -> wake(watch));
+    wake(watch);
+    progress.restart(revision);
+  }
+
+  /** Replies to a valid create request, and returns the watch's ID unless it is a duplicate. */
+  private OptionalLong confirm(WatchCreateRequest request, long start) {
+    long id = request.getWatchId();
+    if (id == 0) {
+      do {
+        id = nextId++;
+      } while (isInUse(id));
+    } else if (isInUse(id)) {
+      refuse("mvcc: duplicate watch ID provided on the WatchStream");
+      return OptionalLong.empty();
+    }
+    responses.add(response(id, Math.clamp(start - 1, 1, revision)).setCreated(true).build());
+    return OptionalLong.of(id);
+  }
+
+  private boolean isInUse(long id) {
+    return watches.containsKey(id) || compactedIds.contains(id);
+  }
+
+  private void refuse(String reason) {
+    responses.add(
+        response(NO_ID, revision)
+            .setCreated(true)
+            .setCanceled(true)
+            .setCancelReason(reason)
+            .build());
+  }
+
+  private void cancel(long id) {
+    if (remove(id) || compactedIds.remove(id)) {
+      responses.add(response(id, revision).setCanceled(true).build());
+    }
+  }
+
+  /**
+   * Reports that a watch cannot deliver a revision, and names a later one at which it can start.
+   */
+  private void compacted(long id, long missing) {
+    long oldest = Math.max(history.getOldestRevision(), history.getCompactRevision());
+    // The revisions that a restore has discarded can be newer than the oldest retained one.
+    long available = oldest > missing ? oldest : revision;
+    compactedIds.add(id);
+    responses.add(response(id, 0).setCanceled(true).setCompactRevision(available).build());
+  }
+
+  private boolean remove(long id) {
+    EtcdWatch watch = watches.remove(id);
+    if (watch != null) {
+      watch.close();
+      progress.remove(watch);
+      awaitingMemory.remove(watch);
+    }
+    return watch != null;
+  }
+
+  private WatchResponse.Builder response(long id, long headerRevision) {
+    return WatchResponse.newBuilder().setWatchId(id).setHeader(call.header(headerRevision));
+  }
+
+  private void wake(EtcdWatch watch) {
+    if (ready.add(watch)) {
+      call.wake();
+    }
+  }
+
+  @Override
+  public @Nullable WatchResponse poll(int maxBytes) {
+    if (failure != null) {
+      throw resumable(failure);
+    }
+    if (maxBytes == Integer.MAX_VALUE) {
+      ready.addAll(awaitingMemory);
+      awaitingMemory.clear();
+    }
+    if (!inRound) {
+      round.addAll(ready);
+      inRound = true;
+    }
+    while (responses.isEmpty()) {
+      fragmentMemory.resize(0);
+      OptionalLong reached = progress.poll();
+      if (reached.isPresent()) {
+        return response(NO_ID, reached.getAsLong()).build();
+      }
+      EtcdWatch watch = round.poll();
+      if (watch == null) {
+        // Returning null between rounds lets the transport deliver requests on a busy stream.
+        inRound = false;
+        if (!ready.isEmpty()) {
+          call.wake();
+        }
+        return null;
+      }
+      ready.remove(watch);
+      if (!watch.isClosed() && !progress.pauses(watch)) {
+        poll(watch, maxBytes);
+      }
+    }
+    return responses.remove();
+  }
+
+  private void poll(EtcdWatch watch, int maxBytes) {
+    try {
+      var page =
+          maxBytes == Integer.MAX_VALUE ? watch.stream.poll() : watch.stream.pollRecent(maxBytes);
+      if (page != null) {
+        ready.add(watch);
+        WatchResponse.Builder response = watch.translate(page);
+        if (response != null) {
+          send(response.setHeader(call.header(watch.delivered())).build(), watch.fragments);
+        }
+        progress.advanced(watch);
+      } else if (maxBytes < Integer.MAX_VALUE) {
+        awaitingMemory.add(watch);
+      }
+    } catch (RequestException e) {
+      failed(watch, e);
+    }
+  }
+
+  private void send(WatchResponse response, boolean inFragments) {
+    if (!inFragments || response.getSerializedSize() < WatchMessages.FRAGMENT_BYTES) {
+      responses.add(response);
+      return;
+    }
+    fragmentMemory.grow(
+        response.getSerializedSize()
+            + (long) response.getEventsCount() * WatchApi.EVENT_OVERHEAD_BYTES);
+    responses.addAll(WatchMessages.fragments(response));
+  }
+
+  private void failed(EtcdWatch watch, RequestException cause) {
+    watch.close();
+    if (isCompacted(cause)) {
+      // The watch holds back progress replies until the client has been notified.
+      var _ =
+          afterRefresh(
+              () -> {
+                if (watch.equals(watches.get(watch.id))) {
+                  remove(watch.id);
+                  compacted(watch.id, Math.max(watch.start, watch.delivered() + 1));
+                }
+              });
+    } else if (EtcdError.hasCode(cause, ErrorCode.PERMISSION_DENIED)) {
+      remove(watch.id);
+      responses.add(
+          response(watch.id, watch.delivered())
+              .setCanceled(true)
+              .setCancelReason(cancelReason(cause))
+              .build());
+    } else {
+      throw resumable(cause);
+    }
+  }
+
+  @Override
+  public void endOfRequests() {
+    halfClosed = true;
+  }
+
+  /** Ends a call that can have no more responses. jetcd never cancels it, and Patroni waits. */
+  @Override
+  public boolean isFinished() {
+    return halfClosed
+        && lastRequest.state() == Future.State.SUCCESS
+        && failure == null
+        && watches.isEmpty()
+        && responses.isEmpty();
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    watches.values().forEach(EtcdWatch::close);
+    watches.clear();
+    fragmentMemory.close();
+  }
+}
