@@ -70,6 +70,7 @@ final class ConfigValidator {
     validator.checkMemory(process);
     validator.checkArchive();
     validator.checkEmbedder();
+    validator.checkEtcd();
   }
 
   private void checkArchive() {
@@ -78,6 +79,17 @@ final class ConfigValidator {
         && get(BackupSettings.REPOSITORY).isEmpty()) {
       addProblem(
           BackupSettings.ARCHIVE, "requires backup.repository, a directory or s3://BUCKET/PREFIX");
+    }
+  }
+
+  private void checkEtcd() {
+    if (areResolved(ReplicationSettings.MODE)
+        && get(ReplicationSettings.MODE) != ReplicationMode.CONSENSUS) {
+      checkEquals(
+          EtcdSettings.ENABLED,
+          false,
+          "%s; replication.mode is %s, so remove this setting"
+              .formatted(EtcdSettings.NEEDS_CONSENSUS, print(ReplicationSettings.MODE)));
     }
   }
 

@@ -19,6 +19,7 @@ import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.CloseableStack;
 import io.quorate.server.concurrent.NodeThreads;
 import io.quorate.server.config.ElectionSettings;
+import io.quorate.server.config.EtcdSettings;
 import io.quorate.server.config.IntendedRole;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.NodeSettings;
@@ -307,7 +308,8 @@ public final class Node extends AbstractNode {
         });
     EpochWatcher watcher =
         admin.enterLatestEpoch(
-            new GroupPromotionParticipant(directory, groups, lifecycle),
+            new GroupPromotionParticipant(
+                directory, groups, lifecycle, config.get(EtcdSettings.ENABLED)),
             new PromotionClient(channels),
             bootstrap,
             this::haltPersistently);

@@ -1,6 +1,7 @@
 package io.quorate.server.cluster.settings;
 
 import io.quorate.proto.v1.ReplicationModeStatus;
+import io.quorate.server.config.EtcdSettings;
 import io.quorate.server.config.IntendedRole;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.NodeSettings;
@@ -114,6 +115,11 @@ public final class OverriddenSettingWarnings {
   }
 
   private void checkReplication(ReplicationModeStatus effective, List<String> warnings) {
+    if (config.get(EtcdSettings.ENABLED)) {
+      warnings.add(
+          "etcd.enabled is not in effect in %s mode: %s; remove the setting, or restore a backup into a new consensus cluster"
+              .formatted(effective.getMode(), EtcdSettings.NEEDS_CONSENSUS));
+    }
     if (config.get(ReplicationSettings.MODE) == ReplicationMode.CONSENSUS) {
       // Suggest semi-sync mode if automatic failover is already enabled, because that combination
       // gives the same guarantees as consensus mode.

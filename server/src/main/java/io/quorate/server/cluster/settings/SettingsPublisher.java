@@ -5,8 +5,10 @@ import io.quorate.engine.StateView;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.concurrent.BackgroundTask;
 import io.quorate.server.concurrent.Ticker;
+import io.quorate.server.config.EtcdSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.config.RequestSettings;
+import io.quorate.server.config.Setting;
 import io.quorate.server.config.WatchSettings;
 import io.quorate.server.raft.Consensus;
 import io.quorate.server.request.write.Proposer;
@@ -19,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Updates the replicated settings (the change log limits and the session TTL) to match the leader's
- * configuration. Runs on its own thread.
+ * Updates the replicated settings (such as the change log limits and the session TTL) to match the
+ * leader's configuration. Runs on its own thread.
  *
  * <p>These settings go through the log because applying an entry depends on them. Every node must
  * compute the same result, regardless of its own configuration file.
@@ -105,6 +107,11 @@ public final class SettingsPublisher implements AutoCloseable {
         LOG.info(
             "updating the replicated settings to match this leader's configuration: {}", desired);
         command = desired;
+        warnIfTurnedOff(EtcdSettings.ENABLED, view.settings().etcdApi(), desired.etcdApi());
+        warnIfTurnedOff(
+            WatchSettings.PREVIOUS_VALUES,
+            view.settings().previousValues(),
+            desired.previousValues());
       } else if (desired.disksFull() && view.firstChange() <= view.operations()) {
         // Only an entry trims the change log, and the cluster may be rejecting all other writes.
         command = new Command.Noop();
@@ -117,6 +124,13 @@ public final class SettingsPublisher implements AutoCloseable {
     }
     publishedTerm = term;
     published = desired;
+  }
+
+  private static void warnIfTurnedOff(Setting<Boolean> setting, boolean before, boolean after) {
+    if (before && !after) {
+      LOG.warn(
+          "turning off {} for the whole cluster, because it is off on this leader", setting.name());
+    }
   }
 
   @Override

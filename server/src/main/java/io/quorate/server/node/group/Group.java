@@ -32,6 +32,7 @@ import io.quorate.server.etcd.EtcdMember;
 import io.quorate.server.peer.GrpcPeerAdminClient;
 import io.quorate.server.peer.PeerRequestDispatcher;
 import io.quorate.server.raft.GroupSpec;
+import io.quorate.server.raft.MajorityCommitPolicy;
 import io.quorate.server.raft.PeerAddress;
 import io.quorate.server.ratis.RatisGroup;
 import io.quorate.server.replication.snapshot.SnapshotFetcher;
@@ -188,7 +189,8 @@ public final class Group implements AutoCloseable {
                 settings.withFlags(
                     requests.diskFullPolicy.rejectionReason().isPresent(),
                     core.config.get(WatchSettings.PREVIOUS_VALUES),
-                    core.config.get(EtcdSettings.ENABLED)),
+                    core.config.get(EtcdSettings.ENABLED)
+                        && replicator.commitPolicy() instanceof MajorityCommitPolicy),
             core.ticker));
     core.every(OverriddenSettingWarnings.LOG_INTERVAL, settingWarnings::logChanges);
     core.when(

@@ -51,12 +51,14 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
   private final DataDirectory directory;
   private final GroupManager groups;
   private final Lifecycle lifecycle;
+  private final boolean etcdEnabled;
 
   public GroupPromotionParticipant(
-      DataDirectory directory, GroupManager groups, Lifecycle lifecycle) {
+      DataDirectory directory, GroupManager groups, Lifecycle lifecycle, boolean etcdEnabled) {
     this.directory = directory;
     this.groups = groups;
     this.lifecycle = lifecycle;
+    this.etcdEnabled = etcdEnabled;
   }
 
   private Optional<GroupCoreComponents> openCore() {
@@ -228,5 +230,10 @@ public final class GroupPromotionParticipant implements PromotionParticipant {
   @Override
   public void leave() {
     lifecycle.leave();
+  }
+
+  @Override
+  public boolean isEtcdEnabled() {
+    return etcdEnabled;
   }
 }

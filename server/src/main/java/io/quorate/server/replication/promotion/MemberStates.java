@@ -157,6 +157,10 @@ record MemberStates(GroupSpec group, Map<String, PromotionStepReply> byId) {
     return reply.getInDoubtList().stream().map(ClusterCodec::decode);
   }
 
+  boolean isConsensus() {
+    return latestInSyncSet().mode().equals("consensus");
+  }
+
   /** Returns the most recent known in-sync set. */
   ReplicaSet latestInSyncSet() {
     return inDoubt().getLast();

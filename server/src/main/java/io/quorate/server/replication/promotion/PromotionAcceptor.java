@@ -425,6 +425,7 @@ public final class PromotionAcceptor {
     TermIndex applied = state.applied();
     reply
         .setSealed(isSealed())
+        .setEtcdEnabled(participant.isEtcdEnabled())
         .setPromoting(!promotingUntil.isPast())
         .setGroup(state.group().toProto())
         .setLastTerm(end.term())

@@ -95,4 +95,9 @@ public interface PromotionParticipant {
 
   /** Starts serving requests in the given epoch. Opens the Raft group first if it is closed. */
   void enter(GroupSpec group) throws IOException;
+
+  /** Returns whether this node has the setting {@code etcd.enabled}. */
+  default boolean isEtcdEnabled() {
+    return false;
+  }
 }

@@ -4,6 +4,7 @@ import io.quorate.proto.internal.v1.PromotionStepReply;
 import io.quorate.proto.v1.LeaderSelection;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.RequestException;
+import io.quorate.server.config.EtcdSettings;
 import io.quorate.server.raft.GroupSpec;
 import java.util.Comparator;
 import java.util.List;
@@ -110,6 +111,9 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
           "a member stopped responding while %s was catching up; try again"
               .formatted(states.name(target)));
     }
+    if (!elected) {
+      checkMayLeaveConsensus(states);
+    }
     checkMembers(states, elected);
     // Even if the target is already the primary, promote it again if an earlier promotion left a
     // member's log frozen. Only a completed promotion unfreezes that log.
@@ -186,6 +190,23 @@ record PromotionPlanner(PromotionRequest request, @Nullable ReplicationModeChang
       throw RequestException.refused("too few members are reachable to continue without data loss");
     }
     return next;
+  }
+
+  /**
+   * Refuses to leave consensus mode while any responding member has {@code etcd.enabled}. The
+   * replicated setting would not suffice, because it follows the leader during a rolling restart.
+   */
+  static void checkMayLeaveConsensus(MemberStates states) {
+    List<String> enabled =
+        states.byId().values().stream()
+            .filter(PromotionStepReply::getEtcdEnabled)
+            .map(PromotionStepReply::getNodeId)
+            .toList();
+    if (states.isConsensus() && !enabled.isEmpty()) {
+      throw RequestException.refused(
+          "%s; remove etcd.enabled from %s and restart before changing the mode"
+              .formatted(EtcdSettings.NEEDS_CONSENSUS, states.names(enabled)));
+    }
   }
 
   private static void checkMembers(MemberStates states, boolean elected) {

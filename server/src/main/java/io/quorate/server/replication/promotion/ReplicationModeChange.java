@@ -79,7 +79,8 @@ record ReplicationModeChange(String mode, int syncQuorum) {
   }
 
   private static void checkLeader(MemberStates states, ReplicaSet before) {
-    if (before.mode().equals("consensus")) {
+    if (states.isConsensus()) {
+      PromotionPlanner.checkMayLeaveConsensus(states);
       throw RequestException.refused(
           "this cluster runs in consensus mode, where every write waits for a majority; to switch"
               + " to primary-replica mode, run `quorate replication auto-failover off` first");
