@@ -209,6 +209,12 @@ public final class ChangeLog {
         batch);
   }
 
+  /** Adds the replaced or deleted record to the change that was just recorded. */
+  public void previous(KeyValue record, Batch batch) {
+    batch.budget().extendWrite(record.key().size() + record.value().size());
+    pending.getLast().setPrevious(record.toProto());
+  }
+
   public void lease(long leaseId, long ttlMs, String kind, Batch batch) {
     add(
         Change.newBuilder()

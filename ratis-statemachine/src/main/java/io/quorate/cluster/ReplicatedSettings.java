@@ -48,6 +48,11 @@ public record ReplicatedSettings(
         change.etcdApi());
   }
 
+  /** Returns whether previous values are recorded. On full disks, a delete must not copy data. */
+  public boolean recordsPrevious() {
+    return previousValues && !disksFull;
+  }
+
   public Command.Configure asCommand() {
     return new Command.Configure(
         changeLogOperations,

@@ -68,6 +68,12 @@ import org.jspecify.annotations.Nullable;
  * #sessionCapacity}.
  */
 final class CommandApplier {
+  /**
+   * The previous values that the puts of a tentative entry may copy. The work limit cannot defer
+   * these puts, and each of them could replace a value of the maximum size.
+   */
+  private static final long MAX_TENTATIVE_PREVIOUS_BYTES = 16 << 20;
+
   private final StateReader state;
   private final ChangeLog changes;
   private final SessionTable sessions;
@@ -151,6 +157,10 @@ final class CommandApplier {
     private final DocumentTable documents;
     private final IdempotencyTable idempotency;
     private boolean digestMarked;
+    private long previousBytes;
+
+    /** Whether the current command is a put beyond {@link #MAX_TENTATIVE_PREVIOUS_BYTES}. */
+    private boolean omitsPrevious;
 
     /** The user of the command that is being executed. */
     private Requester requester = Requester.NONE;
@@ -175,6 +185,8 @@ final class CommandApplier {
         ProposedCommand proposed = entry.commands().get(ordinal);
         boolean deferred =
             ordinal > 0 && batch.budget().isEntryFull() && isDeferrable(entry, proposed);
+        omitsPrevious =
+            previousBytes > MAX_TENTATIVE_PREVIOUS_BYTES && !isDeferrable(entry, proposed);
         denied = "";
         AppliedCommand applied =
             deferred
@@ -350,10 +362,11 @@ final class CommandApplier {
     }
 
     private void configure(Command.Configure change) {
-      if (change.previousValues() && !settings.previousValues()) {
+      boolean wasRecording = settings.recordsPrevious();
+      settings = ClusterTable.configure(change, settings, batch);
+      if (settings.recordsPrevious() && !wasRecording) {
         HistoryBounds.startRecording(revisions.last(), batch);
       }
-      settings = ClusterTable.configure(change, settings, batch);
     }
 
     /** Executes a client's operation, or one step of its transaction. */
@@ -504,7 +517,13 @@ final class CommandApplier {
     }
 
     @Override
-    public void put(KeyValue record, ByteString value, long previousLeaseId) {
+    public boolean keepsPrevious() {
+      return settings.recordsPrevious() && !omitsPrevious;
+    }
+
+    @Override
+    public void put(KeyValue record, ByteString value, @Nullable KeyValue old) {
+      long previousLeaseId = old == null ? 0 : old.leaseId();
       if (record.leaseId() != previousLeaseId) {
         detach(record.key(), previousLeaseId);
         if (record.leaseId() != 0) {
@@ -512,12 +531,25 @@ final class CommandApplier {
         }
       }
       changes.put(record, value, batch);
+      if (old != null) {
+        recordPrevious(old);
+      }
     }
 
     @Override
     public void deleted(KeyValue record, boolean expired) {
       detach(record.key(), record.leaseId());
-      changes.delete(record, expired, batch);
+      changes.delete(record.withoutValue(), expired, batch);
+      recordPrevious(record);
+    }
+
+    private void recordPrevious(KeyValue old) {
+      if (keepsPrevious()) {
+        changes.previous(old, batch);
+        previousBytes += old.value().size();
+      } else if (omitsPrevious) {
+        HistoryBounds.startRecording(batch.revision(), batch);
+      }
     }
 
     private void detach(Bytes key, long leaseId) {

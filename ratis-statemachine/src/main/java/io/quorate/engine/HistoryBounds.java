@@ -14,7 +14,7 @@ import java.nio.ByteBuffer;
 /**
  * The replicated lower bounds on past revisions, apart from the retention of the change log.
  *
- * @param recordedAfter the revision at which previous values were last turned on
+ * @param recordedAfter the revision since which previous values have been recorded without a gap
  * @param compactRevision the revision below which etcd's API refuses reads and watches
  */
 record HistoryBounds(long recordedAfter, long compactRevision) {

@@ -50,16 +50,19 @@ public final class KvTable {
     /** Returns why the current command may not attach keys to a lease, or null if it may. */
     @Nullable OperationResult checkAttach(long leaseId);
 
+    /** Returns whether the next change needs the value that it replaces or deletes. */
+    boolean keepsPrevious();
+
     /**
      * Called after a key is written. The value is passed separately, and is empty in the record.
      *
-     * @param previousLeaseId the lease that the key was attached to before the write, or 0 if there
-     *     was none
+     * @param old the replaced record, if any, with its value if {@link #keepsPrevious} is true
      */
-    void put(KeyValue record, ByteString value, long previousLeaseId);
+    void put(KeyValue record, ByteString value, @Nullable KeyValue old);
 
     /**
-     * Called after a key is deleted, with the deleted record but without its value.
+     * Called after a key is deleted, with the deleted record. It has its value if {@link
+     * #keepsPrevious} is true.
      *
      * @param expired whether the cause is that the key's lease or time to live has expired
      */
@@ -227,12 +230,13 @@ public final class KvTable {
     var record =
         new KeyValue(
             key, Bytes.EMPTY, version(old) + 1, leaseId, batch.revision(), createRevision, ttlMs);
+    KeyValue previous = old == null ? null : asPrevious(old);
     batch.put(ColumnFamily.KV, key, KvRecord.encode(record, value, batch.timeMs(), batch.hasher()));
     if (old != null) {
       expiries.remove(old, batch);
     }
     expiries.add(record, batch);
-    effects.put(record, value, old == null ? 0 : old.leaseId());
+    effects.put(record, value, previous);
     return record;
   }
 
@@ -342,21 +346,21 @@ public final class KvTable {
     var chunk = new Chunk(range);
     batch.scan(
         ColumnFamily.KV, Bytes.copyOf(range.getStart()), Bytes.copyOf(range.getEnd()), chunk);
-    if (atomic && !chunk.resume.isEmpty() && chunk.headers.size() < chunk.limit) {
+    if (atomic && !chunk.resume.isEmpty() && chunk.records.size() < chunk.limit) {
       return Results.rejected(
           ErrorCode.TOO_LARGE,
           "the range is too large to delete atomically: only its first "
-              + chunk.headers.size()
+              + chunk.records.size()
               + " keys fit in one operation; nothing was changed, delete it in parts");
     }
-    chunk.headers.forEach(
-        (key, header) -> {
-          batch.setBase(ColumnFamily.KV, key, Hash128.read(header.array(), 0));
-          remove(KvRecord.withoutValue(key, header, batch.timeMs()), false);
+    chunk.records.forEach(
+        (key, stored) -> {
+          batch.setBase(ColumnFamily.KV, key, Hash128.read(stored.array(), 0));
+          removeLoaded(KvRecord.decode(key, stored, batch.timeMs()), false);
         });
     var result =
         DeleteRangeResult.newBuilder()
-            .setDeleted(chunk.headers.size())
+            .setDeleted(chunk.records.size())
             .addAllPrevious(chunk.previous)
             .setMore(!chunk.resume.isEmpty())
             .setResume(chunk.resume.toByteString());
@@ -381,11 +385,14 @@ public final class KvTable {
     private static final int COPIES_PER_KEY = 3;
 
     private final int limit;
-    private final Map<Bytes, Bytes> headers = new LinkedHashMap<>();
+
+    /** The stored records, whose values are omitted unless the change log keeps them. */
+    private final Map<Bytes, Bytes> records = new LinkedHashMap<>();
+
     private final boolean returnsPrevious;
     private final List<io.quorate.proto.v1.KeyValue> previous = new ArrayList<>();
     private long recordBytes;
-    private long keyBytes;
+    private long writtenBytes;
     private Bytes resume = Bytes.EMPTY;
 
     Chunk(DeleteRange range) {
@@ -395,21 +402,19 @@ public final class KvTable {
 
     @Override
     public boolean visit(Bytes key, StateReader.Value value) {
-      long keys = headers.size();
+      long keys = records.size();
       if (returnsPrevious) {
         recordBytes += Limits.RECORD_OVERHEAD_BYTES + key.size() + value.size() - KvRecord.HEADER;
       }
       if (keys >= limit
           || recordBytes > Limits.TRANSACTION_BYTES
-          || (keys > 0
-              && batch
-                  .budget()
-                  .isExhaustedAfter(RECORDS_PER_KEY * keys, COPIES_PER_KEY * keyBytes))) {
+          || (keys > 0 && batch.budget().isExhaustedAfter(RECORDS_PER_KEY * keys, writtenBytes))) {
         resume = key;
         return false;
       }
-      headers.put(key, value.head(KvRecord.HEADER));
-      keyBytes += key.size();
+      boolean kept = effects.keepsPrevious();
+      records.put(key, kept ? value.bytes() : value.head(KvRecord.HEADER));
+      writtenBytes += (long) COPIES_PER_KEY * key.size() + (kept ? key.size() + value.size() : 0);
       if (returnsPrevious) {
         previous.add(KvRecord.decode(key, value.bytes(), batch.timeMs()).toProto());
       }
@@ -452,10 +457,21 @@ public final class KvTable {
     return found != null ? found : headers.find(key);
   }
 
+  /** Adds the value to a record that is about to change, if it is needed and was not read yet. */
+  private KeyValue asPrevious(KeyValue old) {
+    return effects.keepsPrevious() && old.value().isEmpty()
+        ? Objects.requireNonNull(get(old.key()))
+        : old;
+  }
+
   private void remove(KeyValue old, boolean expired) {
+    removeLoaded(asPrevious(old), expired);
+  }
+
+  private void removeLoaded(KeyValue old, boolean expired) {
     batch.delete(ColumnFamily.KV, old.key());
     expiries.remove(old, batch);
-    effects.deleted(old.withoutValue(), expired);
+    effects.deleted(old, expired);
   }
 
   /** Returns a rejection if a key does not satisfy a precondition, and null if it does. */

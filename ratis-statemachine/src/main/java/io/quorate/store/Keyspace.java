@@ -40,7 +40,7 @@ import java.nio.charset.StandardCharsets;
  *          't'                            → lower bound on the expiration times of keys:8, keys with a time to live:8
  *          'c'                            → change log: first:8 next:8 bytes:8, open segment: first:8 bytes:8 firstTime:8 lastTime:8; see ChangeLog
  *          'g' first counter:8            → closed segment of the change log: count:8 bytes:8 lastTime:8 ChangePosition
- *          'h'                            → revision:8 at which previous values were turned on, compaction revision:8
+ *          'h'                            → revision:8 since which previous values are recorded, compaction revision:8
  *          'o'                            → timeline of the backup that the cluster was restored from, as JSON
  *          'm' index:8                    → digest root:16
  * document 'c' name                       → collection:8 Collection (document.proto)

@@ -71,8 +71,14 @@ public final class WorkBudget {
    */
   public void write(long bytes) {
     recordsWritten++;
+    used += UNIT;
+    extendWrite(bytes);
+  }
+
+  /** Counts further bytes of a record whose write has been counted. */
+  public void extendWrite(long bytes) {
     bytesWritten += bytes;
-    used += UNIT + bytes * BYTE_WRITTEN;
+    used += bytes * BYTE_WRITTEN;
   }
 
   /**
