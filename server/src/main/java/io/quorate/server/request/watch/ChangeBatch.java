@@ -71,9 +71,7 @@ record ChangeBatch(List<Mutation> mutations, WatchCursor end) {
   /** Returns the first page of the mutations that a watch selects. */
   Page toPage(Predicate<Mutation> filter, WatchTarget target) {
     return Page.of(
-        Mutation.toEvents(mutations.stream().filter(filter).toList(), target.keysOnly()),
-        end,
-        target);
+        Mutation.toEvents(mutations.stream().filter(filter).toList(), target), end, target);
   }
 
   static RequestException expired(StateView view) {

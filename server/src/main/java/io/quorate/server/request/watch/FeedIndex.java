@@ -103,7 +103,7 @@ final class FeedIndex {
   }
 
   private void append(Feed feed, List<Mutation> matching) {
-    List<Event> events = Mutation.toEvents(matching, feed.target.keysOnly());
+    List<Event> events = Mutation.toEvents(matching, feed.target);
     feed.append(events);
     long added = events.stream().mapToLong(Event::heapBytes).sum();
     appended.add(new Appended(feed, events.getLast().cursor().counter(), added));

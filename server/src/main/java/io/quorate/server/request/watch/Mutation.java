@@ -42,13 +42,13 @@ record Mutation(WatchCursor cursor, Change change, int transaction) {
   }
 
   /** Converts the mutations of a batch that match one watch to the events of that watch. */
-  static List<Event> toEvents(List<Mutation> matching, boolean keysOnly) {
+  static List<Event> toEvents(List<Mutation> matching, WatchTarget target) {
     var events = new ArrayList<Event>(matching.size());
     for (int i = 0; i < matching.size(); i++) {
       Mutation mutation = matching.get(i);
       boolean last =
           i + 1 == matching.size() || matching.get(i + 1).transaction != mutation.transaction;
-      WatchEvent.Builder event = mutation.describe(keysOnly).setLastInTransaction(last);
+      WatchEvent.Builder event = mutation.describe(target).setLastInTransaction(last);
       events.add(Event.of(last ? mutation.cursor : mutation.cursorInTransaction(), event));
     }
     return events;
@@ -63,13 +63,17 @@ record Mutation(WatchCursor cursor, Change change, int transaction) {
     return cursor.withRevision(cursor.revision() - 1);
   }
 
-  private WatchEvent.Builder describe(boolean keysOnly) {
+  private WatchEvent.Builder describe(WatchTarget target) {
+    boolean keysOnly = target.keysOnly();
     WatchEvent.Builder event = WatchEvent.newBuilder().setRevision(cursor.revision());
     if (isKey()) {
       if (change.hasDelete()) {
         event.setType(change.getExpired() ? WatchEvent.Type.EXPIRE : WatchEvent.Type.DELETE);
       }
-      return event.setKv(keyValue(keysOnly));
+      if (target.previous() && change.hasPrevious()) {
+        event.setPrevious(keyValue(change.getPrevious(), keysOnly));
+      }
+      return event.setKv(keyValue(record(), keysOnly));
     }
     if (change.hasDocument()) {
       if (change.getDocument().getDeleted()) {
@@ -80,8 +84,7 @@ record Mutation(WatchCursor cursor, Change change, int transaction) {
     return event.setType(WatchEvent.Type.DROP);
   }
 
-  private KeyValue keyValue(boolean keysOnly) {
-    KeyValue record = record();
+  private static KeyValue keyValue(KeyValue record, boolean keysOnly) {
     return keysOnly ? record.toBuilder().clearValue().build() : record;
   }
 

@@ -127,8 +127,7 @@ public final class WatchManager implements WatchApi, AutoCloseable {
     boolean urgent = context.caller().origin() == Caller.Origin.SELF;
     long generation = source.state().generation();
     Runnable release = count(context.caller());
-    return AsyncCalls.call(
-            () -> resolve(start, WatchCursor.groupOf(groupId), request.getOptions(), context))
+    return AsyncCalls.call(() -> resolve(start, WatchCursor.groupOf(groupId), request, context))
         .<WatchStream>thenApply(
             resolved -> {
               if (source.state().generation() != generation) {
@@ -177,7 +176,9 @@ public final class WatchManager implements WatchApi, AutoCloseable {
   }
 
   private CompletableFuture<Resolved> resolve(
-      WatchStart start, long group, ReadOptions options, RequestContext context) {
+      WatchStart start, long group, WatchRequest request, RequestContext context) {
+    ReadOptions options = request.getOptions();
+    boolean previous = request.getPrevious();
     RequestContext bounded = context.withDeadline(context.deadline().atMost(leaderTimeout));
     CompletableFuture<?> reached =
         switch (start) {
@@ -187,13 +188,13 @@ public final class WatchManager implements WatchApi, AutoCloseable {
           case WatchStart.AfterRevision(long revision) -> awaitRevision(revision, bounded);
         };
     if (start instanceof WatchStart.Now || options.getConsistency() == Consistency.EVENTUAL) {
-      return reached.thenCompose(_ -> inspect(start, group, options, context));
+      return reached.thenCompose(_ -> inspect(start, group, previous, options, context));
     }
     // The position fixes the events, so the node only has to show that it is in contact with the
     // leader. A recent confirmation suffices for that, which usually saves a round trip.
     return reached.thenCompose(
         _ ->
-            inspect(start, group, WatchSource.RECENT, bounded)
+            inspect(start, group, previous, WatchSource.RECENT, bounded)
                 .exceptionally(
                     failure -> {
                       throw isStale(failure) ? noLeader(failure) : source.toError(failure);
@@ -201,7 +202,7 @@ public final class WatchManager implements WatchApi, AutoCloseable {
   }
 
   private CompletableFuture<Resolved> inspect(
-      WatchStart start, long group, ReadOptions options, RequestContext context) {
+      WatchStart start, long group, boolean previous, ReadOptions options, RequestContext context) {
     return source
         .reads()
         .inspect(
@@ -209,7 +210,11 @@ public final class WatchManager implements WatchApi, AutoCloseable {
             context,
             view -> {
               WatchCursor head = WatchStart.head(view, group);
-              return new Resolved(start.resolve(view, head), head);
+              WatchCursor cursor = start.resolve(view, head);
+              if (previous) {
+                PreviousValues.checkStart(view, cursor);
+              }
+              return new Resolved(cursor, head);
             });
   }
 

@@ -17,7 +17,12 @@ import java.util.Comparator;
  * @param end the exclusive end of the keys, or empty if there is none
  */
 record WatchTarget(
-    Kind kind, ByteString name, ByteString end, boolean keysOnly, boolean wholeTransactions) {
+    Kind kind,
+    ByteString name,
+    ByteString end,
+    boolean keysOnly,
+    boolean previous,
+    boolean wholeTransactions) {
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
   private static final ByteString LOWEST_SUFFIX = ByteString.copyFrom(new byte[1]);
@@ -29,7 +34,13 @@ record WatchTarget(
   }
 
   private WatchTarget(Kind kind, ByteString name, ByteString end, WatchRequest options) {
-    this(kind, name, end, options.getKeysOnly(), options.getWholeTransactions());
+    this(
+        kind,
+        name,
+        end,
+        options.getKeysOnly(),
+        options.getPrevious(),
+        options.getWholeTransactions());
   }
 
   /** Returns the target of a request, or throws {@link RequestException} if it is invalid. */
@@ -58,6 +69,10 @@ record WatchTarget(
         yield range;
       }
       case COLLECTION -> {
+        if (request.getPrevious()) {
+          throw RequestException.invalid(
+              "previous values are available only for keys, not for a collection");
+        }
         try {
           DocumentValidator.checkCollectionName(request.getCollection());
         } catch (InvalidCommandException e) {

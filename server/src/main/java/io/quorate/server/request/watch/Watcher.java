@@ -157,6 +157,13 @@ final class Watcher implements WatchStream {
 
   private synchronized @Nullable WatchResponse advance(Page page) {
     Page taken = page.upTo(requested, cursor);
+    if (feed.target.previous() && taken.response() != null) {
+      RequestException missing = PreviousValues.findMissing(taken.response()).orElse(null);
+      if (missing != null) {
+        fail(missing);
+        throw missing;
+      }
+    }
     cursor = taken.end();
     return taken.response();
   }

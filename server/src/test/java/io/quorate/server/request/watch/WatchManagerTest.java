@@ -194,6 +194,51 @@ class WatchManagerTest {
   }
 
   @Test
+  void onlyAWatchThatAsksGetsPreviousValues() {
+    WatchedState node = node();
+    node.apply(SETTINGS.withFlags(false, true, false));
+    TestWatch plain = watch(node, PREFIX);
+    TestWatch full = watch(node, PREFIX + "previous: true");
+    TestWatch keys = watch(node, PREFIX + "previous: true keys_only: true");
+    node.put("a/1", "x");
+    node.put("a/1", "y");
+    node.write("delete { key: 'a/1' }");
+
+    assertEquals(0, plain.events(3).stream().filter(WatchEvent::hasPrevious).count());
+    assertEquals(
+        List.of("PUT a/1=x;", "PUT a/1=y;", "DELETE a/1;"),
+        describe(watch(node, PREFIX + "start_revision: 1").events(3)));
+    for (TestWatch watch :
+        List.of(full, keys, watch(node, PREFIX + "previous: true start_revision: 1"))) {
+      List<WatchEvent> events = watch.events(3);
+      assertFalse(events.get(0).hasPrevious());
+      assertEquals(events.get(0).getKv(), events.get(1).getPrevious());
+      assertEquals(events.get(1).getKv(), events.get(2).getPrevious());
+    }
+    assertEquals(ErrorCode.INVALID_ARGUMENT, rejection(node, "collection: 'c' previous: true"));
+  }
+
+  @Test
+  void aWatchFailsInsteadOfOmittingAPreviousValue() {
+    WatchedState node = node();
+    String request = PREFIX + "previous: true ";
+    assertEquals(ErrorCode.CURSOR_EXPIRED, rejection(node, request));
+    node.apply(SETTINGS.withFlags(false, true, false));
+    node.put("a/1", "x");
+    TestWatch watch = watch(node, request);
+    node.apply(SETTINGS, putOf("a/1", "y"), SETTINGS.withFlags(false, true, false));
+
+    assertEquals(
+        ErrorCode.CURSOR_EXPIRED,
+        assertThrows(RequestException.class, watch::next).error().getCode());
+    assertEquals(ErrorCode.CURSOR_EXPIRED, rejection(node, request + "start_revision: 3"));
+    assertFalse(watch(node, request + SNAPSHOT).events(1).getFirst().hasPrevious());
+    node.put("a/1", "z");
+    WatchEvent event = watch(node, request + "start_revision: 4").events(1).getFirst();
+    assertEquals("y", event.getPrevious().getValue().toStringUtf8());
+  }
+
+  @Test
   void anExpiryIsDistinguishedFromADeleteAndARevokedLease() {
     WatchedState node = node();
     node.write(
