@@ -93,10 +93,12 @@ public final class OperationValidator {
       }
       case GET -> {
         checkKey(operation.getGet().getKey());
+        checkAtRevision(operation.getGet().getAtRevision());
         yield operation;
       }
       case GET_RANGE -> {
         check(operation.getGetRange());
+        checkAtRevision(operation.getGetRange().getAtRevision());
         yield operation;
       }
       case DELETE_RANGE ->
@@ -518,5 +520,12 @@ public final class OperationValidator {
     }
     documents += count;
     bytes += size;
+  }
+
+  private void checkAtRevision(long revision) {
+    if (revision != 0 && !readOnly) {
+      throw new InvalidCommandException(
+          "a write cannot read at a past revision; use a read or a read-only transaction");
+    }
   }
 }

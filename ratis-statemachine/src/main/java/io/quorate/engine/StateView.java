@@ -24,6 +24,7 @@ import io.quorate.document.SearchIndex;
 import io.quorate.kv.KeySource;
 import io.quorate.kv.KvCache;
 import io.quorate.kv.KvQuery;
+import io.quorate.kv.PastKeys;
 import io.quorate.kv.RangeQuery;
 import io.quorate.kv.RangeScanPage;
 import io.quorate.lease.LeaseInfo;
@@ -36,6 +37,7 @@ import io.quorate.proto.v1.CollectionList;
 import io.quorate.proto.v1.CountDocuments;
 import io.quorate.proto.v1.DocumentList;
 import io.quorate.proto.v1.GetDocuments;
+import io.quorate.proto.v1.GetRange;
 import io.quorate.proto.v1.History;
 import io.quorate.proto.v1.ListChanges;
 import io.quorate.proto.v1.ListCollections;
@@ -177,7 +179,7 @@ public final class StateView implements AutoCloseable {
 
   /** Returns the revision after which all changes are retained with their previous values. */
   public long oldestRevision() {
-    return settings().previousValues()
+    return settings().recordsPrevious()
         ? Math.max(HistoryBounds.load(state).recordedAfter(), lastTrimmedChange().revision())
         : revision();
   }
@@ -199,8 +201,31 @@ public final class StateView implements AutoCloseable {
     return new DigestRoot(head.applied(), head.digestRoot().toString());
   }
 
+  /**
+   * Returns a view of the keys in [start, end) as they were at a revision, or this view for
+   * revision 0. It supports only gets of single keys, scans and sizes within that range, and does
+   * not have to be closed.
+   *
+   * @throws RevisionUnavailableException if the revision is too old, discarded or not reached yet
+   */
+  public StateView at(long revision, Bytes start, Bytes end) {
+    return at(revision, start, end, undoLog());
+  }
+
+  private StateView at(long revision, Bytes start, Bytes end, UndoLog undo) {
+    return revision == 0
+        ? this
+        : new StateView(state, meter, undo.rewind(revision, start, end), head, cache, generation);
+  }
+
+  private UndoLog undoLog() {
+    return new UndoLog(this, reader, meter, head.timeMs());
+  }
+
   public Optional<KeyValue> get(Bytes key) {
-    return KvQuery.get(state, head.applied().index(), head.timeMs(), cache, key);
+    return reader instanceof PastKeys
+        ? KvQuery.get(reader, head.timeMs(), key)
+        : KvQuery.get(state, head.applied().index(), head.timeMs(), cache, key);
   }
 
   /**
@@ -239,17 +264,29 @@ public final class StateView implements AutoCloseable {
    * @param maxBytes the limit on {@link Results#valueBytes}, above which the result is a rejection
    */
   public OperationResult evaluate(Operation operation, long maxBytes) {
+    UndoLog undo = undoLog();
     return operation.hasTransaction()
         ? new TransactionPlan(operation.getTransaction(), keys(), reader)
-            .run(maxBytes, (step, usedBytes) -> evaluateStep(step, maxBytes, usedBytes))
-        : evaluateStep(operation, maxBytes, 0);
+            .run(maxBytes, (step, usedBytes) -> evaluateStep(step, undo, maxBytes, usedBytes))
+        : evaluateStep(operation, undo, maxBytes, 0);
   }
 
-  private OperationResult evaluateStep(Operation step, long maxBytes, long usedBytes) {
+  private OperationResult evaluateStep(
+      Operation step, UndoLog undo, long maxBytes, long usedBytes) {
     if (step.hasGetRange()) {
-      return RangeQuery.run(keys(), step.getGetRange(), maxBytes, usedBytes);
+      GetRange range = step.getGetRange();
+      StateView source =
+          at(
+              range.getAtRevision(),
+              Bytes.copyOf(range.getStart()),
+              Bytes.copyOf(range.getEnd()),
+              undo);
+      return RangeQuery.run(source.keys(), range, maxBytes, usedBytes);
     }
-    OperationResult result = Results.found(keys().get(Bytes.copyOf(step.getGet().getKey())));
+    Bytes key = Bytes.copyOf(step.getGet().getKey());
+    StateView source =
+        at(step.getGet().getAtRevision(), key, key.concat(Bytes.wrap(new byte[1])), undo);
+    OperationResult result = Results.found(source.keys().get(key));
     reader.retain((long) RangeQuery.COPIES * result.getSerializedSize());
     return result;
   }
@@ -299,7 +336,8 @@ public final class StateView implements AutoCloseable {
           return visitor.visit(name, bytes);
         };
     if (collection.isEmpty()) {
-      KvQuery.sizes(state::scanOnce, start, end, metered);
+      KvQuery.sizes(
+          reader instanceof PastKeys ? reader::scan : state::scanOnce, start, end, metered);
     } else {
       DocumentQuery.sizes(reader, state::scanOnce, collection, start, end, metered);
     }

@@ -20,7 +20,7 @@ public final class KvQuery {
 
   private KvQuery() {}
 
-  static Optional<KeyValue> get(StateReader state, long timeMs, Bytes key) {
+  public static Optional<KeyValue> get(StateReader state, long timeMs, Bytes key) {
     return decodeIfPresent(key, state.get(ColumnFamily.KV, key), timeMs);
   }
 

@@ -33,6 +33,12 @@ final class KvRecord {
    * starts at cluster time {@code timeMs}.
    */
   static Bytes encode(KeyValue record, ByteString value, long timeMs, RecordHasher hasher) {
+    byte[] array = encodeWithoutHash(record, value, timeMs);
+    hasher.compute(ColumnFamily.KV, record.key(), array).write(array, 0);
+    return Bytes.wrap(array);
+  }
+
+  static byte[] encodeWithoutHash(KeyValue record, ByteString value, long timeMs) {
     byte[] array = new byte[HEADER + value.size()];
     BigEndianLongs.put(array, VERSION, (record.hasTtl() ? HAS_TTL : 0) | record.version());
     BigEndianLongs.put(array, REVISION, record.revision());
@@ -40,8 +46,7 @@ final class KvRecord {
     BigEndianLongs.put(
         array, LEASE_OR_EXPIRY, record.hasTtl() ? timeMs + record.ttlMs() : record.leaseId());
     value.copyTo(array, HEADER);
-    hasher.compute(ColumnFamily.KV, record.key(), array).write(array, 0);
-    return Bytes.wrap(array);
+    return array;
   }
 
   /** Decodes a record, with the time to live that remains at cluster time {@code timeMs}. */

@@ -18,6 +18,7 @@ public interface ReadApi {
   /** Returns whether a read may visit any number of records, and is therefore worth canceling. */
   static boolean mayTakeLong(ReadRequestOrBuilder read) {
     return read.hasScan()
+        || read.getGet().getAtRevision() != 0
         || read.hasGetRange()
         || read.hasTransaction()
         || read.hasUsage()

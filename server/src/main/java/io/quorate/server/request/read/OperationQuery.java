@@ -40,6 +40,8 @@ record OperationQuery(Operation operation) implements ReadQuery {
     if (result.hasRejected()) {
       Rejected rejected = result.getRejected();
       throw RequestException.of(rejected.getCode(), Outcome.NOT_APPLIED, rejected.getMessage());
+    } else if (result.hasGet()) {
+      reply.setGet(result.getGet());
     } else if (result.hasTransaction()) {
       reply.setTransaction(result.getTransaction());
     } else {
@@ -50,7 +52,8 @@ record OperationQuery(Operation operation) implements ReadQuery {
   @Override
   public boolean isLongRunning() {
     GetRange range = operation.getGetRange();
-    return operation.hasTransaction()
+    return !operation.hasGetRange()
+        || range.getAtRevision() != 0
         || !KeySource.isSingleKey(Bytes.copyOf(range.getStart()), Bytes.copyOf(range.getEnd()));
   }
 }

@@ -1,5 +1,6 @@
 package io.quorate.server.request.read;
 
+import io.quorate.engine.RevisionUnavailableException;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.server.api.ExceptionCauses;
@@ -49,6 +50,8 @@ final class ReadErrorMapper {
     Throwable cause = ExceptionCauses.of(failure);
     return switch (cause) {
       case RequestException request -> request;
+      case RevisionUnavailableException e ->
+          RequestException.of(e.code(), Outcome.NOT_APPLIED, String.valueOf(e.getMessage()));
       case TimeoutException _ ->
           RequestException.timeout(
               Outcome.NOT_APPLIED,

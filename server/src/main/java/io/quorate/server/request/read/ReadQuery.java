@@ -52,7 +52,10 @@ interface ReadQuery {
    */
   static ReadQuery of(ReadRequest request, RequestContext call) {
     return switch (request.getKindCase()) {
-      case GET -> new SingleKey(key(request.getGet().getKey()), call.memory());
+      case GET ->
+          request.getGet().getAtRevision() != 0
+              ? OperationQuery.of(Operation.newBuilder().setGet(request.getGet()))
+              : new SingleKey(key(request.getGet().getKey()), call.memory());
       case MULTI_GET -> {
         if (request.getMultiGet().getKeysCount() > MAX_KEYS) {
           throw RequestException.tooLarge(

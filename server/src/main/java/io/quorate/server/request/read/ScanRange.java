@@ -40,7 +40,8 @@ record ScanRange(
     int pageBytes,
     boolean keysOnly,
     boolean descending,
-    boolean countOnly) {
+    boolean countOnly,
+    long atRevision) {
   static final int DEFAULT_PAGE_BYTES = 1 << 20;
   static final int MAX_PAGE_BYTES = 4 << 20;
 
@@ -68,6 +69,9 @@ record ScanRange(
           "a scan of a collection cannot set descending or count_only; use query_documents or"
               + " count_documents");
     }
+    if (!request.getCollection().isEmpty() && request.getAtRevision() != 0) {
+      throw RequestException.invalid("only keys can be read at a past revision, not a collection");
+    }
     long limit = Integer.toUnsignedLong(request.getLimit());
     return new ScanRange(
         group,
@@ -78,7 +82,8 @@ record ScanRange(
         budget == 0 ? DEFAULT_PAGE_BYTES : (int) budget,
         request.getKeysOnly(),
         request.getDescending() && !request.getCountOnly(),
-        request.getCountOnly());
+        request.getCountOnly(),
+        request.getAtRevision());
   }
 
   private static Bytes bound(ByteString wire) {
@@ -94,15 +99,18 @@ record ScanRange(
   }
 
   /**
-   * Returns a hash of the start key, the end key, the order, the collection and the cluster ID.
-   * Page tokens contain this hash, so that a token cannot be used for another key range or another
-   * cluster.
+   * Returns a hash of the start key, the end key, the order, the revision, the collection and the
+   * cluster ID. Page tokens contain this hash, so that a token cannot be used for another key range
+   * or another cluster.
    */
   long hash() {
     try {
       MessageDigest sha = MessageDigest.getInstance("SHA-256");
       sha.update(group.getBytes(StandardCharsets.UTF_8));
-      sha.update((byte) (descending ? 1 : 0));
+      sha.update((byte) ((descending ? 1 : 0) | (atRevision != 0 ? 2 : 0)));
+      if (atRevision != 0) {
+        sha.update(ByteBuffer.allocate(8).putLong(atRevision).flip());
+      }
       byte[] name = collection.getBytes(StandardCharsets.UTF_8);
       sha.update(ByteBuffer.allocate(8).putInt(name.length).putInt(start.size()).flip());
       sha.update(name);
@@ -125,7 +133,7 @@ record ScanRange(
     return collection.isEmpty() ? keys(view, from) : documents(view, from);
   }
 
-  private Slice keys(StateView view, Bytes from) {
+  private Slice keys(StateView current, Bytes from) {
     var page = ScanPage.newBuilder();
     Bytes lower = from.isEmpty() || descending ? start : from;
     // Appending a zero byte gives the next possible key, so the page includes its position.
@@ -133,6 +141,7 @@ record ScanRange(
         from.isEmpty() || !descending
             ? end
             : Bytes.wrap(Arrays.copyOf(from.array(), from.size() + 1));
+    StateView view = current.at(atRevision, lower, upper);
     if (!contains(lower)) {
       return new Slice(countOnly ? page.setCount(0) : page, Bytes.EMPTY);
     }
