@@ -54,7 +54,7 @@ class KeyMethods:
 
         Args:
             key: 1 to 4,096 bytes. A string is encoded as UTF-8.
-            value: At most 1 MiB.
+            value: At most 1.5 MiB.
             ttl: The seconds after which the key is deleted.
             lease: The ID of a lease with which the key is deleted.
             if_revision: Writes only if the key has this revision, which is 0 if it does not

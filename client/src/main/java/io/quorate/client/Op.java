@@ -40,7 +40,7 @@ public sealed interface Op {
    * Stores a value under a key.
    *
    * @param key the key, 1 to 4,096 bytes
-   * @param value the value, at most 1 MiB
+   * @param value the value, at most 1.5 MiB
    * @param leaseId the ID of the lease to attach the key to, or 0 for none
    * @param returnPrevious whether the result includes the replaced record
    * @param ttl the time after which the key is deleted, if any
@@ -195,7 +195,7 @@ public sealed interface Op {
    * Returns an operation that stores a value without a lease.
    *
    * @param key the key, 1 to 4,096 bytes
-   * @param value the value, at most 1 MiB
+   * @param value the value, at most 1.5 MiB
    */
   static Op put(Bytes key, Bytes value) {
     return new Put(key, value, 0, false);
@@ -205,7 +205,7 @@ public sealed interface Op {
    * Returns an operation that stores a string without a lease.
    *
    * @param key the key, 1 to 4,096 bytes in UTF-8
-   * @param value the value, at most 1 MiB in UTF-8
+   * @param value the value, at most 1.5 MiB in UTF-8
    */
   static Op put(String key, String value) {
     return put(Bytes.utf8(key), Bytes.utf8(value));
@@ -215,7 +215,7 @@ public sealed interface Op {
    * Returns an operation that stores a string and attaches the key to a lease.
    *
    * @param key the key, 1 to 4,096 bytes in UTF-8
-   * @param value the value, at most 1 MiB in UTF-8
+   * @param value the value, at most 1.5 MiB in UTF-8
    * @param leaseId the ID of the lease to attach the key to, or 0 for none
    */
   static Op put(String key, String value, long leaseId) {
@@ -226,7 +226,7 @@ public sealed interface Op {
    * Returns an operation that stores a string with a time to live.
    *
    * @param key the key, 1 to 4,096 bytes in UTF-8
-   * @param value the value, at most 1 MiB in UTF-8
+   * @param value the value, at most 1.5 MiB in UTF-8
    * @param ttl the time after which the key is deleted, 1 millisecond to 10 years
    * @throws IllegalArgumentException if the time to live is out of range
    */

@@ -274,10 +274,10 @@ public final class DocumentValidator {
             .clearCreateRevision()
             .setMetadata(normalize(document.getMetadata(), false))
             .build();
-    if (normalized.getSerializedSize() > Limits.VALUE_BYTES) {
+    if (normalized.getSerializedSize() > Limits.DOCUMENT_BYTES) {
       throw new TooLargeException(
           "document \"%s\" has %s bytes, but at most %s are allowed"
-              .formatted(document.getId(), normalized.getSerializedSize(), Limits.VALUE_BYTES));
+              .formatted(document.getId(), normalized.getSerializedSize(), Limits.DOCUMENT_BYTES));
     }
     return normalized;
   }

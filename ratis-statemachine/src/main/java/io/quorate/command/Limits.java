@@ -7,7 +7,8 @@ package io.quorate.command;
  */
 public final class Limits {
   public static final int KEY_BYTES = 4 * 1024;
-  public static final int VALUE_BYTES = 1024 * 1024;
+  public static final int VALUE_BYTES = 1536 * 1024;
+  public static final int DOCUMENT_BYTES = 1024 * 1024;
 
   /**
    * The maximum number of commands in a log entry. Server-generated lease and session IDs depend on

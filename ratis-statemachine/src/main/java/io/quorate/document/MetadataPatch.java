@@ -49,8 +49,8 @@ record MetadataPatch(StoredCollection collection, UpdateDocuments update, WorkBu
       return tooLarge(id, values + " metadata values", Limits.WRITE_VALUES);
     }
     int bytes = document.setMetadata(after).build().getSerializedSize() + vectorBytes(stored);
-    if (bytes > Limits.VALUE_BYTES) {
-      return tooLarge(id, bytes + " bytes", Limits.VALUE_BYTES);
+    if (bytes > Limits.DOCUMENT_BYTES) {
+      return tooLarge(id, bytes + " bytes", Limits.DOCUMENT_BYTES);
     }
     int indexed = collection.indexedValues(after);
     if (indexed > Limits.INDEXED_VALUES && indexed > collection.indexedValues(before)) {

@@ -50,7 +50,7 @@ public final class KvQuery {
           state.getAll(ColumnFamily.KV, positions.stream().map(keys::get).toList());
       for (int i = 0; i < positions.size(); i++) {
         Bytes key = keys.get(positions.get(i));
-        // Release each stored value as soon as it is copied, since each can be as large as 1 MiB.
+        // Release each stored value as soon as it is copied, since each can be as large as 1.5 MiB.
         Bytes record = stored.set(i, null);
         if (record != null) {
           cache.admit(key, record, index);

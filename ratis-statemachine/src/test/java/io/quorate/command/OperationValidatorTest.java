@@ -96,7 +96,7 @@ class OperationValidatorTest {
     tooLarge(
         "transaction { compares { key: 'k' value: '?' } otherwise { put { key: 'k' value: '?' } } }"
             .replace("?", LARGEST_VALUE),
-        "2097154 bytes");
+        "3145730 bytes");
     String delete = "{ delete_documents { collection: 'c' " + ids(600) + " } }";
     tooLarge("transaction { then " + delete + " then " + delete + " }", "found 1200");
     var _ =

@@ -106,7 +106,7 @@ class DocumentUpdateTest extends EngineFixture {
 
   @Test
   void documentCannotGrowPastItsLimits() {
-    create(Map.of("x", "x".repeat(Limits.VALUE_BYTES - 1000)));
+    create(Map.of("x", "x".repeat(Limits.DOCUMENT_BYTES - 1000)));
     int length = 1000;
     while (Driver.reasonIs(
         driver.run(update(Map.of("y", "y".repeat(length)))), ErrorCode.TOO_LARGE)) {
@@ -114,7 +114,7 @@ class DocumentUpdateTest extends EngineFixture {
     }
     // The largest result of an update is exactly the largest document that a put accepts.
     var largest = Document.newBuilder().setId("d").addVector(2).setMetadata(stored().getMetadata());
-    assertEquals(Limits.VALUE_BYTES, largest.build().getSerializedSize());
+    assertEquals(Limits.DOCUMENT_BYTES, largest.build().getSerializedSize());
 
     var half = Collections.nCopies(50, Collections.nCopies(1000, true));
     assertFalse(driver.run(update(Map.of("x", half))).hasRejected());

@@ -89,7 +89,7 @@ class MigrationGuideIT {
     var url = "http://127.0.0.1:" + port;
     var recipe = block("python3 export_etcd.py").replace("http://127.0.0.1:2379", url);
     fails(recipe, "Connection refused");
-    startEtcd(url, "");
+    startEtcd(url, "--max-request-bytes 2000000");
     run(recipe);
 
     var expected = awkwardPairs();
@@ -114,7 +114,7 @@ class MigrationGuideIT {
     run(recipe);
     assertKeys(expected, Map.of(bytes("short"), TTL, bytes("long"), TTL.multipliedBy(4)));
 
-    run("head -c 1100000 /dev/zero | etcdctl put oversized");
+    run("head -c 1600000 /dev/zero | etcdctl put oversized");
     fails(recipe, "limits.value_bytes");
   }
 

@@ -162,7 +162,7 @@ class BenchCommandsTest {
         "put --seconds 86401",
         "put --warm-up -1",
         "put --value-size -1",
-        "put --value-size 1048577",
+        "put --value-size 1572865",
         "put --value-size 1048576 --clients 100000",
         "put --keys 0",
         "put --keys 100000001",

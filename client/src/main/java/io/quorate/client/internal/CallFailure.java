@@ -80,7 +80,7 @@ final class CallFailure {
 
   static QuorateException tooLarge(Call call) {
     var message =
-        "request of %d bytes exceeds the limit of %d bytes; split it into smaller requests (each value is limited to 1 MiB)"
+        "request of %d bytes exceeds the limit of %d bytes; split it into smaller requests (each value is limited to 1.5 MiB)"
             .formatted(RequestEncoder.size(call.request), RequestEncoder.MAX_REQUEST_BYTES);
     return of(call, ErrorCode.TOO_LARGE, Outcome.NOT_APPLIED, message, null);
   }

@@ -193,7 +193,7 @@ class NodeConfigTest {
       value = {
         "raft.election_timeout_min | 150    | a duration from 50ms to 5m",
         "raft.election_timeout_min | 1ms    | a duration from 50ms to 5m",
-        "limits.value_bytes        | 2MiB   | a size from 1B to 1MiB",
+        "limits.value_bytes        | 2MiB   | a size from 1B to 1536KiB",
         "limits.value_bytes        | 1MB    | units B, KiB, MiB, GiB, TiB",
         "raft.log_segment_size     | 256MiB | a size from 4MiB to 128MiB",
         "raft.log_retention_bytes  | 99999999999999TiB | a size from 8MiB",

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class ReadBatch implements ReadOperation<List<ReadReply.Builder>, List<ReadReply>> {
   /**
    * The number of keys to read from storage at once. The number is small because each value can be
-   * up to 1 MiB, and values count toward the memory limit only after they have been read.
+   * up to 1.5 MiB, and values count toward the memory limit only after they have been read.
    */
   private static final int LOOKUP_BATCH_SIZE = 8;
 

@@ -151,7 +151,7 @@ interface ReadQuery {
   record MultiKey(List<Bytes> keys, RequestMemoryLimiter.Reservation memory) implements ReadQuery {
     /**
      * The number of keys to read from storage at once. The number is small because each value can
-     * be up to 1 MiB, and values count toward the memory limit only after they have been read.
+     * be up to 1.5 MiB, and values count toward the memory limit only after they have been read.
      */
     private static final int LOOKUP_BATCH_SIZE = 4;
 
