@@ -8,9 +8,9 @@ import java.util.Optional;
 /**
  * Reads and writes keys and values. Obtain an instance from {@link QuorateClient#kv()}.
  *
- * <p>A key has 1 to 4,096 bytes, and a value at most 1.5 MiB, unless the nodes are configured with a
- * lower limit. A put that exceeds a limit throws {@link TooLargeException}. Strings are encoded as
- * UTF-8. Keys are ordered as unsigned bytes.
+ * <p>A key has 1 to 4,096 bytes, and a value at most 1.5 MiB, unless the nodes are configured with
+ * a lower limit. A put that exceeds a limit throws {@link TooLargeException}. Strings are encoded
+ * as UTF-8. Keys are ordered as unsigned bytes.
  *
  * <p>Instances are immutable and thread-safe. Methods that contact the cluster block until they
  * complete, and throw {@link QuorateException} if they fail or time out. For a write, {@link

@@ -83,7 +83,7 @@ public final class Results {
   /** Returns the rejection of a request whose {@link #valueBytes} would exceed a limit. */
   public static OperationResult tooLarge(long maxBytes) {
     return rejected(
-        ErrorCode.RESULT_TOO_LARGE,
+        ErrorCode.TOO_LARGE,
         "the records that the request returns exceed the limit of "
             + maxBytes
             + " bytes; read fewer keys at a time");

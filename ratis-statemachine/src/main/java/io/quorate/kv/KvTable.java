@@ -349,7 +349,7 @@ public final class KvTable {
     if (atomic && !chunk.resume.isEmpty() && chunk.records.size() < chunk.limit) {
       return Results.rejected(
           ErrorCode.TOO_LARGE,
-          "the range is too large to delete atomically: only its first "
+          "the range exceeds the work limit or the size limit of a result: only its first "
               + chunk.records.size()
               + " keys fit in one operation; nothing was changed, delete it in parts");
     }

@@ -86,7 +86,7 @@ class KvTest extends EngineFixture {
     }
     driver.run(TestOperations.put(KEY, Bytes.wrap(new byte[1 << 20])));
     assertEquals(
-        ErrorCode.INVALID_ARGUMENT,
+        ErrorCode.TOO_LARGE,
         reason(driver.run(TestOperations.transaction(List.of(), steps, List.of()))));
     try (StateView view = driver.engine.view()) {
       assertTrue(view.get(Bytes.utf8("other")).isEmpty());

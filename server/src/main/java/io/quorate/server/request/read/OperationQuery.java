@@ -7,12 +7,12 @@ import io.quorate.command.TooLargeException;
 import io.quorate.document.SearchIndex;
 import io.quorate.engine.StateView;
 import io.quorate.kv.KeySource;
+import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.GetRange;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ReadReply;
-import io.quorate.proto.v1.Rejected;
 import io.quorate.server.api.RequestException;
 
 /** Serves a range read or a read-only transaction, with the same code that a write would use. */
@@ -38,8 +38,8 @@ record OperationQuery(Operation operation) implements ReadQuery {
   public void execute(StateView view, SearchIndex indexes, ReadReply.Builder reply) {
     OperationResult result = view.evaluate(operation, MAX_RESULT_BYTES);
     if (result.hasRejected()) {
-      Rejected rejected = result.getRejected();
-      throw RequestException.of(rejected.getCode(), Outcome.NOT_APPLIED, rejected.getMessage());
+      throw RequestException.of(
+          ErrorCode.RESULT_TOO_LARGE, Outcome.NOT_APPLIED, result.getRejected().getMessage());
     } else if (result.hasGet()) {
       reply.setGet(result.getGet());
     } else if (result.hasTransaction()) {
