@@ -20,6 +20,7 @@ import io.quorate.proto.v1.ClientFrame;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.Fields;
+import io.quorate.proto.v1.GetRange;
 import io.quorate.proto.v1.KvGrpc;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.ReadRequest;
@@ -318,6 +319,19 @@ class LargestRequestsIT {
                 .setExists(true);
           }
           grpc("compares of large values", TOO_LARGE, write(compares));
+          grpc(
+              "range of large values", "RESULT_TOO_LARGE", read(read -> read.getGetRangeBuilder()));
+          grpc(
+              "sort of large values",
+              OK,
+              read(
+                  read ->
+                      read.getGetRangeBuilder()
+                          .setEnd(longKey(30))
+                          .setOrder(GetRange.Order.VALUE)
+                          .setDescending(true)
+                          .setLimit(3)));
+          grpc("largest range", OK, read(read -> read.getGetRangeBuilder().setLimit(14)));
           grpc("get", OK, read(read -> read.getGetBuilder().setKey(longKey(1))));
           grpc(
               "multi-get of 4 MB of keys",

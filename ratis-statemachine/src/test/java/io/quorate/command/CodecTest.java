@@ -46,6 +46,23 @@ class CodecTest {
   static final List<Command> COMMANDS =
       List.of(
           TestOperations.get(KEY),
+          TestOperations.of(it -> it.getGetRangeBuilder().setLimit(1).setDescending(true)),
+          TestOperations.of(
+              it -> it.getDeleteRangeBuilder().setComplete(true).setReturnPrevious(true)),
+          TestOperations.of(
+              it ->
+                  it.getPutBuilder()
+                      .setKey(KEY.toByteString())
+                      .setKeepValue(true)
+                      .setKeepLease(true)),
+          TestOperations.of(
+              it ->
+                  it.getTransactionBuilder()
+                      .addThenBuilder()
+                      .getTransactionBuilder()
+                      .addComparesBuilder()
+                      .setEnd(KEY.toByteString())
+                      .setVersion(1)),
           TestOperations.put(KEY, VALUE),
           TestOperations.put(KEY, Bytes.EMPTY, TestOperations.ABSENT, 9, true),
           TestOperations.put(KEY, VALUE, TestOperations.precondition(false, 2, 3), 0, false),

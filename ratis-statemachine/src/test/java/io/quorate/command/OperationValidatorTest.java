@@ -48,8 +48,8 @@ class OperationValidatorTest {
     invalid("delete_range { limit: 1001 }", "limit");
     invalid("delete_range { limit: 4294967295 }", "limit");
     invalid("delete_range { start: 'a' end: 'a' }", "range is empty");
-    tooLarge("delete_range { start: '" + LONG_KEY + "' }", "range start");
-    tooLarge("delete_range { end: '" + LONG_KEY + "' }", "range end");
+    tooLarge("delete_range { start: 'k" + LONG_KEY + "' }", "range start");
+    tooLarge("delete_range { end: 'k" + LONG_KEY + "' }", "range end");
   }
 
   @Test
@@ -81,7 +81,7 @@ class OperationValidatorTest {
     invalid("transaction { then { put {} } }", "at least 1 byte");
     for (String step :
         List.of(
-            "transaction { then { get { key: 'k' } } }",
+            "transaction { then { lease_revoke {} } }",
             "lease_revoke {}",
             "close_session {}",
             "drop_collection { name: 'c' }")) {
@@ -101,6 +101,48 @@ class OperationValidatorTest {
     tooLarge("transaction { then " + delete + " then " + delete + " }", "found 1200");
     var _ =
         new ClientOperation(parse("transaction { then " + delete + " otherwise " + delete + " }"));
+  }
+
+  @Test
+  void rejectsInvalidRangesAndContradictoryOptions() {
+    invalid("put { key: 'k' keep_value: true value: 'v' }", "keeps the value");
+    invalid("put { key: 'k' keep_lease: true lease_id: 1 }", "keeps the lease");
+    invalid("put { key: 'k' keep_lease: true ttl_ms: 1 }", "keeps the lease");
+    invalid("delete_range { complete: true limit: 1 }", "cannot have a limit");
+    invalid("get_range { order: 9 }", "order 9");
+    invalid("get_range { max_revision: " + HUGE + " }", "revision filters");
+    tooLarge("get_range { end: 'k" + LONG_KEY + "' }", "range end");
+    tooLarge(comparing("version: 1 end: 'k" + LONG_KEY + "'"), "range end");
+    invalid(
+        comparing("document { collection: 'c' compare { end: '' version: 1 } }"),
+        "range of documents");
+    var _ = new ClientOperation(parse("get_range { end: '" + LONG_KEY + "' }"));
+  }
+
+  @Test
+  void theLimitsOfATransactionCoverAllLevels() {
+    tooLarge(nested(Limits.TRANSACTION_DEPTH, "transaction {}"), "levels deep");
+    tooLarge(nested(1, "transaction { " + "then { get_range {} } ".repeat(512) + "}"), "513");
+    invalid(nested(1, "transaction { replay {} }"), "cannot replay");
+    String delete =
+        "then { " + nested(1, "delete_documents { collection: 'c' " + ids(600) + " }") + " } ";
+    tooLarge("transaction { " + delete + delete + "}", "found 1200");
+  }
+
+  @Test
+  void theDeepestOperationCanBeDecodedFromTheLog() {
+    String metadata =
+        "fields { name: 'f' value { object { ".repeat(Limits.METADATA_DEPTH + 1)
+            + "} } } ".repeat(Limits.METADATA_DEPTH + 1);
+    String put =
+        "put_documents { collection: 'c' documents { id: 'd' metadata { " + metadata + "} } }";
+    var entry = LogEntry.newBuilder().setVersion(1);
+    entry.addCommandsBuilder().setOperation(parse(nested(Limits.TRANSACTION_DEPTH, put)));
+    assertEquals(1, EntryCodec.decode(entry.build().toByteArray()).commands().size());
+  }
+
+  private static String nested(int levels, String step) {
+    return "transaction { then { ".repeat(levels) + step + " } }".repeat(levels);
   }
 
   @Test

@@ -55,13 +55,14 @@ class SettingsIT {
     assertContains(run(primary, "config show").expect(ExitCode.FAILED).err(), "n2: cannot connect");
     cluster.start("n2");
     String differs =
-        "limits.value_bytes should be equal on all members, but is 1536KiB on n1; 1KiB on n2 (only the"
-            + " leader's value is in effect)";
+        "limits.value_bytes should be equal on all members, but is 1536KiB on n1; 1KiB on n2 (only"
+            + " the leader's value is in effect)";
     awaitWarnings(primary, "m1, n1" + pending, differs);
     // A rolling restart passes through this state, so the cluster must count as healthy.
     await().until(() -> run(primary, "status --check").code() == ExitCode.OK);
     assertContains(
-        run(primary, "config show limits").expect(ExitCode.OK).out(), "1536KiB on n1, m1; 1KiB on n2");
+        run(primary, "config show limits").expect(ExitCode.OK).out(),
+        "1536KiB on n1, m1; 1KiB on n2");
     assertFalse(run(primary, "config show -o json").expect(ExitCode.OK).out().contains("s3cret"));
     run(primary, "config show limit").expect(ExitCode.USAGE);
     assertContains(run(primary, "config show --node n9").err(), "no node n9");

@@ -174,6 +174,22 @@ final class AccessCases {
         OK,
         READ_DOCUMENTS);
     step("get { key: 'a/k' }", READ_KEYS);
+    String range = "get_range { start: 'a/' end: 'a0' }";
+    step(range, READ_KEYS);
+    read(range, READ_KEYS);
+    read("get_range { start: 'a/' end: 'a1' count_only: true }", ADMIN_CLUSTER);
+    write("put { key: 'a/absent' keep_value: true }", FAILED, WRITE_KEYS, READ_KEYS);
+    write("put { key: 'a/absent' keep_lease: true }", FAILED, WRITE_KEYS, READ_KEYS);
+    write(
+        "delete_range { start: 'a/x' end: 'a/y' complete: true return_previous: true }",
+        OK,
+        WRITE_KEYS,
+        READ_KEYS);
+    String nested = "transaction { otherwise { transaction { %s } } }";
+    write(nested.formatted("otherwise { put { key: 'a/k' } }"), OK, WRITE_KEYS);
+    write(nested.formatted("compares { key: 'a/' end: 'a0' version: 1 }"), OK, READ_KEYS);
+    read(nested.formatted("compares { key: 'other/k' end: '' version: 1 }"), ADMIN_CLUSTER);
+    read(nested.formatted("then { " + range + " }"), READ_KEYS);
     write("transaction { replay {} }", OK, ADMIN_CLUSTER);
   }
 

@@ -666,6 +666,25 @@ class ReadServiceTest {
   }
 
   @Test
+  void servesRangesAndTransactionsThatCannotWrite() {
+    replica.put(5, 11, "x1", "v".repeat(1 << 20));
+    replica.put(5, 12, "x2", "v");
+    var request = ReadRequest.newBuilder();
+    var range = request.getGetRangeBuilder().setStart(utf8("x")).setEnd(utf8("y")).build();
+    var expected = eventual(request).join().getGetRange();
+    assertEquals(2, expected.getKvsCount());
+
+    for (int i = 0; i < 3; i++) {
+      request.getTransactionBuilder().addThenBuilder().setGetRange(range);
+    }
+    assertEquals(expected, eventual(request).join().getTransaction().getResults(2).getGetRange());
+
+    var nested = request.getTransactionBuilder().addOtherwiseBuilder().getTransactionBuilder();
+    nested.addThenBuilder().getPutBuilder().setKey(utf8("k"));
+    assertEquals(ErrorCode.INVALID_ARGUMENT, Failures.of(eventual(request)).getCode());
+  }
+
+  @Test
   void rejectsAnEmptyKeyOrRequest() {
     assertEquals(
         ErrorCode.INVALID_ARGUMENT,

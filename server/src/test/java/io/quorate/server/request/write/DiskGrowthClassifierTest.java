@@ -44,6 +44,9 @@ class DiskGrowthClassifierTest {
         List.of(
             claim.replace("revision: 5", "revision: 0"),
             claim.replace("revision: 5", "revision: 5 relation: LESS"),
+            claim.replace("revision: 5", "revision: 5 end: ''"),
+            claim.replace("value: 'v'", "keep_value: true"),
+            "transaction { then { " + claim + " } }",
             claim.replace("delete", "get"),
             claim.replace(".lock", "data"),
             claim.replace("'v'", "'" + "v".repeat(4097) + "'"))) {
