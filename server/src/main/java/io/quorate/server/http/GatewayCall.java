@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.LongConsumer;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
@@ -34,8 +35,8 @@ import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves one call of an {@link RpcMethod} in the format of grpc-gateway 1, on Jetty's thread pool.
- * The body holds all requests of the call, and each response of a stream is one HTTP chunk.
+ * Serves one call of an {@link RpcMethod} in the format of grpc-gateway 1. The body holds all
+ * requests of the call, and each response of a stream is one HTTP chunk.
  */
 final class GatewayCall extends RpcDriver {
   private final HttpRequestExchange exchange;
@@ -64,7 +65,7 @@ final class GatewayCall extends RpcDriver {
     super(
         method,
         exchange.caller(),
-        MoreExecutors.newSequentialExecutor(response.getRequest().getComponents().getExecutor()));
+        MoreExecutors.newSequentialExecutor(pool(method, response.getRequest())));
     this.exchange = exchange;
     this.config = config;
     this.memory = memory;
@@ -72,6 +73,11 @@ final class GatewayCall extends RpcDriver {
     this.response = response;
     this.callback = callback;
     this.encrypted = exchange.tlsSession() != null;
+  }
+
+  /** Streams events from few threads, because each keeps a native copy of its largest chunk. */
+  private static Executor pool(RpcMethod method, Request request) {
+    return method.isPassive() ? AsyncCalls.SCANS : request.getComponents().getExecutor();
   }
 
   void open() {

@@ -195,7 +195,7 @@ public final class HttpServer implements AutoCloseable {
   }
 
   private long requestsInFlight() {
-    return (long) exchanges.inFlight() - watches.openStreams();
+    return (long) exchanges.inFlight() - (listener == null ? 0 : listener.watches());
   }
 
   /**

@@ -5,6 +5,7 @@ import io.quorate.server.api.StartupException;
 import io.quorate.server.http.route.HttpConnectionLimit;
 import io.quorate.server.security.PortGuard;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Stream;
@@ -155,6 +156,12 @@ final class JettyListener implements AutoCloseable {
     // because routing uses the raw path, and ConsoleFiles accepts only plain file names.
     http.setUriCompliance(UriCompliance.UNSAFE);
     return http;
+  }
+
+  /** Returns the number of requests that stream events. */
+  int watches() {
+    return Objects.requireNonNull(connector.getBean(HttpConnectionLimit.class))
+        .count(HttpConnectionLimit.LongRequest.WATCH);
   }
 
   int port() {

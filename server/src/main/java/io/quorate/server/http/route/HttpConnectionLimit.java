@@ -10,6 +10,7 @@ import io.quorate.server.security.ClientLimiter;
 import io.quorate.server.storage.disk.FileDescriptorBudget;
 import java.io.IOException;
 import java.nio.channels.SelectableChannel;
+import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;
@@ -130,6 +131,16 @@ public final class HttpConnectionLimit
     SelectableChannel channel = channelOf(request);
     beginExemption(channel, kind);
     Request.addCompletionListener(request, _ -> endExemption(channel, kind));
+    try {
+      // A request that sends no heartbeats would never notice that its client's host has died.
+      ((SocketChannel) channel).socket().setKeepAlive(true);
+    } catch (IOException closed) {
+      // The next read or write ends the request.
+    }
+  }
+
+  public synchronized int count(LongRequest kind) {
+    return exempt.count(kind);
   }
 
   public synchronized void beginExemption(SelectableChannel channel, LongRequest kind) {

@@ -50,10 +50,6 @@ public final class WatchRoutes {
             .read(Watch.class, WatchEventSource.class, this::watch));
   }
 
-  public int openStreams() {
-    return open.size();
-  }
-
   /** Ends all open streams with an error that tells their clients to resume on another node. */
   public void endStreams(String reason) {
     open.forEach(source -> source.fail(RequestException.unavailable(reason)));
