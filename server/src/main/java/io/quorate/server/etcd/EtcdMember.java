@@ -11,7 +11,6 @@ import io.quorate.server.raft.MajorityCommitPolicy;
 import io.quorate.server.raft.Replicator;
 import io.quorate.server.storage.state.LocalState;
 import java.nio.charset.StandardCharsets;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -73,14 +72,14 @@ public final class EtcdMember {
       throw RequestException.unavailable(
           "etcd's API requires consensus mode; see `quorate replication mode`");
     }
+    if (state.haltReason() != null) {
+      throw new RpcException(
+          Code.UNAVAILABLE, "quorate: this node is halted; see `quorate status`");
+    }
     var settings =
         state
             .query(Engine::settings)
-            .orElseThrow(
-                () ->
-                    RequestException.unavailable(
-                        Objects.requireNonNullElse(
-                            state.haltReason(), "this node is opening its data")));
+            .orElseThrow(() -> RequestException.unavailable("this node is opening its data"));
     if (!settings.etcdApi()) {
       throw RequestException.unavailable(
           "no leader has turned etcd's API on yet; set etcd.enabled: true on all members");

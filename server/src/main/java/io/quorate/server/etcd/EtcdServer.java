@@ -46,8 +46,8 @@ public final class EtcdServer {
   /** The same for open streams, which are expensive to establish again. */
   private static final Duration STREAM_GRACE = Duration.ofSeconds(3);
 
-  /** How long calls may still arrive after the clients have been told to leave. */
-  private static final Duration DRAIN_DELAY = Duration.ofMillis(100);
+  /** How long no call must arrive before a stopping node assumes that its clients have left. */
+  private static final Duration QUIET_PERIOD = Duration.ofMillis(100);
 
   private static final int ADMISSION_RETRY_MS = 20;
   private static final int CALL_BYTES = 4 << 10;
@@ -58,9 +58,11 @@ public final class EtcdServer {
   private final GrpcErrorMapper errors;
   private final Supplier<String> unavailableReason;
   private final EtcdRouter router = new EtcdRouter(this::open);
-  private final ClientLimiter activeCalls = limiter("open calls");
-  private final ClientLimiter passiveCalls = limiter("watch streams and waiting calls");
-  private final ClientLimiter unverifiedCalls = limiter("calls that are not authenticated yet");
+  private final ClientLimiter activeCalls = ClientLimiter.ofCalls("open calls", CALL_BYTES);
+  private final ClientLimiter passiveCalls =
+      ClientLimiter.ofCalls("watch streams and waiting calls", CALL_BYTES);
+  private final ClientLimiter unverifiedCalls =
+      ClientLimiter.ofCalls("unauthenticated calls", CALL_BYTES);
 
   /** The streams and waiting calls, and whether each requires a leader. */
   private final Map<RpcCall, Boolean> longCalls = new ConcurrentHashMap<>();
@@ -68,6 +70,7 @@ public final class EtcdServer {
   private volatile @Nullable Backend backend;
   private volatile boolean suspended;
   private volatile boolean stopping;
+  private volatile boolean calledWhileStopping;
 
   /** How long the leader has been missing. Only {@link #check} writes this field. */
   private volatile Duration leaderless = Duration.ZERO;
@@ -85,17 +88,13 @@ public final class EtcdServer {
     new EtcdStatus(authorizer).register(router);
   }
 
-  private static ClientLimiter limiter(String calls) {
-    return ClientLimiter.ofCalls(calls, CALL_BYTES);
-  }
-
   public RpcService service() {
     return router;
   }
 
   /** Starts serving. The API must authorize its requests, but not count them toward rate limits. */
   public void serve(KvApi api, EtcdMember member) {
-    backend = new Backend(api, member);
+    backend = new Backend(api.withReads(new GetBatcher(api.reads())), member);
     suspended = false;
   }
 
@@ -111,11 +110,11 @@ public final class EtcdServer {
     stopping = true;
     endLongCalls(EtcdError.STOPPED.exception());
     Deadline deadline = Deadline.after(timeout);
-    Thread.sleep(DRAIN_DELAY);
+    do {
+      calledWhileStopping = false;
+      Thread.sleep(QUIET_PERIOD);
+    } while ((calledWhileStopping || activeCalls.size() > 0) && !deadline.isPast());
     suspend();
-    while (activeCalls.size() > 0 && !deadline.isPast()) {
-      TimeUnit.MILLISECONDS.sleep(5);
-    }
   }
 
   /** Returns the caller of each long-lived call. */
@@ -155,6 +154,9 @@ public final class EtcdServer {
   }
 
   private void open(Endpoint endpoint, RpcCall call) {
+    if (stopping) {
+      calledWhileStopping = true;
+    }
     Caller caller = EtcdAuth.callerOf(call);
     call.mapErrors(
         failure ->
@@ -180,7 +182,10 @@ public final class EtcdServer {
             || stopping
             || deadline.isPast()
             || (suspended && !call.isHttp())) {
-          throw e;
+          throw EtcdError.hasCode(e, ErrorCode.UNAVAILABLE) && !authorizer.maySeeProbeReason(caller)
+              ? RequestException.unavailable(
+                  "this node is not serving; authenticate to see the reason")
+              : e;
         }
         var slot = unverifiedCalls.acquire(caller.hostKey());
         after(ADMISSION_RETRY_MS, call)
