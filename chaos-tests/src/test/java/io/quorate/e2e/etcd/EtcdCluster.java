@@ -1,16 +1,22 @@
 package io.quorate.e2e.etcd;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterBuilder;
 import io.quorate.chaos.cluster.ClusterNode;
 import java.net.http.HttpRequest;
+import org.junit.jupiter.api.function.Executable;
 
 /** Starts clusters that serve etcd's API, and calls their nodes without a client library. */
 final class EtcdCluster {
@@ -45,5 +51,11 @@ final class EtcdCluster {
         .timeout(Cluster.TIMEOUT)
         .header("Content-Type", "application/x-www-form-urlencoded")
         .POST(HttpRequest.BodyPublishers.ofString(json.replace('\'', '"')));
+  }
+
+  static void assertFails(Status.Code code, String text, Executable call) {
+    Status status = Status.fromThrowable(assertThrows(Exception.class, call));
+    assertEquals(code, status.getCode(), status::toString);
+    assertTrue(String.valueOf(status.getDescription()).contains(text), status::toString);
   }
 }

@@ -194,7 +194,9 @@ class HttpServerTest {
   void probesAnswerOptionsLikeGet() throws Exception {
     var options =
         HttpRequest.newBuilder(uri("/health")).method("OPTIONS", BodyPublishers.noBody()).build();
-    assertEquals("{\"status\":\"healthy\"}", client.send(options, BodyHandlers.ofString()).body());
+    assertEquals(
+        "{\"status\":\"healthy\",\"health\":\"true\"}",
+        client.send(options, BodyHandlers.ofString()).body());
     health.notReady = Optional.of("no leader is known");
     assertEquals(503, client.send(options, BodyHandlers.ofString()).statusCode());
   }

@@ -1,0 +1,163 @@
+package io.quorate.e2e.etcd;
+
+import static io.quorate.e2e.etcd.EtcdCluster.assertFails;
+import static io.quorate.e2e.etcd.EtcdCluster.withMetadata;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Channel;
+import io.grpc.ConnectivityState;
+import io.grpc.ManagedChannel;
+import io.grpc.Status.Code;
+import io.grpc.stub.BlockingClientCall;
+import io.quorate.chaos.SharedCluster;
+import io.quorate.chaos.Tier;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.etcd.proto.AuthGrpc;
+import io.quorate.etcd.proto.AuthenticateRequest;
+import io.quorate.etcd.proto.KVGrpc;
+import io.quorate.etcd.proto.PutRequest;
+import io.quorate.etcd.proto.RangeRequest;
+import io.quorate.etcd.proto.WatchCreateRequest;
+import io.quorate.etcd.proto.WatchGrpc;
+import io.quorate.etcd.proto.WatchRequest;
+import io.quorate.etcd.proto.WatchResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Tests etcd's API on nodes that stop, start, lose their leader, or have it turned off. */
+class EtcdAvailabilityIT {
+  private static final ByteString KEY = ByteString.copyFromUtf8("key");
+  private static final PutRequest PUT = PutRequest.newBuilder().setKey(KEY).build();
+  private static final RangeRequest LOCAL_GET =
+      RangeRequest.newBuilder().setKey(KEY).setSerializable(true).build();
+
+  @RegisterExtension
+  static final SharedCluster CLUSTER =
+      new SharedCluster(
+          EtcdCluster.named("etcd-availability")
+              .set("raft.election_timeout_min", "1s")
+              .set("raft.election_timeout_max", "1500ms")
+              .set("election.transfer_timeout", "5s"));
+
+  private final Cluster cluster = CLUSTER.get();
+
+  private static BlockingClientCall<WatchRequest, WatchResponse> watch(Channel channel, String key)
+      throws Exception {
+    var stream = WatchGrpc.newBlockingV2Stub(channel).watch();
+    stream.write(
+        WatchRequest.newBuilder()
+            .setCreateRequest(WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)))
+            .build());
+    assertTrue(stream.read().getCreated());
+    return stream;
+  }
+
+  @Test
+  void aRestartRejectsNoWrite() throws Exception {
+    ClusterNode node = cluster.leader();
+    ManagedChannel channel = EtcdCluster.channel(cluster, node);
+    var idle = watch(channel, "idle");
+    var kv = KVGrpc.newBlockingStub(channel).withWaitForReady();
+    var stop = new AtomicBoolean();
+    try (var threads = Executors.newCachedThreadPool()) {
+      Callable<Long> writer =
+          () -> {
+            long term = 0;
+            while (!stop.get()) {
+              long next = kv.put(PUT).getHeader().getRaftTerm();
+              assertTrue(next >= term, "the term decreased");
+              term = next;
+            }
+            return term;
+          };
+      var writers = Stream.generate(() -> threads.submit(writer)).limit(4).toList();
+      try {
+        kv.put(PUT);
+        node.terminate();
+        assertFails(Code.UNAVAILABLE, "etcdserver: server stopped", idle::read);
+        var started = threads.submit(() -> node.start());
+        await()
+            .until(
+                () -> {
+                  channel.resetConnectBackoff();
+                  return channel.getState(true) == ConnectivityState.READY;
+                });
+        started.get();
+      } finally {
+        stop.set(true);
+      }
+      for (var result : writers) {
+        result.get();
+      }
+    }
+    cluster.awaitAllServing();
+  }
+
+  @Test
+  @Tag(Tier.ETCD)
+  void onlyCallsThatRequireALeaderFailWithoutOne() throws Exception {
+    ClusterNode node = cluster.followers().getFirst();
+    Channel plain = EtcdCluster.channel(cluster, node);
+    Channel strict = withMetadata(plain, "hasleader", "true");
+    var plainWatch = watch(plain, "healed");
+    var strictWatch = watch(strict, "healed");
+    for (ClusterNode other : cluster.nodes()) {
+      if (!other.equals(node)) {
+        cluster.network().link(other.name(), node.name()).drop();
+        cluster.network().link(node.name(), other.name()).drop();
+      }
+    }
+    try {
+      assertFails(Code.UNAVAILABLE, "etcdserver: no leader", strictWatch::read);
+      assertFails(
+          Code.UNAVAILABLE,
+          "etcdserver: no leader",
+          () -> KVGrpc.newBlockingStub(strict).range(LOCAL_GET));
+      KVGrpc.newBlockingStub(plain).range(LOCAL_GET);
+    } finally {
+      cluster.network().heal();
+    }
+    cluster.client().kv().put("healed", "1");
+    assertEquals(1, plainWatch.read().getEventsCount());
+    KVGrpc.newBlockingStub(strict).range(LOCAL_GET);
+  }
+
+  @Test
+  void aLoginReportsThatAccessControlIsOff() {
+    var auth = AuthGrpc.newBlockingStub(EtcdCluster.channel(cluster, cluster.node(1)));
+    assertFails(
+        Code.FAILED_PRECONDITION,
+        "etcdserver: authentication is not enabled",
+        () -> auth.authenticate(AuthenticateRequest.getDefaultInstance()));
+  }
+
+  @Test
+  void aNodeWithoutTheApiSaysHowToTurnItOn() throws Exception {
+    Cluster.named("etcd-off")
+        .inProcess()
+        .nodes(1)
+        .run(
+            off -> {
+              var kv = KVGrpc.newBlockingStub(EtcdCluster.channel(off, off.node(1)));
+              assertFails(Code.UNIMPLEMENTED, "etcd.enabled", () -> kv.put(PUT));
+              try (var http = off.security().newHttpClient()) {
+                var response =
+                    http.send(
+                        EtcdCluster.post(off, off.node(1), "/v3/kv/put", "{}").build(),
+                        BodyHandlers.ofString());
+                assertEquals(501, response.statusCode());
+                assertTrue(response.body().contains("etcd.enabled"), response.body());
+              }
+            });
+  }
+}
