@@ -1,0 +1,203 @@
+package io.quorate.e2e.etcd;
+
+import static io.quorate.e2e.etcd.EtcdStubs.failure;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.etcd.proto.LeaseKeepAliveRequest;
+import io.quorate.proto.internal.v1.ForwardResult;
+import io.quorate.proto.internal.v1.PeerFrame;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.server.api.ExceptionCauses;
+import io.quorate.server.api.KvApi;
+import io.quorate.server.api.RequestException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Tests writes without a session, and waiting calls, while the path to the leader fails. */
+@Timeout(120)
+class EtcdForwardingIT {
+  private static final String TIMED_OUT = "etcdserver: request timed out";
+
+  @RegisterExtension final Clusters clusters = new Clusters();
+  private final AtomicBoolean loseNextReply = new AtomicBoolean();
+  private final AtomicInteger rejections = new AtomicInteger();
+  private final AtomicInteger attempts = new AtomicInteger();
+  private final Set<ErrorCode> errors = ConcurrentHashMap.newKeySet();
+
+  @Test
+  void writesApplyAtMostOnceAndWaitForALeader() throws Exception {
+    Cluster cluster =
+        clusters.start(
+            EtcdCluster.named("etcd-forwarding")
+                .nodes(3)
+                .beforeStart(
+                    created ->
+                        created
+                            .nodes()
+                            .forEach(
+                                node ->
+                                    node.intercept(new ReplyLoss())
+                                        .intercept((KvApi.Interceptor) this::intercept))));
+    aLostReplyIsNotRetried(cluster);
+    aRejectedWriteIsRetried(EtcdStubs.connect(cluster, cluster.leader()));
+    callsSurviveALeaderKill(cluster);
+  }
+
+  private void aLostReplyIsNotRetried(Cluster cluster) throws Exception {
+    loseNextReply.set(true);
+    // A node that has meanwhile become the leader does not forward.
+    for (int round = 0; loseNextReply.get(); round++) {
+      var etcd = EtcdStubs.connect(cluster, cluster.followers().getFirst());
+      var put = etcd.put("lost/" + round, 0);
+      await().until(put::isDone);
+      if (!loseNextReply.get()) {
+        assertEquals(TIMED_OUT, failure(put::get));
+        assertTrue(
+            errors.contains(ErrorCode.LEADERSHIP_LOST), "waited for the deadline: " + errors);
+        assertEquals(1, etcd.list("lost/" + round).getFirst().getVersion());
+      }
+    }
+  }
+
+  private void aRejectedWriteIsRetried(EtcdStubs etcd) throws Exception {
+    rejections.set(3);
+    etcd.put("rejected", 0).get();
+    assertEquals(1, etcd.list("rejected").getFirst().getVersion());
+  }
+
+  private void callsSurviveALeaderKill(Cluster cluster) throws Exception {
+    ClusterNode leader = cluster.leader();
+    var survivors = cluster.nodes().stream().filter(node -> !node.equals(leader)).toList();
+    var etcd = EtcdStubs.connect(cluster, survivors.getFirst());
+    long lease = etcd.grant();
+    var renewal = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
+    var keepAlives = etcd.keepAlives();
+    loseNextReply.set(true);
+    keepAlives.write(renewal);
+    assertEquals(600, keepAlives.read().getTTL());
+    loseNextReply.set(true);
+    ByteString held = etcd.lock("lock", lease).get().getKey();
+    loseNextReply.set(false);
+    var waiter = etcd.lock("lock", etcd.grant());
+    etcd.awaitKeys("lock/", 2);
+
+    // Prevent an election until further writes have arrived.
+    cluster.network().link(survivors.getLast().name(), survivors.getFirst().name()).hold();
+    attempts.set(0);
+    var inFlight = IntStream.range(100, 200).mapToObj(i -> etcd.put("kill/" + i, 0)).toList();
+    await()
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(1))
+        .until(() -> attempts.get() > 0);
+    leader.kill();
+    await().until(() -> survivors.getFirst().server().status().getLeader().isEmpty());
+    attempts.set(0);
+    var waiting = etcd.put("waiting", 0);
+    keepAlives.write(renewal);
+    await().until(() -> attempts.get() >= 2);
+    cluster.network().heal();
+
+    waiting.get();
+    assertEquals(600, keepAlives.read().getTTL());
+    assertFalse(waiter.isDone());
+    etcd.unlock(held).get();
+    waiter.get();
+    for (int i = 0; i < inFlight.size(); i++) {
+      var put = inFlight.get(i);
+      await().pollDelay(Duration.ZERO).until(put::isDone);
+      if (put.state() == Future.State.SUCCESS) {
+        assertEquals(
+            put.get().getHeader().getRevision(),
+            etcd.list("kill/" + (100 + i)).getFirst().getModRevision());
+      } else if (!failure(put::get).equals(TIMED_OUT)) {
+        assertEquals(List.of(), etcd.list("kill/" + (100 + i)));
+      }
+    }
+    for (String prefix : List.of("lost/", "kill/", "waiting")) {
+      etcd.list(prefix).forEach(key -> assertEquals(1, key.getVersion(), key.toString()));
+    }
+    cluster.start(leader.name());
+  }
+
+  /** Observes the writes of clients, and rejects some like a leader that has just stepped down. */
+  private KvApi intercept(KvApi api) {
+    return api.withWrites(
+        (writes, context, executor) -> {
+          attempts.addAndGet(writes.size());
+          if (rejections.getAndDecrement() > 0) {
+            return Collections.nCopies(
+                writes.size(),
+                CompletableFuture.failedFuture(RequestException.notLeader("", "injected")));
+          }
+          return api.writes().writeAll(writes, context, executor).stream()
+              .map(
+                  reply ->
+                      reply.whenComplete(
+                          (_, failure) -> {
+                            if (failure != null
+                                && ExceptionCauses.of(failure) instanceof RequestException e) {
+                              errors.add(e.error().getCode());
+                            }
+                          }))
+              .toList();
+        });
+  }
+
+  /**
+   * Breaks a peer's stream after the leader has applied a forwarded write, and before it replies.
+   */
+  private final class ReplyLoss implements ServerInterceptor {
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+      return next.startCall(
+          new ForwardingServerCall.SimpleForwardingServerCall<>(call) {
+            private final AtomicBoolean closed = new AtomicBoolean();
+
+            @Override
+            public void sendMessage(R message) {
+              if (message instanceof PeerFrame frame
+                  && frame.getForwarded().getResultsList().stream()
+                      .anyMatch(ForwardResult::hasReply)
+                  && loseNextReply.getAndSet(false)) {
+                close(Status.UNAVAILABLE, new Metadata());
+              } else if (!closed.get()) {
+                super.sendMessage(message);
+              }
+            }
+
+            @Override
+            public void close(Status status, Metadata trailers) {
+              if (!closed.getAndSet(true)) {
+                super.close(status, trailers);
+              }
+            }
+          },
+          headers);
+    }
+  }
+}

@@ -1,0 +1,219 @@
+package io.quorate.e2e.etcd;
+
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static io.quorate.e2e.etcd.EtcdStubs.failure;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.common.collect.Lists;
+import com.google.common.util.concurrent.Futures;
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.quorate.chaos.SharedCluster;
+import io.quorate.etcd.proto.DeleteRangeRequest;
+import io.quorate.etcd.proto.LeaderKey;
+import io.quorate.etcd.proto.LeaderRequest;
+import io.quorate.etcd.proto.LeaseGrantRequest;
+import io.quorate.etcd.proto.LeaseGrpc;
+import io.quorate.etcd.proto.LeaseKeepAliveRequest;
+import io.quorate.etcd.proto.LeaseLeasesRequest;
+import io.quorate.etcd.proto.LeaseStatus;
+import io.quorate.etcd.proto.LeaseTimeToLiveRequest;
+import io.quorate.etcd.proto.LeaseTimeToLiveResponse;
+import io.quorate.etcd.proto.ProclaimRequest;
+import io.quorate.etcd.proto.ResignRequest;
+import io.quorate.etcd.proto.TxnRequest;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Tests the behavior of leases and locks that depends on size, time or concurrent calls. */
+@Timeout(60)
+class EtcdLeasesAndLocksIT {
+  private static final int MAX_WAITS = 4;
+
+  @RegisterExtension
+  static final SharedCluster SHARED =
+      new SharedCluster(
+          EtcdCluster.named("etcd-locks")
+              .nodes(1)
+              .set("lock.max_waits_per_client", String.valueOf(MAX_WAITS)));
+
+  private final EtcdStubs etcd = EtcdStubs.connect(SHARED.get(), SHARED.get().node(1));
+
+  @AfterEach
+  void disconnect() {
+    etcd.channel().shutdownNow();
+  }
+
+  @Test
+  void aLargeLeaseIsListedAndRevokedCompletely() {
+    long lease = leaseWithKeys("large/", 4000);
+    assertEquals(4000, timeToLive(lease).getKeysCount());
+    var delete =
+        DeleteRangeRequest.newBuilder()
+            .setKey(copyFromUtf8("large/"))
+            .setRangeEnd(copyFromUtf8("large0"))
+            .build();
+    String refusal = failure(() -> etcd.kv().deleteRange(delete));
+    assertTrue(refusal.contains("`quorate kv delete-range`"), refusal);
+    assertEquals(4000, etcd.list("large/").size());
+
+    etcd.revoke(lease);
+    assertEquals(List.of(), etcd.list("large/"));
+    assertEquals(-1, timeToLive(lease).getTTL());
+  }
+
+  @Test
+  void keysThatDoNotFitInAResponseAreRefused() {
+    long lease = leaseWithKeys("x".repeat(4000), 1100);
+    String refusal = failure(() -> timeToLive(lease));
+    assertTrue(refusal.contains("`quorate lease show`"), refusal);
+  }
+
+  @Test
+  void manyLeasesAreListedAndRenewedInOrder() throws Exception {
+    var ids = LongStream.rangeClosed(1, 1100).boxed().toList();
+    var stub = LeaseGrpc.newFutureStub(etcd.channel());
+    for (List<Long> batch : Lists.partition(ids, 100)) {
+      Futures.allAsList(
+              batch.stream()
+                  .map(
+                      id ->
+                          stub.leaseGrant(
+                              LeaseGrantRequest.newBuilder().setID(id).setTTL(600 + id).build()))
+                  .toList())
+          .get();
+    }
+    var listed = etcd.leases().leaseLeases(LeaseLeasesRequest.getDefaultInstance());
+    assertTrue(Lists.transform(listed.getLeasesList(), LeaseStatus::getID).containsAll(ids));
+
+    var stream = etcd.keepAlives();
+    for (long id = -1; id < 300; id++) {
+      stream.write(LeaseKeepAliveRequest.newBuilder().setID(id).build());
+    }
+    stream.halfClose();
+    for (long id = -1; id < 300; id++) {
+      var response = stream.read();
+      assertEquals(id, response.getID());
+      assertEquals(id > 0 ? 600 + id : 0, response.getTTL());
+      assertTrue(response.getHeader().getRevision() > 0);
+    }
+    assertNull(stream.read());
+  }
+
+  @Test
+  void theRemainingTimeDecreasesWithoutWrites() {
+    long lease = etcd.grant();
+    await().until(() -> timeToLive(lease).getTTL() < 599);
+  }
+
+  @Test
+  void aMissingLeaseFailsAPutOrALock() {
+    for (long lease : List.of(-1L, Long.MAX_VALUE)) {
+      assertEquals("etcdserver: requested lease not found", failure(etcd.put("k", lease)::get));
+      assertEquals("etcdserver: requested lease not found", failure(etcd.lock("k", lease)::get));
+    }
+  }
+
+  @Test
+  void canceledAndExpiredWaitersLeaveTheQueue() throws Exception {
+    long lease = etcd.grant();
+    ByteString held = etcd.lock("queue", lease).get().getKey();
+    assertEquals("queue/" + Long.toHexString(lease), held.toStringUtf8());
+    long revoked = etcd.grant();
+    var canceled = etcd.lock("queue", etcd.grant());
+    var expired = etcd.campaign("queue", revoked, "value");
+    etcd.awaitKeys("queue/", 3);
+    var last = etcd.lock("queue", 0);
+    etcd.awaitKeys("queue/", 4);
+
+    canceled.cancel(true);
+    etcd.revoke(revoked);
+    assertEquals("mutex: session is expired", failure(expired::get));
+    etcd.awaitKeys("queue/", 2);
+    assertFalse(last.isDone());
+    etcd.unlock(held).get();
+    assertEquals(last.get().getKey(), etcd.list("queue/").getFirst().getKey());
+  }
+
+  @Test
+  void cancelingAnEarlierCallDoesNotAffectItsRetry() throws Exception {
+    ByteString held = etcd.lock("retry", 0).get().getKey();
+    long lease = etcd.grant();
+    var earlier = etcd.lock("retry", lease);
+    etcd.awaitKeys("retry/", 2);
+    var retry = etcd.lock("retry", lease);
+    await().until(() -> etcd.list("retry/").stream().anyMatch(key -> key.getVersion() == 2));
+    earlier.cancel(true);
+    etcd.unlock(held).get();
+    assertEquals(retry.get().getKey(), etcd.list("retry/").getFirst().getKey());
+  }
+
+  @Test
+  void theLimitOnWaitersDoesNotApplyToAFreeLock() throws Exception {
+    etcd.lock("busy", 0).get();
+    var waiters = Stream.generate(() -> etcd.lock("busy", 0)).limit(MAX_WAITS + 1).toList();
+    await().until(() -> waiters.stream().anyMatch(Future::isDone));
+    var rejected = waiters.stream().filter(Future::isDone).findFirst().orElseThrow();
+    assertEquals(
+        Status.Code.RESOURCE_EXHAUSTED, Status.fromThrowable(rejected.exceptionNow()).getCode());
+    etcd.lock("free", 0).get();
+    waiters.forEach(waiter -> waiter.cancel(true));
+    etcd.awaitKeys("busy/", 1);
+  }
+
+  @Test
+  void theKeysOfNativeLocksAreRefused() {
+    assertTrue(failure(etcd.lock("job/.waiters", 0)::get).contains("native lock"));
+    assertTrue(failure(etcd.unlock(copyFromUtf8("job/.lock"))::get).contains("native lock"));
+  }
+
+  @Test
+  void anObserverSeesEveryLeaderAndValue() throws Exception {
+    var name = LeaderRequest.newBuilder().setName(copyFromUtf8("vote")).build();
+    var observed = etcd.elections().observe(name);
+    assertEquals("election: no leader", failure(() -> etcd.elections().leader(name)));
+    LeaderKey first = etcd.campaign("vote", etcd.grant(), "a").get().getLeader();
+    assertEquals("a", observed.next().getKv().getValue().toStringUtf8());
+    var second = etcd.campaign("vote", etcd.grant(), "c");
+    etcd.awaitKeys("vote/", 2);
+
+    var proclaim =
+        ProclaimRequest.newBuilder().setLeader(first).setValue(copyFromUtf8("b")).build();
+    var _ = etcd.elections().proclaim(proclaim);
+    var _ = etcd.elections().resign(ResignRequest.newBuilder().setLeader(first).build());
+    assertEquals("b", observed.next().getKv().getValue().toStringUtf8());
+    assertEquals("c", observed.next().getKv().getValue().toStringUtf8());
+    assertEquals(second.get().getLeader().getKey(), etcd.elections().leader(name).getKv().getKey());
+    assertEquals("election: not leader", failure(() -> etcd.elections().proclaim(proclaim)));
+  }
+
+  private long leaseWithKeys(String prefix, int count) {
+    long lease = etcd.grant();
+    for (int start = 0; start < count; start += 100) {
+      var txn = TxnRequest.newBuilder();
+      for (int i = start; i < start + 100; i++) {
+        txn.addSuccessBuilder()
+            .getRequestPutBuilder()
+            .setKey(copyFromUtf8(prefix + i))
+            .setLease(lease);
+      }
+      assertTrue(etcd.kv().txn(txn.build()).getSucceeded());
+    }
+    return lease;
+  }
+
+  private LeaseTimeToLiveResponse timeToLive(long lease) {
+    return etcd.leases()
+        .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(lease).setKeys(true).build());
+  }
+}
