@@ -76,6 +76,19 @@ def test_transactions(client: Client, name: str) -> None:
     assert [result.kv and result.kv.revision for result in lost.results] == [won.revision, None]
 
 
+def test_ranges_and_nested_transactions(client: Client, name: str) -> None:
+    prefix = name.encode() + b"\xfe"
+    empty = Compare.exists(prefix, False)
+    reads = [Op.get_range(prefix, descending=True, limit=1), Op.count_keys(prefix)]
+    puts = [Op.put(prefix + b"1", "a"), Op.put(prefix + b"2", "b")]
+    outer = client.transaction(then=[*puts, Op.transaction([empty.with_prefix()], reads)])
+    assert outer.results[2].succeeded
+    last, counted = outer.results[2].results
+    assert [kv.text for kv in last.kvs] == ["b"] and last.more and counted.count == 2
+    assert not client.transaction([empty.with_prefix()]).succeeded
+    assert client.transaction([empty.with_range_end(prefix + b"1")]).succeeded
+
+
 def test_watch_reports_snapshot_changes_and_expiry(client: Client, name: str) -> None:
     client.put(f"{name}/a", "line\u2028break\n")
     with client.watch(prefix=f"{name}/", snapshot=True) as watch:

@@ -65,6 +65,9 @@ def keys():
     compare = {"key": "a/b", "revision": put.revision}
     steps = [{"put": {"key": "a/d", "value": "3"}}, {"get": {"key": "a/c"}}]
     assert call("runTransaction", body={"compare": [compare], "then": steps}).succeeded
+    nested = {"transaction": {"then": [{"get_range": {"prefix": "a/"}}]}}
+    outer = call("runTransaction", body={"then": [nested]})
+    assert outer.results[0].transaction.results[0].get_range.count == 3
     assert call("deleteKey", "a/b").deleted
     assert call("deleteKeyByQuery", key="a/c").deleted
     assert call("deleteKeys", prefix="a/").deleted == 1

@@ -26,6 +26,12 @@ def encode(name: str, data: str | bytes | None) -> Json:
         return {f"{name}_base64": base64.b64encode(raw).decode()}
 
 
+def key_range(
+    prefix: str | bytes | None, start: str | bytes | None, end: str | bytes | None
+) -> Json:
+    return encode("prefix", prefix) | encode("start", start) | encode("end", end)
+
+
 def decode(fields: Json, name: str) -> bytes:
     if f"{name}_base64" in fields:
         return base64.b64decode(fields[f"{name}_base64"])

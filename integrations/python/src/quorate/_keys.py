@@ -4,7 +4,7 @@ import base64
 from collections.abc import AsyncIterator, Iterable
 
 from ._calls import Calls, deletion
-from ._json import decimal, decode, encode, millis, receipt, to_bytes
+from ._json import decimal, decode, encode, key_range, millis, receipt, to_bytes
 from ._transport import Json
 from ._values import integer
 from .errors import NotFoundError
@@ -128,7 +128,7 @@ class KeyMethods:
             snapshot: Whether all pages show the same state. The scan then raises
                 `PageExpiredError` if its node fails, or if the caller is too slow.
         """
-        query = encode("prefix", prefix) | encode("start", start) | encode("end", end)
+        query = key_range(prefix, start, end)
         query |= {"keys_only": keys_only or None, "snapshot": snapshot or None}
         query["descending"] = descending or None
         limit = None if limit is None else integer("limit", limit)
@@ -159,7 +159,7 @@ class KeyMethods:
         Raises:
             PageExpiredError: The snapshot was lost between two pages. Repeat the call.
         """
-        query = encode("prefix", prefix) | encode("start", start) | encode("end", end)
+        query = key_range(prefix, start, end)
         query |= {"count_only": True, "snapshot": True, "limit": _COUNT_PAGE_SIZE}
         total = 0
         while True:
@@ -180,11 +180,7 @@ class KeyMethods:
         A failed comparison is not an error: check `succeeded` in the result. A transaction has at
         most 512 comparisons and operations, and at most 2 MiB.
         """
-        body = {
-            "compare": [each._json for each in compare],
-            "then": [each._json for each in then],
-            "else": [each._json for each in otherwise],
-        }
+        body = Op.transaction(compare, then, otherwise)._json["transaction"]
         return await self._calls.write(_transaction_result, "POST", "/v1/transactions", body=body)
 
 
@@ -207,5 +203,11 @@ def _op_result(result: Json) -> OpResult:
     ((kind, fields),) = result.items()
     record = fields if kind == "get" and fields["found"] else fields.get("previous")
     return OpResult(
-        KeyValue._optional(record), int(fields.get("deleted", 0)), fields.get("more", False)
+        KeyValue._optional(record),
+        int(fields.get("deleted", 0)),
+        fields.get("more", False),
+        tuple(KeyValue._from_json(item) for item in fields.get("items", ())),
+        fields.get("count", 0),
+        fields.get("succeeded"),
+        tuple(_op_result(each) for each in fields.get("results", ())),
     )

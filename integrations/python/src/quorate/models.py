@@ -99,12 +99,20 @@ class OpResult:
     Attributes:
         kv: The record that a get found, or the previous record if a put or delete requested it.
         deleted: The number of keys or documents that were deleted.
-        more: Whether keys remain after a `delete_prefix`.
+        more: Whether keys remain after a `delete_prefix`, or beyond the limit of a `get_range`.
+        kvs: The records that a `get_range` found.
+        count: The number of keys that `count_keys` counted or `get_range` returned.
+        succeeded: Whether all comparisons of a nested transaction held. None for other operations.
+        results: The results of the operations that a nested transaction ran.
     """
 
     kv: KeyValue | None = None
     deleted: int = 0
     more: bool = False
+    kvs: Sequence[KeyValue] = ()
+    count: int = 0
+    succeeded: bool | None = None
+    results: Sequence["OpResult"] = ()
 
 
 @dataclass(frozen=True)

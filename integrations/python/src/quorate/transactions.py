@@ -4,7 +4,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any, Literal, Self
 
-from ._json import decimal, encode, millis, options
+from ._json import decimal, encode, key_range, millis, options
 from ._transport import Json, without_none
 from ._values import DocumentId, document_ids, json_object, string, strings
 from .models import Document
@@ -47,6 +47,23 @@ class Compare:
         """Requires that the key exists, or that it does not."""
         return cls._of(key, "=", {"exists": exists})
 
+    def with_prefix(self) -> "Compare":
+        """Returns the same comparison for every key that starts with this comparison's key.
+
+        If there are none, it is evaluated as for an absent key.
+        """
+        return Compare(self._rename_key("prefix"))
+
+    def with_range_end(self, end: str | bytes) -> "Compare":
+        """Works like `with_prefix` for the keys from this comparison's key to an exclusive end."""
+        return Compare(self._rename_key("start") | encode("end", end))
+
+    def _rename_key(self, name: str) -> Json:
+        names = {"key": name, "key_base64": f"{name}_base64"}
+        if names.keys().isdisjoint(self._json):
+            raise ValueError("the comparison already applies to a range")
+        return {names.get(field, field): value for field, value in self._json.items()}
+
     def in_collection(self, collection: str) -> "Compare":
         """Returns the same comparison for the document whose ID is this comparison's key."""
         return Compare({**self._json, "collection": string("collection", collection)})
@@ -78,6 +95,47 @@ class Op:
     def get(cls, key: str | bytes) -> Self:
         """Reads a key, and sees the earlier operations of the transaction."""
         return cls({"get": encode("key", key)})
+
+    @classmethod
+    def get_range(
+        cls,
+        prefix: str | bytes | None = None,
+        *,
+        start: str | bytes | None = None,
+        end: str | bytes | None = None,
+        limit: int | None = None,
+        keys_only: bool = False,
+        descending: bool = False,
+    ) -> Self:
+        """Reads the keys that `scan` would return. If they are too many, the transaction fails."""
+        rest = options({"limit": limit, "keys_only": keys_only, "descending": descending})
+        return cls({"get_range": key_range(prefix, start, end) | without_none(rest)})
+
+    @classmethod
+    def count_keys(
+        cls,
+        prefix: str | bytes | None = None,
+        *,
+        start: str | bytes | None = None,
+        end: str | bytes | None = None,
+    ) -> Self:
+        """Counts the keys with a prefix or in a range."""
+        return cls({"get_range": key_range(prefix, start, end) | {"count_only": True}})
+
+    @classmethod
+    def transaction(
+        cls,
+        compare: Iterable[Compare] = (),
+        then: Iterable["Op"] = (),
+        otherwise: Iterable["Op"] = (),
+    ) -> Self:
+        """Runs a nested transaction, whose comparisons see the state before the outermost one."""
+        body = {
+            "compare": [each._json for each in compare],
+            "then": [each._json for each in then],
+            "else": [each._json for each in otherwise],
+        }
+        return cls({"transaction": body})
 
     @classmethod
     def delete(cls, key: str | bytes, *, return_previous: bool = False) -> Self:

@@ -1,9 +1,11 @@
 package io.quorate.client;
 
+import java.util.Optional;
 import java.util.function.LongFunction;
 
 /**
- * Specifies a condition on one key or document in a {@link Transaction}. Immutable.
+ * Specifies a condition on a key, a range of keys or a document in a {@link Transaction}.
+ * Immutable.
  *
  * <p>An absent key has no value, and its version, revisions, log indexes and lease ID are 0.
  * Documents have neither a lease nor a value.
@@ -16,11 +18,56 @@ import java.util.function.LongFunction;
  * @param key the key, or the document ID in UTF-8
  * @param relation the comparison operator
  * @param operand the attribute to compare and the value to compare it with
+ * @param end for a range that starts at the key, its exclusive end; empty bytes mean no upper bound
  */
-public record Compare(String collection, Bytes key, Relation relation, Operand operand) {
+public record Compare(
+    String collection, Bytes key, Relation relation, Operand operand, Optional<Bytes> end) {
+  /**
+   * Validates the condition.
+   *
+   * @throws IllegalArgumentException if it has both a collection and an end
+   */
+  public Compare {
+    if (end.isPresent() && !collection.isEmpty()) {
+      throw new IllegalArgumentException("a comparison cannot apply to a range of documents");
+    }
+  }
+
+  /** Creates a condition on one key or document. */
+  public Compare(String collection, Bytes key, Relation relation, Operand operand) {
+    this(collection, key, relation, operand, Optional.empty());
+  }
+
   /** Creates a condition on a key. */
   public Compare(Bytes key, Relation relation, Operand operand) {
     this("", key, relation, operand);
+  }
+
+  /**
+   * Returns a copy that must hold for every key that starts with this condition's key. If there are
+   * none, it is evaluated as for an absent key, so {@code Compare.absent("jobs/").withPrefix()}
+   * requires that no key has the prefix.
+   *
+   * @throws IllegalArgumentException if this is a condition on a document
+   */
+  public Compare withPrefix() {
+    return withRangeEnd(key.prefixEnd());
+  }
+
+  /**
+   * Returns a copy that must hold for every key in a range that starts at this condition's key. If
+   * there are none, it is evaluated as for an absent key.
+   *
+   * @param rangeEnd the end of the range, exclusive; empty for no upper bound
+   * @throws IllegalArgumentException if this is a condition on a document
+   */
+  public Compare withRangeEnd(Bytes rangeEnd) {
+    return new Compare(collection, key, relation, operand, Optional.of(rangeEnd));
+  }
+
+  /** Returns a copy like {@link #withRangeEnd(Bytes)}, with a string as the end. */
+  public Compare withRangeEnd(String rangeEnd) {
+    return withRangeEnd(Bytes.utf8(rangeEnd));
   }
 
   /** Specifies how the stored attribute must relate to the operand. */

@@ -1,5 +1,6 @@
 package io.quorate.client;
 
+import io.quorate.proto.OperationInfo;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,10 @@ public sealed interface Op {
     DELETE_RANGE,
     /** {@link Get}. */
     GET,
+    /** {@link GetRange}. */
+    GET_RANGE,
+    /** {@link Nested}. */
+    NESTED,
     /** {@link PutDocuments}. */
     PUT_DOCUMENTS,
     /** {@link UpdateDocuments}. */
@@ -117,6 +122,55 @@ public sealed interface Op {
     @Override
     public Kind kind() {
       return Kind.GET;
+    }
+  }
+
+  /**
+   * Reads or counts the keys of a range.
+   *
+   * @param options the range, order and limit; the page size does not apply
+   * @param countOnly whether to return only the number of keys
+   */
+  record GetRange(ScanOptions options, boolean countOnly) implements Op {
+    /**
+     * Validates the options.
+     *
+     * @throws IllegalArgumentException if a count has a limit
+     */
+    public GetRange {
+      if (countOnly && options.limit() != 0) {
+        throw new IllegalArgumentException("a count in a transaction cannot have a limit");
+      }
+    }
+
+    @Override
+    public Kind kind() {
+      return Kind.GET_RANGE;
+    }
+  }
+
+  /**
+   * Runs a transaction within another one.
+   *
+   * @param transaction the inner transaction
+   */
+  record Nested(Transaction transaction) implements Op {
+    /**
+     * Validates the depth.
+     *
+     * @throws IllegalArgumentException if the enclosing transaction would have more than 8 levels
+     */
+    public Nested {
+      // A node cannot even parse a much deeper request, and would fail other calls along with it.
+      if (transaction.depth() >= OperationInfo.MAX_DEPTH) {
+        throw new IllegalArgumentException(
+            "a transaction can have at most " + OperationInfo.MAX_DEPTH + " levels");
+      }
+    }
+
+    @Override
+    public Kind kind() {
+      return Kind.NESTED;
     }
   }
 
@@ -323,5 +377,33 @@ public sealed interface Op {
    */
   static Op get(String key) {
     return get(Bytes.utf8(key));
+  }
+
+  /**
+   * Returns an operation that reads the keys of a range. There are no pages: if the keys up to the
+   * limit are too many or too large, the transaction fails with {@link TooLargeException}.
+   */
+  static Op getRange(ScanOptions options) {
+    return new GetRange(options, false);
+  }
+
+  /**
+   * Returns an operation that counts the keys of a range, as {@link OpResult.GetRange#count}.
+   *
+   * @throws IllegalArgumentException if the options have a limit
+   */
+  static Op count(ScanOptions options) {
+    return new GetRange(options, true);
+  }
+
+  /**
+   * Returns an operation that runs a nested transaction, whose result is an {@link
+   * OpResult.Transaction}. Its comparisons see the state before the outermost transaction, whereas
+   * its operations see the effects of earlier operations.
+   *
+   * @throws IllegalArgumentException if the enclosing transaction would have more than 8 levels
+   */
+  static Op transaction(Transaction transaction) {
+    return new Nested(transaction);
   }
 }

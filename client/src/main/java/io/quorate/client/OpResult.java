@@ -42,6 +42,20 @@ public sealed interface OpResult {
   record Get(Optional<KeyValue> kv) implements OpResult {}
 
   /**
+   * Reports the result of reading or counting a range.
+   *
+   * @param kvs the records, in the requested order; empty for a count
+   * @param more whether the range has more keys than the limit
+   * @param count the number of keys that were read or counted
+   */
+  record GetRange(List<KeyValue> kvs, boolean more, long count) implements OpResult {
+    /** Creates a result, copying the list. */
+    public GetRange {
+      kvs = List.copyOf(kvs);
+    }
+  }
+
+  /**
    * Reports the result of a transaction.
    *
    * @param succeeded whether all comparisons held

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
  *     .otherwise(Op.get("stock"))
  * }</pre>
  *
- * <p>A transaction may have at most 512 comparisons and operations in both branches together, with
- * at most 2 MiB of keys and values.
+ * <p>A transaction may have at most 512 comparisons and operations in all branches, including
+ * nested ones, with at most 2 MiB of keys and values.
  *
  * @param compares the comparisons
  * @param then the operations to apply if all comparisons hold
@@ -53,6 +53,14 @@ public record Transaction(List<Compare> compares, List<Op> then, List<Op> otherw
    */
   public Transaction otherwise(Op... operations) {
     return new Transaction(compares, then, concat(otherwise, operations));
+  }
+
+  /** Returns the number of levels, which is 1 without nested transactions. */
+  int depth() {
+    return Stream.concat(then.stream(), otherwise.stream())
+        .mapToInt(op -> op instanceof Op.Nested nested ? nested.transaction().depth() + 1 : 1)
+        .max()
+        .orElse(1);
   }
 
   private static List<Op> concat(List<Op> existing, Op... added) {

@@ -33,6 +33,9 @@ public record OperationInfo(
     int valueBytes,
     boolean usesLease,
     boolean returnsValues) {
+  /** The maximum number of levels of a transaction, including the outermost. */
+  public static final int MAX_DEPTH = 8;
+
   /** The kind of data that an operation uses. */
   public enum Scope {
     KEYS,

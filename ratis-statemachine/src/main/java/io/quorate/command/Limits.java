@@ -1,5 +1,7 @@
 package io.quorate.command;
 
+import io.quorate.proto.OperationInfo;
+
 /**
  * The hard limits of the log format. They are the same on all nodes, because they affect how
  * entries are applied. A node's configuration may lower the value size that it accepts from
@@ -27,7 +29,7 @@ public final class Limits {
    * The maximum number of levels of nested transactions, including the outermost. With the deepest
    * document or filter, a log entry must stay within protobuf's limit of 100 nested messages.
    */
-  public static final int TRANSACTION_DEPTH = 8;
+  public static final int TRANSACTION_DEPTH = OperationInfo.MAX_DEPTH;
 
   /** The size that each record of a range adds to a result, apart from its key and value. */
   public static final long RECORD_OVERHEAD_BYTES = 128;

@@ -123,6 +123,7 @@ public final class RangeQuery {
   private OperationResult result() {
     var result =
         GetRangeResult.newBuilder()
+            .setKeysOnly(range.getKeysOnly())
             .setMore(matches > limit)
             .setCount(range.getCount() || range.getCountOnly() ? count : 0);
     for (KeyValue record : selected) {

@@ -169,6 +169,7 @@ class RangeModelTest extends EngineFixture {
             .map(kv -> range.getKeysOnly() ? kv.toBuilder().clearValue().build() : kv)
             .toList();
     return GetRangeResult.newBuilder()
+        .setKeysOnly(range.getKeysOnly())
         .addAllKvs(matches.stream().limit(orUnlimited(range.getLimit())).toList())
         .setMore(matches.size() > orUnlimited(range.getLimit()))
         .setCount(range.getCount() || range.getCountOnly() ? all.size() : 0);

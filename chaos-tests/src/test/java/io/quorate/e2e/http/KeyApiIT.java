@@ -202,6 +202,37 @@ class KeyApiIT {
   }
 
   @Test
+  void aTransactionComparesAndReadsRangesAtAnyLevel() throws Exception {
+    JsonNode result =
+        primary.call(
+            "runTransaction",
+            """
+            {'compare':[{'prefix':'nest/','exists':false}],
+             'then':[{'put':{'key':'nest/1','value':'a'}},{'put':{'key':'nest/2','value':'b'}},
+               {'transaction':{'compare':[{'start':'nest/','end':'nest0','exists':true}],'else':[
+                 {'get_range':{'prefix':'nest/','descending':true,'limit':1}},
+                 {'get_range':{'prefix':'nest/','count_only':true}},
+                 {'get_range':{'start':'nest/','end':'nest/2','keys_only':true}}]}}]}
+            """);
+    JsonNode nested = result.at("/results/2/transaction");
+    assertFields(
+        """
+        {'succeeded':false,'results':[{'get_range':{'items':[{'value':'b'}],'more':true}},
+          {'get_range':{'items':[],'count':2}},{'get_range':{'items':[{'key':'nest/1'}]}}]}
+        """,
+        nested);
+    assertFalse(nested.at("/results/2/get_range/items/0").has("value"), nested.toString());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"8, 200", "9, 400", "330, 400", "10000, 400"})
+  void theDepthOfATransactionIsLimited(int levels, int status) throws Exception {
+    String body = "{'then':[{'transaction':".repeat(levels - 1) + "{}" + "}]}".repeat(levels - 1);
+    HttpResponse<String> response = send(primaryUrl, "POST /v1/transactions " + body);
+    assertEquals(status, response.statusCode(), response.body());
+  }
+
+  @Test
   void aTransactionChangesDocumentsAndAWatchSeesThem() throws Exception {
     primary.call("createCollection", "{'collection':'c','dimension':2}");
     try (var events = watch(primaryUrl, "collection=c")) {

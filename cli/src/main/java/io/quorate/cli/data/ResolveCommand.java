@@ -10,7 +10,6 @@ import io.quorate.server.http.route.ApiJson;
 import io.quorate.server.http.v1.CollectionRoutes.CollectionInfo;
 import io.quorate.server.http.v1.LeaseRoutes.LeaseState;
 import io.quorate.server.http.v1.TransactionRoutes.StepResult;
-import io.quorate.server.http.v1.TransactionRoutes.TransactionOutcome;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -70,9 +69,6 @@ public final class ResolveCommand extends ClientCommand {
   /** Returns an object whose only field is named after the operation, as in a transaction. */
   private Object result() {
     var result = lastReply(WriteReply.class).getResult().getResolve().getResult();
-    if (result.hasTransaction()) {
-      return Map.of("transaction", TransactionOutcome.of(result.getTransaction()));
-    }
     if (result.hasCollection()) {
       return Map.of("collection", CollectionInfo.of(result.getCollection().getCollection()));
     }

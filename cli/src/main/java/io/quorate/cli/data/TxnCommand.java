@@ -31,10 +31,15 @@ import picocli.CommandLine.Parameters;
           + " \"version\","
           + " \"lease\", \"value\" or \"exists\"; and an operator \"is\": = (default), !=, < or >."
           + " For a key that does not exist, the revisions, version and lease are 0.",
+      "With a \"prefix\", or a \"start\" and an \"end\", instead of a \"key\", it must hold for"
+          + " every key in that range. An empty range is like a key that does not exist.",
       "An operation is one of:",
       "  {\"put\":{\"key\",\"value\",\"lease\",\"ttl_ms\",\"previous\"}}  {\"get\":{\"key\"}}",
       "  {\"delete\":{\"key\",\"previous\"}}                 "
           + " {\"delete_range\":{\"start\",\"end\",\"limit\"} or {\"prefix\",\"limit\"}}",
+      "  {\"get_range\":{\"prefix\" or \"start\",\"end\";"
+          + " \"limit\",\"descending\",\"keys_only\",\"count_only\"}}",
+      "  {\"transaction\":{\"compare\",\"then\",\"else\"}}",
       "  {\"put_documents\":{\"collection\",\"documents\"}} "
           + " {\"delete_documents\":{\"collection\",\"ids\"}}",
       "  {\"update_documents\":{\"collection\",\"ids\",\"set\",\"unset\"}}",

@@ -77,6 +77,10 @@ class TxnCommandTest {
           {'compare': [{'key': 'a', 'version': -1}]}          | from 0
           {'compare': [{'key': 'a', 'lease': 1, 'is': '=='}]} | must be =, !=
           {'compare': [{'key': 'a', 'lease': 1, 'value': ''}]}| exactly one of revision
+          {'compare': [{'key': 'a', 'end': 'b', 'lease': 1}]} | cannot be combined with "key"
+          {'compare': [{'exists': true}]}                     | "key" is missing
+          {'then': [{'get_range': {'limit': 0}}]}             | "limit" must be from 1
+          {'then': [{'transaction': {'else': [null]}}]}       | must not contain null
           {'then': [], 'then': []}                            | Duplicate field
           {'then': [] } x                                     | Unrecognized token
           {'then': [                                          | end-of-input

@@ -131,6 +131,13 @@ final class ProtoDecoder {
             transaction.getResultsList().stream().map(ProtoDecoder::result).toList());
       }
       case GET -> new OpResult.Get(found(result.getGet()));
+      case GET_RANGE -> {
+        var range = result.getGetRange();
+        yield new OpResult.GetRange(
+            keyValues(range.getKvsList()),
+            range.getMore(),
+            Math.max(range.getCount(), range.getKvsCount()));
+      }
       case LEASE -> {
         var lease = result.getLease();
         // This stored result may be old, so the lease's remaining time in it is out of date. Clear
@@ -147,7 +154,7 @@ final class ProtoDecoder {
               result.getDeleteDocuments().getDeleted(), result.getDeleteDocuments().getRemaining());
       case UPDATE_DOCUMENTS ->
           new OpResult.UpdateDocuments(result.getUpdateDocuments().getVersionsList());
-      case GET_RANGE, SESSION, RESOLVE, REJECTED, EMPTY, KIND_NOT_SET -> new OpResult.Done();
+      case SESSION, RESOLVE, REJECTED, EMPTY, KIND_NOT_SET -> new OpResult.Done();
     };
   }
 

@@ -14,6 +14,7 @@ import io.quorate.proto.v1.DeleteDocuments;
 import io.quorate.proto.v1.DeleteRange;
 import io.quorate.proto.v1.DocumentCompare;
 import io.quorate.proto.v1.Get;
+import io.quorate.proto.v1.GetRange;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.Relation;
@@ -114,6 +115,17 @@ final class ProtoEncoder {
         .build();
   }
 
+  private static GetRange.Builder getRange(Op.GetRange range) {
+    var options = range.options();
+    return GetRange.newBuilder()
+        .setStart(bytes(options.start()))
+        .setEnd(bytes(options.end()))
+        .setLimit(options.limit())
+        .setKeysOnly(options.keysOnly())
+        .setDescending(options.descending())
+        .setCountOnly(range.countOnly());
+  }
+
   static Transaction transaction(io.quorate.client.Transaction transaction) {
     var message = Transaction.newBuilder();
     transaction.compares().forEach(compare -> message.addCompares(compare(compare)));
@@ -133,6 +145,7 @@ final class ProtoEncoder {
                   case LESS -> Relation.LESS;
                   case GREATER -> Relation.GREATER;
                 });
+    compare.end().ifPresent(end -> message.setEnd(bytes(end)));
     var operand = compare.operand();
     if (operand instanceof io.quorate.client.Compare.Operand.Revision last) {
       message.setRevision(last.revision());
@@ -180,6 +193,8 @@ final class ProtoEncoder {
             yield message.setDeleteRange(deleteRange(range.start(), range.end(), range.limit()));
           }
           case GET -> message.setGet(Get.newBuilder().setKey(bytes(((Op.Get) op).key())));
+          case GET_RANGE -> message.setGetRange(getRange((Op.GetRange) op));
+          case NESTED -> message.setTransaction(transaction(((Op.Nested) op).transaction()));
           case PUT_DOCUMENTS -> {
             var put = (Op.PutDocuments) op;
             yield message.setPutDocuments(DocumentCodec.put(put.collection(), put.documents()));

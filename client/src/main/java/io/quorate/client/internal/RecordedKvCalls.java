@@ -39,8 +39,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,7 +60,7 @@ import org.slf4j.LoggerFactory;
  *   <li>A put with a lease or a time to live is followed by a delete of unknown outcome, because
  *       the key may expire at any time.
  *   <li>A transaction is recorded as the per-key operations of the branch that ran. Until that
- *       branch is known, either branch may have run.
+ *       branch is known, any branch may have run. Range reads are omitted, like scans.
  *   <li>An operation that was not applied is recorded as {@code fail}, as is every failed read. An
  *       unknown outcome, a put acknowledged before commit, and an internal error are recorded as
  *       {@code info} (indeterminate). A write that did not meet its write concern is {@code ok},
@@ -185,44 +188,73 @@ final class RecordedKvCalls extends KvCalls implements AutoCloseable {
   @Override
   CompletableFuture<TransactionResult> transaction(
       CallOptions callOptions, Transaction transaction, CallScope scope) {
-    var then = transaction.then().stream().map(this::step).toList();
-    var otherwise = transaction.otherwise().stream().map(this::step).toList();
+    var steps = leaves(transaction).map(this::step).toList();
     return super.transaction(callOptions, transaction, scope)
         .whenComplete(
             (response, failure) -> {
               var result = response == null ? resultOfUnmetConcern(failure) : response;
               if (result == null) {
-                then.forEach(step -> step.failed(failure));
-                otherwise.forEach(step -> step.failed(failure));
-                return;
-              }
-              var taken = result.succeeded() ? then : otherwise;
-              (result.succeeded() ? otherwise : then).forEach(Step::notTaken);
-              var operations = result.succeeded() ? transaction.then() : transaction.otherwise();
-              // A key that the transaction creates twice repeats its create revision and versions,
-              // so only
-              // the steps after its last creation record them.
-              var lastCreation = new HashMap<Bytes, Integer>();
-              for (var i = 0; i < taken.size(); i++) {
-                if (operations.get(i) instanceof Op.Put put
-                    && result.results().get(i) instanceof OpResult.Put done
-                    && done.version() == 1) {
-                  lastCreation.put(put.key(), i);
-                }
-              }
-              for (var i = 0; i < taken.size(); i++) {
-                var operation = operations.get(i);
-                var key =
-                    operation instanceof Op.Put put
-                        ? put.key()
-                        : operation instanceof Op.Get get ? get.key() : Bytes.EMPTY;
-                done(
-                    taken.get(i),
-                    result.results().get(i),
-                    result.write(),
-                    i >= lastCreation.getOrDefault(key, 0));
+                steps.forEach(step -> step.failed(failure));
+              } else {
+                complete(transaction, steps, result);
               }
             });
+  }
+
+  /** Returns the operations of all branches, with nested transactions replaced by their own. */
+  private static Stream<Op> leaves(Transaction transaction) {
+    return Stream.concat(leaves(transaction.then()), leaves(transaction.otherwise()));
+  }
+
+  private static Stream<Op> leaves(List<Op> branch) {
+    return branch.stream()
+        .flatMap(
+            op -> op instanceof Op.Nested nested ? leaves(nested.transaction()) : Stream.of(op));
+  }
+
+  /** Returns the results of the operations that ran, by their position among the leaves. */
+  private static SortedMap<Integer, OpResult> leafResults(
+      Transaction transaction, boolean succeeded, List<OpResult> results, int firstPosition) {
+    var found = new TreeMap<Integer, OpResult>();
+    var position = firstPosition + (succeeded ? 0 : (int) leaves(transaction.then()).count());
+    var remaining = results.iterator();
+    for (var op : succeeded ? transaction.then() : transaction.otherwise()) {
+      var result = remaining.next();
+      if (op instanceof Op.Nested nested && result instanceof OpResult.Transaction inner) {
+        found.putAll(
+            leafResults(nested.transaction(), inner.succeeded(), inner.results(), position));
+        position += (int) leaves(nested.transaction()).count();
+      } else {
+        found.put(position++, result);
+      }
+    }
+    return found;
+  }
+
+  private void complete(Transaction transaction, List<Step> steps, TransactionResult outcome) {
+    var operations = leaves(transaction).toList();
+    var results = leafResults(transaction, outcome.succeeded(), outcome.results(), 0);
+    // A key that the transaction creates twice repeats its create revision and versions, so only
+    // the steps after its last creation record them.
+    var lastCreation = new HashMap<Bytes, Integer>();
+    for (var i = 0; i < steps.size(); i++) {
+      if (!results.containsKey(i)) {
+        steps.get(i).notTaken();
+      } else if (operations.get(i) instanceof Op.Put put
+          && results.get(i) instanceof OpResult.Put done
+          && done.version() == 1) {
+        lastCreation.put(put.key(), i);
+      }
+    }
+    results.forEach(
+        (i, result) -> {
+          var operation = operations.get(i);
+          var key =
+              operation instanceof Op.Put put
+                  ? put.key()
+                  : operation instanceof Op.Get get ? get.key() : Bytes.EMPTY;
+          done(steps.get(i), result, outcome.write(), i >= lastCreation.getOrDefault(key, 0));
+        });
   }
 
   /**
@@ -274,8 +306,8 @@ final class RecordedKvCalls extends KvCalls implements AutoCloseable {
         yield new Step(range(range.start(), range.end()), null);
       }
       case GET -> new Step(invoke(OperationKind.READ, ((Op.Get) operation).key(), null), null);
-      // The history records only operations on keys.
-      case PUT_DOCUMENTS, UPDATE_DOCUMENTS, DELETE_DOCUMENTS -> new Step(null, null);
+      case NESTED -> throw new AssertionError("a nested transaction is not a leaf");
+      case GET_RANGE, PUT_DOCUMENTS, UPDATE_DOCUMENTS, DELETE_DOCUMENTS -> new Step(null, null);
     };
   }
 

@@ -1,5 +1,6 @@
 package io.quorate.server.http.v1;
 
+import static io.quorate.server.http.route.JsonFields.isTrue;
 import static io.quorate.server.http.route.JsonFields.orEmpty;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
@@ -8,12 +9,15 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
+import io.quorate.proto.OperationInfo;
 import io.quorate.proto.v1.Compare;
 import io.quorate.proto.v1.Delete;
 import io.quorate.proto.v1.DeleteDocuments;
 import io.quorate.proto.v1.Document;
 import io.quorate.proto.v1.DocumentCompare;
 import io.quorate.proto.v1.Get;
+import io.quorate.proto.v1.GetRange;
+import io.quorate.proto.v1.GetRangeResult;
 import io.quorate.proto.v1.GetResult;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.OperationResult;
@@ -35,6 +39,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Defines the endpoint for transactions. {@code quorate txn} reads and prints the same records. */
@@ -53,11 +58,19 @@ public final class TransactionRoutes {
      * @throws HttpException if a comparison or an operation is invalid
      */
     public Transaction toProto() {
+      return toProto(1);
+    }
+
+    private Transaction toProto(int depth) {
+      if (depth > OperationInfo.MAX_DEPTH) {
+        throw HttpException.invalid(
+            "a transaction can have at most " + OperationInfo.MAX_DEPTH + " levels");
+      }
       Transaction.Builder transaction = Transaction.newBuilder();
       orEmpty(compare)
           .forEach(comparison -> transaction.addCompares(TransactionRoutes.compare(comparison)));
-      orEmpty(then).forEach(step -> transaction.addThen(operation(step)));
-      orEmpty(otherwise).forEach(step -> transaction.addOtherwise(operation(step)));
+      orEmpty(then).forEach(step -> transaction.addThen(operation(step, depth)));
+      orEmpty(otherwise).forEach(step -> transaction.addOtherwise(operation(step, depth)));
       return transaction.build();
     }
   }
@@ -65,6 +78,16 @@ public final class TransactionRoutes {
   record Comparison(
       @Nullable String key,
       @Nullable String keyBase64,
+      @JsonPropertyDescription(
+              "replaces key; the comparison must hold for every key with this prefix")
+          @Nullable String prefix,
+      @Nullable String prefixBase64,
+      @JsonPropertyDescription(
+              "replaces key; the comparison must hold for every key from start to end")
+          @Nullable String start,
+      @Nullable String startBase64,
+      @JsonPropertyDescription(END) @Nullable String end,
+      @Nullable String endBase64,
       @JsonPropertyDescription("if given, key is the ID of a document in this collection")
           @Nullable String collection,
       @JsonPropertyDescription("the operator: = (default), !=, < or >") @Nullable String is,
@@ -74,13 +97,16 @@ public final class TransactionRoutes {
       @JsonDeserialize(using = StringOrInteger.class) @Nullable String lease,
       @Nullable Boolean exists,
       @Nullable String value,
-      @Nullable String valueBase64) {}
+      @Nullable String valueBase64)
+      implements KeyRange {}
 
   record TransactionStep(
       @Nullable PutStep put,
       @Nullable DeleteStep delete,
       KeyRoutes.@Nullable DeleteKeys deleteRange,
-      KeyRoutes.@Nullable GetKey get,
+      @Nullable GetStep get,
+      @Nullable GetRangeStep getRange,
+      @Nullable RunTransaction transaction,
       @Nullable PutDocumentsStep putDocuments,
       @Nullable UpdateDocumentsStep updateDocuments,
       @Nullable DeleteDocumentsStep deleteDocuments) {}
@@ -95,6 +121,37 @@ public final class TransactionRoutes {
       @Nullable Boolean previous) {}
 
   record DeleteStep(@Nullable String key, @Nullable String keyBase64, @Nullable Boolean previous) {}
+
+  record GetStep(@Nullable String key, @Nullable String keyBase64) {}
+
+  record GetRangeStep(
+      @Nullable String prefix,
+      @Nullable String prefixBase64,
+      @JsonPropertyDescription(START) @Nullable String start,
+      @Nullable String startBase64,
+      @JsonPropertyDescription(END) @Nullable String end,
+      @Nullable String endBase64,
+      @JsonPropertyDescription("the maximum number of keys; default: all") @Nullable Long limit,
+      @JsonPropertyDescription("whether to omit the values") @Nullable Boolean keysOnly,
+      @JsonPropertyDescription("whether to list the keys from last to first")
+          @Nullable Boolean descending,
+      @JsonPropertyDescription("whether to only count the keys") @Nullable Boolean countOnly)
+      implements KeyRange {
+    GetRange.Builder toProto() {
+      if (isTrue(countOnly) && limit != null) {
+        throw HttpException.invalid(
+            "\"count_only\" cannot be combined with \"limit\" in a transaction");
+      }
+      Bounds bounds = bounds();
+      return GetRange.newBuilder()
+          .setStart(bounds.start())
+          .setEnd(bounds.end())
+          .setLimit(JsonFields.optionalCount("limit", limit))
+          .setKeysOnly(isTrue(keysOnly))
+          .setDescending(isTrue(descending))
+          .setCountOnly(isTrue(countOnly));
+    }
+  }
 
   record TransactionDocument(
       @JsonDeserialize(using = StringOrInteger.class) String id,
@@ -137,56 +194,55 @@ public final class TransactionRoutes {
       @Nullable KeyDeleteResult delete,
       @Nullable RangeDeleteResult deleteRange,
       @Nullable GetStepResult get,
+      @Nullable GetRangeStepResult getRange,
+      @Nullable TransactionOutcome transaction,
       @Nullable DocumentVersions putDocuments,
       @Nullable DocumentVersions updateDocuments,
       @Nullable DeletedDocumentCount deleteDocuments) {
     public static StepResult of(OperationResult result) {
-      return switch (result.getKindCase()) {
-        case PUT -> {
-          var json = KeyPutResult.of(result.getPut());
-          yield new StepResult(json, null, null, null, null, null, null);
-        }
-        case DELETE -> {
-          var json = KeyDeleteResult.of(result.getDelete());
-          yield new StepResult(null, json, null, null, null, null, null);
-        }
-        case DELETE_RANGE -> {
-          var json = RangeDeleteResult.of(result.getDeleteRange());
-          yield new StepResult(null, null, json, null, null, null, null);
-        }
-        case GET -> {
-          var json = GetStepResult.of(result.getGet());
-          yield new StepResult(null, null, null, json, null, null, null);
-        }
-        case PUT_DOCUMENTS -> {
-          var json = new DocumentVersions(result.getPutDocuments().getVersionsList());
-          yield new StepResult(null, null, null, null, json, null, null);
-        }
-        case UPDATE_DOCUMENTS -> {
-          var json = new DocumentVersions(result.getUpdateDocuments().getVersionsList());
-          yield new StepResult(null, null, null, null, null, json, null);
-        }
-        case DELETE_DOCUMENTS -> {
-          var json = new DeletedDocumentCount(result.getDeleteDocuments().getDeleted());
-          yield new StepResult(null, null, null, null, null, null, json);
-        }
-        case GET_RANGE,
-            TRANSACTION,
-            LEASE,
-            SESSION,
-            RESOLVE,
-            REJECTED,
-            EMPTY,
-            COLLECTION,
-            KIND_NOT_SET ->
-            new StepResult(null, null, null, null, null, null, null);
-      };
+      Record json =
+          switch (result.getKindCase()) {
+            case PUT -> KeyPutResult.of(result.getPut());
+            case DELETE -> KeyDeleteResult.of(result.getDelete());
+            case DELETE_RANGE -> RangeDeleteResult.of(result.getDeleteRange());
+            case GET -> GetStepResult.of(result.getGet());
+            case GET_RANGE -> GetRangeStepResult.of(result.getGetRange());
+            case TRANSACTION -> TransactionOutcome.of(result.getTransaction());
+            case PUT_DOCUMENTS -> new DocumentVersions(result.getPutDocuments().getVersionsList());
+            case UPDATE_DOCUMENTS ->
+                new DocumentVersions(result.getUpdateDocuments().getVersionsList());
+            case DELETE_DOCUMENTS ->
+                new DeletedDocumentCount(result.getDeleteDocuments().getDeleted());
+            case LEASE, SESSION, RESOLVE, REJECTED, EMPTY, COLLECTION, KIND_NOT_SET -> null;
+          };
+      return new StepResult(
+          json instanceof KeyPutResult it ? it : null,
+          json instanceof KeyDeleteResult it ? it : null,
+          json instanceof RangeDeleteResult it ? it : null,
+          json instanceof GetStepResult it ? it : null,
+          json instanceof GetRangeStepResult it ? it : null,
+          json instanceof TransactionOutcome it ? it : null,
+          json instanceof DocumentVersions it && result.hasPutDocuments() ? it : null,
+          json instanceof DocumentVersions it && result.hasUpdateDocuments() ? it : null,
+          json instanceof DeletedDocumentCount it ? it : null);
     }
   }
 
   record GetStepResult(boolean found, @JsonUnwrapped @Nullable KeyRecord record) {
     static GetStepResult of(GetResult get) {
       return new GetStepResult(get.getFound(), get.getFound() ? KeyRecord.of(get.getKv()) : null);
+    }
+  }
+
+  record GetRangeStepResult(
+      List<KeyRecord> items,
+      @JsonPropertyDescription("whether the range has more keys than the limit") boolean more,
+      @JsonPropertyDescription("the number of keys that were read or counted") long count) {
+    static GetRangeStepResult of(GetRangeResult range) {
+      return new GetRangeStepResult(
+          range.getKvsList().stream().map(kv -> KeyRecord.of(kv, !range.getKeysOnly())).toList(),
+          range.getMore(),
+          Math.max(range.getCount(), range.getKvsCount()));
     }
   }
 
@@ -227,9 +283,7 @@ public final class TransactionRoutes {
         json.exists,
         value);
     Compare.Builder compare =
-        Compare.newBuilder()
-            .setKey(JsonFields.bytes("key", json.key, json.keyBase64))
-            .setRelation(relation(Objects.requireNonNullElse(json.is, "=")));
+        target(json).setRelation(relation(Objects.requireNonNullElse(json.is, "=")));
     if (json.revision != null) {
       compare.setRevision(JsonFields.parseUnsigned("revision", json.revision));
     } else if (json.createRevision != null) {
@@ -250,6 +304,21 @@ public final class TransactionRoutes {
                 DocumentCompare.newBuilder().setCollection(json.collection).setCompare(compare));
   }
 
+  /** Starts a comparison with its key or its range. */
+  private static Compare.Builder target(Comparison json) {
+    if (Stream.of(
+            json.prefix, json.prefixBase64, json.start, json.startBase64, json.end, json.endBase64)
+        .allMatch(Objects::isNull)) {
+      return Compare.newBuilder().setKey(JsonFields.bytes("key", json.key, json.keyBase64));
+    }
+    if (json.key != null || json.keyBase64 != null || json.collection != null) {
+      throw HttpException.invalid(
+          "\"prefix\", \"start\" and \"end\" cannot be combined with \"key\" or \"collection\"");
+    }
+    KeyRange.Bounds bounds = json.bounds();
+    return Compare.newBuilder().setKey(bounds.start()).setEnd(bounds.end());
+  }
+
   private static long notNegative(String name, long value) {
     return JsonFields.inRange(name, value, 0, Long.MAX_VALUE);
   }
@@ -264,14 +333,16 @@ public final class TransactionRoutes {
     };
   }
 
-  private static Operation.Builder operation(TransactionStep step) {
+  private static Operation.Builder operation(TransactionStep step, int depth) {
     requireOne(
-        "an operation needs exactly one of put, delete, delete_range, get, put_documents,"
-            + " update_documents and delete_documents",
+        "an operation needs exactly one of put, delete, delete_range, get, get_range,"
+            + " transaction, put_documents, update_documents and delete_documents",
         step.put,
         step.delete,
         step.deleteRange,
         step.get,
+        step.getRange,
+        step.transaction,
         step.putDocuments,
         step.updateDocuments,
         step.deleteDocuments);
@@ -295,9 +366,13 @@ public final class TransactionRoutes {
       KeyRoutes.DeleteKeys range = step.deleteRange;
       operation.setDeleteRange(range.toDelete(range.limit(), range.unbounded()));
     } else if (step.get != null) {
-      KeyRoutes.GetKey get = step.get;
+      GetStep get = step.get;
       operation.setGet(
           Get.newBuilder().setKey(JsonFields.bytes("key", get.key(), get.keyBase64())));
+    } else if (step.getRange != null) {
+      operation.setGetRange(step.getRange.toProto());
+    } else if (step.transaction != null) {
+      operation.setTransaction(step.transaction.toProto(depth + 1));
     } else if (step.putDocuments != null) {
       PutDocumentsStep put = step.putDocuments;
       operation.setPutDocuments(
