@@ -89,6 +89,22 @@ def test_ranges_and_nested_transactions(client: Client, name: str) -> None:
     assert client.transaction([empty.with_range_end(prefix + b"1")]).succeeded
 
 
+def test_past_revisions_and_previous_values(client: Client, name: str) -> None:
+    revision = client.put(name, "old").revision
+    old = client.get(name)
+    client.delete(name)
+    assert client.get(name, at_revision=revision) == old
+    assert list(client.scan(name, at_revision=revision)) == [old]
+    assert client.count_keys(name, at_revision=revision) == 1
+    with pytest.raises(quorate.FutureRevisionError):
+        client.get(name, at_revision=2**62)
+    with client.watch(name, start_revision=revision, previous=True) as watch:
+        created = next_event(watch)
+        assert created.previous is None
+    with client.watch(name, cursor=created.cursor, previous=True) as watch:
+        assert next_event(watch).previous == old
+
+
 def test_watch_reports_snapshot_changes_and_expiry(client: Client, name: str) -> None:
     client.put(f"{name}/a", "line\u2028break\n")
     with client.watch(prefix=f"{name}/", snapshot=True) as watch:

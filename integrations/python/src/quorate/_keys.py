@@ -19,10 +19,21 @@ class KeyMethods:
     def __init__(self, calls: Calls) -> None:
         self._calls = calls
 
-    async def get(self, key: str | bytes) -> KeyValue | None:
-        """Returns the record of a key, or None if the key does not exist."""
+    async def get(self, key: str | bytes, *, at_revision: int | None = None) -> KeyValue | None:
+        """Returns the record of a key, or None if the key does not exist.
+
+        Args:
+            key: The key to read.
+            at_revision: Reads the state at this recent revision. The cluster needs the setting
+                `watch.previous_values`.
+
+        Raises:
+            CursorExpiredError: The state at that revision is not retained, or was rolled back.
+            FutureRevisionError: The revision is higher than the current one.
+        """
+        query = encode("key", key) | {"at_revision": decimal(at_revision)}
         try:
-            return KeyValue._from_json(await self._calls.read("/v1/key", encode("key", key)))
+            return KeyValue._from_json(await self._calls.read("/v1/key", query))
         except NotFoundError as error:
             if error.node is None:
                 raise  # The route is missing, which says nothing about the key.
@@ -115,6 +126,7 @@ class KeyMethods:
         keys_only: bool = False,
         descending: bool = False,
         snapshot: bool = False,
+        at_revision: int | None = None,
     ) -> AsyncIterator[KeyValue]:
         """Iterates over keys in order, fetching one page at a time.
 
@@ -127,10 +139,11 @@ class KeyMethods:
             descending: Whether to return the same range from its last key to its first.
             snapshot: Whether all pages show the same state. The scan then raises
                 `PageExpiredError` if its node fails, or if the caller is too slow.
+            at_revision: Reads the state at this recent revision, as for `get`.
         """
         query = key_range(prefix, start, end)
         query |= {"keys_only": keys_only or None, "snapshot": snapshot or None}
-        query["descending"] = descending or None
+        query |= {"descending": descending or None, "at_revision": decimal(at_revision)}
         limit = None if limit is None else integer("limit", limit)
         if limit is not None and limit < 0:
             raise ValueError(f"limit must not be negative; found {limit}")
@@ -151,6 +164,7 @@ class KeyMethods:
         *,
         start: str | bytes | None = None,
         end: str | bytes | None = None,
+        at_revision: int | None = None,
     ) -> int:
         """Counts the keys that `scan` would return, from one snapshot, without transferring them.
 
@@ -161,6 +175,7 @@ class KeyMethods:
         """
         query = key_range(prefix, start, end)
         query |= {"count_only": True, "snapshot": True, "limit": _COUNT_PAGE_SIZE}
+        query["at_revision"] = decimal(at_revision)
         total = 0
         while True:
             page = await self._calls.read("/v1/keys", query, slow=True)

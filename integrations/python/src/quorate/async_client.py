@@ -141,6 +141,7 @@ class AsyncClient(KeyMethods, DocumentMethods):
         snapshot: bool = False,
         start_revision: int | None = None,
         after: str | None = None,
+        previous: bool = False,
     ) -> AsyncWatch:
         """Returns a watch on one key, on the keys with a prefix, or on a collection's documents.
 
@@ -149,10 +150,12 @@ class AsyncClient(KeyMethods, DocumentMethods):
             prefix: The prefix to watch. An empty prefix matches every key.
             collection: The collection to watch.
             cursor: The cursor of an earlier event or watch, after which to resume. It overrides
-                the following arguments, of which at most one may be given.
+                the next three arguments, of which at most one may be given.
             snapshot: Whether to report the existing data first.
             start_revision: Starts with the changes that have this revision or a higher one.
             after: The token of a write. The watch reports every later change.
+            previous: Whether events include the previous record of their key. The cluster needs
+                the setting `watch.previous_values`.
         """
         target = encode("key", key) | encode("prefix", prefix)
         target |= without_none({"collection": collection})
@@ -163,6 +166,7 @@ class AsyncClient(KeyMethods, DocumentMethods):
         )
         if len(start) > 1:
             raise ValueError("specify at most one of snapshot, start_revision and after")
+        target["previous"] = previous or None
         return AsyncWatch(self._calls, target, start if cursor is None else {"cursor": cursor})
 
     async def grant_lease(

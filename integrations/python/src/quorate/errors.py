@@ -189,13 +189,13 @@ class PageExpiredError(QuorateError):
 
 
 class CursorExpiredError(QuorateError):
-    """The changes after a watch's position were discarded. Start a new watch with a snapshot."""
+    """A read or watch needs changes that are not retained. Restart a watch with a snapshot."""
 
     code = "CURSOR_EXPIRED"
 
 
 class FutureRevisionError(QuorateError):
-    """A watch's start revision is higher than the cluster's next revision."""
+    """A read or watch names a revision that the cluster has not reached."""
 
     code = "FUTURE_REVISION"
 

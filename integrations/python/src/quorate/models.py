@@ -349,6 +349,7 @@ class WatchEvent:
         document: The document without its vector. None for other events.
         last_in_transaction: Whether this is the last matching event of its transaction.
         snapshot: Whether the event reports existing data instead of a change.
+        previous: The record that the change replaced or removed, if the watch requested it.
     """
 
     type: Literal["put", "delete", "expire", "drop", "snapshot_complete"]
@@ -358,3 +359,4 @@ class WatchEvent:
     document: Document | None = None
     last_in_transaction: bool = True
     snapshot: bool = False
+    previous: KeyValue | None = None

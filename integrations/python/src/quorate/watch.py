@@ -222,6 +222,7 @@ def _event(name: str, data: Json) -> WatchEvent | str:
         else None,
         data.get("last_in_transaction", True),
         data.get("snapshot", False),
+        KeyValue._optional(data.get("previous")),
     )
 
 

@@ -76,6 +76,9 @@ public interface AsyncKv {
     return get(Bytes.of(key));
   }
 
+  /** Runs {@link Kv#get(Bytes, long)} asynchronously. */
+  CompletableFuture<GetResult> get(Bytes key, long revision);
+
   /** Runs {@link Kv#multiGet(List)} asynchronously. */
   CompletableFuture<MultiGetResult> multiGet(List<Bytes> keys);
 

@@ -150,6 +150,22 @@ public interface Kv {
   }
 
   /**
+   * Reads a key as it was at a recent revision. The cluster needs the setting {@code
+   * watch.previous_values}.
+   *
+   * @return the key's record if the key existed, and the response header of the current state
+   * @throws CursorExpiredException if that state is not retained, or was rolled back
+   * @throws FutureRevisionException if the revision is higher than that of the current state
+   * @throws IllegalArgumentException if the revision is less than 1
+   */
+  GetResult get(Bytes key, long revision);
+
+  /** Reads a string key as it was at a recent revision. See {@link #get(Bytes, long)}. */
+  default GetResult get(String key, long revision) {
+    return get(Bytes.utf8(key), revision);
+  }
+
+  /**
    * Reads several keys from one snapshot.
    *
    * @param keys at most 1,000 keys

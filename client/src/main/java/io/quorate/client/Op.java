@@ -135,9 +135,13 @@ public sealed interface Op {
     /**
      * Validates the options.
      *
-     * @throws IllegalArgumentException if a count has a limit
+     * @throws IllegalArgumentException if they have a revision, or a count has a limit
      */
     public GetRange {
+      if (options.revision() != 0) {
+        throw new IllegalArgumentException(
+            "a transaction cannot read at a past revision; use Kv.scan");
+      }
       if (countOnly && options.limit() != 0) {
         throw new IllegalArgumentException("a count in a transaction cannot have a limit");
       }
@@ -382,6 +386,8 @@ public sealed interface Op {
   /**
    * Returns an operation that reads the keys of a range. There are no pages: if the keys up to the
    * limit are too many or too large, the transaction fails with {@link TooLargeException}.
+   *
+   * @throws IllegalArgumentException if the options have a revision
    */
   static Op getRange(ScanOptions options) {
     return new GetRange(options, false);
@@ -390,7 +396,7 @@ public sealed interface Op {
   /**
    * Returns an operation that counts the keys of a range, as {@link OpResult.GetRange#count}.
    *
-   * @throws IllegalArgumentException if the options have a limit
+   * @throws IllegalArgumentException if the options have a limit or a revision
    */
   static Op count(ScanOptions options) {
     return new GetRange(options, true);

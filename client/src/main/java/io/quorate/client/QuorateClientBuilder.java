@@ -363,10 +363,10 @@ public final class QuorateClientBuilder {
    * Records the client's operations on keys and their results, for {@code quorate history check}.
    *
    * <p>The file has one JSON object per line. It covers blocking and asynchronous puts, gets,
-   * multi-gets, deletes, range deletes and transactions, key by key. Scans, range reads, leases and
-   * collections are not recorded. A key can be checked only if every client that writes it records
-   * its history. Clients on the same machine may each record to their own file, and these files are
-   * checked together.
+   * multi-gets, deletes, range deletes and transactions, key by key. Scans, range reads, reads at a
+   * past revision, leases and collections are not recorded. A key can be checked only if every
+   * client that writes it records its history. Clients on the same machine may each record to their
+   * own file, and these files are checked together.
    *
    * <p>Calls never block on file I/O. If writing the file cannot keep up with the calls, the client
    * stops recording the affected keys and marks them in the file. {@link QuorateClient#close}

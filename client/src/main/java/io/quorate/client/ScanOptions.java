@@ -12,19 +12,30 @@ package io.quorate.client;
  *     default of 1 MiB
  * @param keysOnly whether to omit the values
  * @param descending whether to return the records from last to first
+ * @param revision the revision of the state to read; 0 selects the current state
  */
 public record ScanOptions(
-    Bytes start, Bytes end, int limit, int pageBytes, boolean keysOnly, boolean descending) {
+    Bytes start,
+    Bytes end,
+    int limit,
+    int pageBytes,
+    boolean keysOnly,
+    boolean descending,
+    long revision) {
   private static final int MAX_PAGE_BYTES = 4 << 20;
 
   /**
    * Validates the options.
    *
-   * @throws IllegalArgumentException if the limit is negative or the page size is out of range
+   * @throws IllegalArgumentException if the limit or the revision is negative, or the page size is
+   *     out of range
    */
   public ScanOptions {
     if (limit < 0) {
       throw new IllegalArgumentException("limit must not be negative; found " + limit);
+    }
+    if (revision < 0) {
+      throw new IllegalArgumentException("revision must not be negative; found " + revision);
     }
     if (pageBytes < 0 || pageBytes > MAX_PAGE_BYTES) {
       throw new IllegalArgumentException(
@@ -62,7 +73,7 @@ public record ScanOptions(
    * @param end the end of the range, exclusive; empty for no upper bound
    */
   public static ScanOptions range(Bytes start, Bytes end) {
-    return new ScanOptions(start, end, 0, 0, false, false);
+    return new ScanOptions(start, end, 0, 0, false, false, 0);
   }
 
   /**
@@ -82,7 +93,7 @@ public record ScanOptions(
    * @throws IllegalArgumentException if the number is negative
    */
   public ScanOptions withLimit(int maxRecords) {
-    return new ScanOptions(start, end, maxRecords, pageBytes, keysOnly, descending);
+    return new ScanOptions(start, end, maxRecords, pageBytes, keysOnly, descending, revision);
   }
 
   /**
@@ -92,16 +103,29 @@ public record ScanOptions(
    * @throws IllegalArgumentException if the size is out of range
    */
   public ScanOptions withPageBytes(int bytes) {
-    return new ScanOptions(start, end, limit, bytes, keysOnly, descending);
+    return new ScanOptions(start, end, limit, bytes, keysOnly, descending, revision);
   }
 
   /** {@return a copy that omits the values} */
   public ScanOptions withKeysOnly() {
-    return new ScanOptions(start, end, limit, pageBytes, true, descending);
+    return new ScanOptions(start, end, limit, pageBytes, true, descending, revision);
   }
 
   /** {@return a copy that scans the same range from its last key to its first} */
   public ScanOptions withDescendingOrder() {
-    return new ScanOptions(start, end, limit, pageBytes, keysOnly, true);
+    return new ScanOptions(start, end, limit, pageBytes, keysOnly, true, revision);
+  }
+
+  /**
+   * Returns a copy that reads the keys as they were at a recent revision. The requirements and
+   * errors are those of {@link Kv#get(Bytes, long)}. A transaction cannot use these options.
+   *
+   * @throws IllegalArgumentException if the revision is less than 1
+   */
+  public ScanOptions atRevision(long pastRevision) {
+    if (pastRevision < 1) {
+      throw new IllegalArgumentException("revision must be at least 1; found " + pastRevision);
+    }
+    return new ScanOptions(start, end, limit, pageBytes, keysOnly, descending, pastRevision);
   }
 }

@@ -83,6 +83,14 @@ public interface WatchBuilder {
   WatchBuilder withKeysOnly();
 
   /**
+   * Returns a builder whose events include the {@linkplain WatchEvent#previous previous record} of
+   * their key. The cluster needs the setting {@code watch.previous_values}. The watch fails with
+   * {@link CursorExpiredException} if a previous record was not kept, and with {@link
+   * InvalidArgumentException} if it watches a collection.
+   */
+  WatchBuilder withPreviousValues();
+
+  /**
    * Returns a builder that also delivers a {@link WatchEvent.Type#PROGRESS} marker when the watch
    * is established, and about once per second while it is connected and idle. Saving the cursors of
    * these markers keeps the saved position of a quiet watch from expiring.

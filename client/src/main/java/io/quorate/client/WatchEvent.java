@@ -8,6 +8,8 @@ import java.util.Optional;
  * @param type what happened
  * @param kv for a change to a key, the stored record or, for a removal, the last record without its
  *     value
+ * @param previous with {@link WatchBuilder#withPreviousValues}, the record that the change replaced
+ *     or removed; empty if the change created the key, and in a snapshot
  * @param document for a change to a document, the document without its vector; for a removal, the
  *     metadata is omitted too
  * @param revision the revision of the write, which all events of one transaction share; for a
@@ -22,6 +24,7 @@ import java.util.Optional;
 public record WatchEvent(
     Type type,
     Optional<KeyValue> kv,
+    Optional<KeyValue> previous,
     Optional<Document> document,
     long revision,
     boolean lastInTransaction,

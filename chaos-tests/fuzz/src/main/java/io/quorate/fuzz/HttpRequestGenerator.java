@@ -58,7 +58,7 @@ final class HttpRequestGenerator {
        "filter": [{"n": 1}, {"$or": [{"n": {"$gte": 1}}, {"o.p": {"$in": [1, "a"]}}]}],
        "consistency": ["lease", "session", "eventual", "bounded:1s"], "encoding": ["base64"],
        "concern": ["majority", "all", "local", "1"], "ttl_ms timeout_ms window_ms": [60000],
-       "revision if_revision create_revision": ["0", "1"],
+       "revision if_revision at_revision create_revision": ["0", "1"],
        "base64": ["YXBwL2E=", "c2VjcmV0L2E=", "/w=="],
        "string": ["a"], "integer": [1, 2], "number": [0.5], "boolean": [true, false]}
       """

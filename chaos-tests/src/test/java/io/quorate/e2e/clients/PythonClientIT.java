@@ -37,6 +37,7 @@ class PythonClientIT {
     Cluster.named("python-client")
         .inProcess()
         .primary("semi-sync")
+        .set("watch.previous_values", "true")
         .tls()
         .run(
             cluster -> {

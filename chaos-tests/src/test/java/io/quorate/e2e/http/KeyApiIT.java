@@ -225,7 +225,7 @@ class KeyApiIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"8, 200", "9, 400", "330, 400", "10000, 400"})
+  @CsvSource({"8, 200", "9, 400", "33, 400", "10000, 400"})
   void theDepthOfATransactionIsLimited(int levels, int status) throws Exception {
     String body = "{'then':[{'transaction':".repeat(levels - 1) + "{}" + "}]}".repeat(levels - 1);
     HttpResponse<String> response = send(primaryUrl, "POST /v1/transactions " + body);
@@ -252,6 +252,18 @@ class KeyApiIT {
       assertFields(
           "{'type':'put','document':{'id':'d','metadata':{'n':1}},'last_in_transaction':false}",
           events.nextChange());
+    }
+  }
+
+  @Test
+  void pastStatesRequireTheSetting() throws Exception {
+    String revision = text(primary.call("putKey", "{'key':'past','value':'1'}"), "revision");
+    primary.call("putKey", "{'key':'past','value':'2'}");
+    for (String path :
+        List.of("keys/past?at_revision=" + revision, "watch?key=past&previous=true")) {
+      HttpResponse<String> response = send(primaryUrl, "GET /v1/" + path);
+      assertEquals(410, response.statusCode(), response.body());
+      assertTrue(response.body().contains("watch.previous_values"), response.body());
     }
   }
 
@@ -479,6 +491,7 @@ class KeyApiIT {
         "GET /v1/keys/x?token=x                               | invalid consistency token",
         "GET /v1/keys/x?timeout_ms=0                          | must be an integer from 1",
         "GET /v1/keys?prefix=a&start=b                        | cannot be combined",
+        "GET /v1/keys/x?at_revision=0                         | must be at least 1",
         "GET /v1/keys?limit=0                                 | must be from 1 to",
         "GET /v1/keys?page=AAAA                               | page",
         "GET /v1/watch?key=a&prefix=a                         | exactly one of",

@@ -2,6 +2,7 @@ package io.quorate.e2e.keys;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,7 +10,9 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.chaos.InProcessCli;
 import io.quorate.chaos.SharedCluster;
 import io.quorate.chaos.cluster.Cluster;
+import io.quorate.client.Bytes;
 import io.quorate.client.Compare;
+import io.quorate.client.FutureRevisionException;
 import io.quorate.client.KeyValue;
 import io.quorate.client.Kv;
 import io.quorate.client.Op;
@@ -93,6 +96,50 @@ class RangesAndRevisionsIT {
   private static Transaction levels(int count) {
     return Transaction.when()
         .then(count == 1 ? Op.put("deep", "") : Op.transaction(levels(count - 1)));
+  }
+
+  @Test
+  void readsReturnTheStateAtARevision() {
+    kv.put("p/1", "a");
+    long revision = kv.put("p/2", "b").revision();
+    var before = kv.scanPage(ScanOptions.prefix("p/")).kvs();
+    kv.transaction(
+        Transaction.when()
+            .then(Op.delete("p/1"), Op.put("p/2", "c"), Op.put("p/3", ""), Op.put("p/4", "")));
+
+    assertEquals(before.getFirst(), kv.get("p/1", revision).kv().orElseThrow());
+    assertFalse(kv.async().get(Bytes.utf8("p/3"), revision).join().found());
+    var past = ScanOptions.prefix("p/").atRevision(revision);
+    try (var cursor = kv.scan(past.withPageBytes(1).withDescendingOrder())) {
+      assertIterableEquals(before.reversed(), cursor);
+    }
+    assertEquals(2, kv.count(past).count());
+    assertThrows(FutureRevisionException.class, () -> kv.get("p/1", revision + 2));
+    assertThrows(IllegalArgumentException.class, () -> kv.get("p/1", 0));
+    assertThrows(IllegalArgumentException.class, () -> Op.getRange(past));
+
+    assertEquals("a\n", cli(0, "kv get p/1 --at-revision " + revision));
+    assertEquals("p/1\ta\np/2\tb\n", cli(0, "kv get p/ --prefix --at-revision " + revision));
+    assertEquals("2\n", cli(0, "kv scan p/ --count-only --at-revision " + revision));
+    cli(2, "kv scan p/ --at-revision 0");
+  }
+
+  @Test
+  void aWatchPrintsPreviousValues() throws IOException {
+    long first = kv.put("w", "a").revision();
+    kv.put("w", "b");
+    kv.delete("w");
+    assertEquals(
+        "%d\tPUT\tw\ta\n%d\tPUT\tw\tb\ta\n%d\tDELETE\tw\t\tb\n"
+            .formatted(first, first + 1, first + 2),
+        cli(0, "watch w --previous --limit 3 --start-revision " + first));
+    var json = cli(0, "watch w --previous --limit 1 -o json --start-revision " + (first + 1));
+    assertEquals("a", new ObjectMapper().readTree(json).at("/previous/value").asText());
+  }
+
+  private static String cli(int exitCode, String command) {
+    var line = command + " --endpoints " + SHARED.get().node(1).address();
+    return InProcessCli.run(line.split(" ", -1)).expect(exitCode).out();
   }
 
   @Test

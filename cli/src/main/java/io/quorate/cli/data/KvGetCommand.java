@@ -8,6 +8,7 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.ScanOptions;
 import io.quorate.server.http.v1.KeyRecord;
 import io.quorate.server.http.v1.KeyRoutes.GetKeyResponse;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -42,6 +43,12 @@ final class KvGetCommand extends ClientCommand {
           "Prints every key that starts with KEY and its value, as `quorate kv scan` does.")
   private boolean prefix;
 
+  @Option(
+      names = "--at-revision",
+      paramLabel = "REVISION",
+      description = "Reads the state at a recent revision. Requires watch.previous_values.")
+  private @Nullable Long revision;
+
   @Mixin private ByteEncodingOptions encoding = new ByteEncodingOptions();
   @Mixin private ReadOptions read = new ReadOptions();
 
@@ -55,11 +62,14 @@ final class KvGetCommand extends ClientCommand {
   protected int run(QuorateClient client) {
     if (prefix) {
       if (raw) throw usage("--prefix cannot be combined with --raw");
-      new ScanPrinter(output(), encoding, ScanOptions.prefix(encoding.key(key)))
-          .print(read.applyTo(client.kv()), null);
+      var options = ScanOptions.prefix(encoding.key(key));
+      if (revision != null) options = options.atRevision(revision);
+      new ScanPrinter(output(), encoding, options).print(read.applyTo(client.kv()), null);
       return ExitCode.OK;
     }
-    var result = read.applyTo(client.kv()).get(encoding.key(key));
+    var view = read.applyTo(client.kv());
+    var result =
+        revision == null ? view.get(encoding.key(key)) : view.get(encoding.key(key), revision);
     var kv = result.kv().orElseThrow(() -> CommandFailure.notFound("key " + key + " not found"));
     if (output().json()) {
       var record = KeyRecord.of(ApiRecords.encode(kv));

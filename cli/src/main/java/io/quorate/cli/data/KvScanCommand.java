@@ -47,8 +47,8 @@ final class KvScanCommand extends ClientCommand {
       names = "--page",
       paramLabel = "TOKEN",
       description =
-          "Continues a previous scan of the same prefix and order, on the same snapshot. A token is"
-              + " valid for about 60 s.")
+          "Continues a previous scan of the same prefix, order and revision, on the same"
+              + " snapshot. A token is valid for about 60 s.")
   private @Nullable String page;
 
   @Option(names = "--keys-only", description = "Prints only the keys.")
@@ -62,6 +62,12 @@ final class KvScanCommand extends ClientCommand {
       description = "Prints only the number of keys, up to --limit. With -o json, it is \"count\".")
   private boolean countOnly;
 
+  @Option(
+      names = "--at-revision",
+      paramLabel = "REVISION",
+      description = "Reads the state at a recent revision. Requires watch.previous_values.")
+  private @Nullable Long revision;
+
   @Mixin private ByteEncodingOptions encoding = new ByteEncodingOptions();
   @Mixin private ReadOptions read = new ReadOptions();
 
@@ -71,6 +77,7 @@ final class KvScanCommand extends ClientCommand {
     var options = ScanOptions.prefix(encoding.key(prefix)).withLimit(limit);
     if (keysOnly) options = options.withKeysOnly();
     if (descending) options = options.withDescendingOrder();
+    if (revision != null) options = options.atRevision(revision);
     if (countOnly) {
       if (page != null) throw CommandFailure.usage("--count-only cannot be combined with --page");
       print(kv.count(options));

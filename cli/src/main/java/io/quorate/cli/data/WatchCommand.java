@@ -82,6 +82,12 @@ public final class WatchCommand extends ClientCommand {
   private boolean keysOnly;
 
   @Option(
+      names = "--previous",
+      description =
+          "Prints the previous value of a key as a fifth column. Requires watch.previous_values.")
+  private boolean previous;
+
+  @Option(
       names = "--progress",
       description = "Also prints the cursor at the start, and every second while nothing changes.")
   private boolean progress;
@@ -107,6 +113,9 @@ public final class WatchCommand extends ClientCommand {
     if (startRevision != null && startRevision < 1) {
       throw usage("--start-revision must be at least 1");
     }
+    if (previous && (keysOnly || collection != null)) {
+      throw usage("--previous cannot be combined with --keys-only or --collection");
+    }
     if (limit < 1) throw usage("--limit must be at least 1");
     var builder = target(client).withProgress();
     if (snapshot) builder = builder.withSnapshot();
@@ -114,10 +123,13 @@ public final class WatchCommand extends ClientCommand {
     if (startRevision != null) builder = builder.startAtRevision(startRevision);
     if (after != null) builder = builder.startAfter(after);
     if (keysOnly) builder = builder.withKeysOnly();
+    if (previous) builder = builder.withPreviousValues();
     try (var watch = builder.open()) {
       follow(watch);
       return ExitCode.OK;
     } catch (CursorExpiredException | RolledBackException e) {
+      // A snapshot does not help if the cluster keeps no previous values.
+      if (previous) throw e;
       throw CommandFailure.of(e)
           .withContext("", "To start again from the current data, use --snapshot instead.");
     }

@@ -103,6 +103,10 @@ final class WatchPrinter {
                 line.add(TsvEscaper.escapeControls(Json.text(document.metadata())));
               }
             });
+    if (event.previous().isPresent()) {
+      if (!hasValue(event)) line.add("");
+      line.add(encoding.valueLine(event.previous().get().value()));
+    }
     if (isMarker(event)) line.add(event.cursor());
     return line.toString();
   }
@@ -120,6 +124,7 @@ final class WatchPrinter {
             .setSnapshot(event.snapshot())
             .setCursor(event.cursor());
     event.kv().map(ApiRecords::encode).ifPresent(message::setKv);
+    event.previous().map(ApiRecords::encode).ifPresent(message::setPrevious);
     event.document().map(ApiRecords::encode).ifPresent(message::setDocument);
     return WatchChange.of(message.build(), keysOnly);
   }

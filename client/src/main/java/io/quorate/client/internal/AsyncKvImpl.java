@@ -74,6 +74,12 @@ record AsyncKvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) i
   }
 
   @Override
+  public CompletableFuture<GetResult> get(Bytes key, long revision) {
+    KvCalls.requirePastRevision(revision);
+    return run(key.size(), scope -> kv.getAt(callOptions, key, revision, scope));
+  }
+
+  @Override
   public CompletableFuture<MultiGetResult> multiGet(List<Bytes> keys) {
     return run(RequestSizeEstimator.of(keys), scope -> kv.multiGet(callOptions, keys, scope));
   }

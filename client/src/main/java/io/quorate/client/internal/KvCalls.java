@@ -293,8 +293,23 @@ class KvCalls {
   }
 
   CompletableFuture<GetResult> get(CallOptions callOptions, Bytes key, CallScope scope) {
-    var read = ReadRequest.newBuilder().setGet(Get.newBuilder().setKey(ProtoEncoder.bytes(key)));
-    return read(callOptions, read, scope)
+    return getAt(callOptions, key, 0, scope);
+  }
+
+  /**
+   * Rejects 0, the revision of a write that changed nothing, which would read the current state.
+   */
+  static void requirePastRevision(long revision) {
+    if (revision < 1) {
+      throw new IllegalArgumentException("revision must be at least 1; found " + revision);
+    }
+  }
+
+  /** Reads a key at a revision. It is not recorded, because it would look like a stale read. */
+  final CompletableFuture<GetResult> getAt(
+      CallOptions callOptions, Bytes key, long revision, CallScope scope) {
+    var get = Get.newBuilder().setKey(ProtoEncoder.bytes(key)).setAtRevision(revision);
+    return read(callOptions, ReadRequest.newBuilder().setGet(get), scope)
         .thenApply(
             reply ->
                 new GetResult(

@@ -88,6 +88,12 @@ record KvImpl(ClientContext context, KvCalls kv, CallOptions callOptions) implem
   }
 
   @Override
+  public GetResult get(Bytes key, long revision) {
+    KvCalls.requirePastRevision(revision);
+    return run(key.size(), scope -> kv.getAt(callOptions, key, revision, scope));
+  }
+
+  @Override
   public MultiGetResult multiGet(List<Bytes> keys) {
     return run(RequestSizeEstimator.of(keys), scope -> kv.multiGet(callOptions, keys, scope));
   }

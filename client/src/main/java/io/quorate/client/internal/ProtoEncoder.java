@@ -111,6 +111,7 @@ final class ProtoEncoder {
         .setPageBytes(options.pageBytes())
         .setKeysOnly(options.keysOnly())
         .setDescending(options.descending())
+        .setAtRevision(options.revision())
         .setPin(true)
         .build();
   }

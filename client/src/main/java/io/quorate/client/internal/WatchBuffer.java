@@ -141,6 +141,9 @@ final class WatchBuffer {
     return new WatchEvent(
         WatchEvent.Type.valueOf(event.getType().name()),
         event.hasKv() ? Optional.of(ProtoDecoder.keyValue(event.getKv())) : Optional.empty(),
+        event.hasPrevious()
+            ? Optional.of(ProtoDecoder.keyValue(event.getPrevious()))
+            : Optional.empty(),
         event.hasDocument()
             ? Optional.of(DocumentCodec.document(event.getDocument()))
             : Optional.empty(),
@@ -153,6 +156,7 @@ final class WatchBuffer {
   private static WatchEvent marker(WatchEvent.Type type, WatchResponse response) {
     return new WatchEvent(
         type,
+        Optional.empty(),
         Optional.empty(),
         Optional.empty(),
         response.getRevision(),

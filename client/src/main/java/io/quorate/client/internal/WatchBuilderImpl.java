@@ -66,6 +66,11 @@ record WatchBuilderImpl(
   }
 
   @Override
+  public WatchBuilder withPreviousValues() {
+    return with(request.toBuilder().setPrevious(true));
+  }
+
+  @Override
   public WatchBuilder withProgress() {
     return new WatchBuilderImpl(context, callOptions, request, true, executor);
   }

@@ -35,11 +35,16 @@ public final class KeyRoutes {
   private static final String IF_VERSION =
       "the version that the key must have; 0 means that the key must not exist";
   private static final String PREVIOUS = "whether to return the record that the key had before";
+  private static final String AT_REVISION =
+      "reads the state at this recent revision; requires the setting watch.previous_values";
   private static final int DEFAULT_PAGE_KEYS = 1000;
 
   private KeyRoutes() {}
 
-  record GetKey(@Nullable String key, @Nullable String keyBase64) {}
+  record GetKey(
+      @Nullable String key,
+      @Nullable String keyBase64,
+      @JsonPropertyDescription(AT_REVISION) @Nullable String atRevision) {}
 
   public record GetKeyResponse(@JsonUnwrapped KeyRecord record, ReadHeader header) {}
 
@@ -106,7 +111,8 @@ public final class KeyRoutes {
               "whether to return count instead of items; without a limit, it covers the whole"
                   + " range")
           @Nullable Boolean countOnly,
-      @JsonPropertyDescription("whether all pages show the same state") @Nullable Boolean snapshot)
+      @JsonPropertyDescription("whether all pages show the same state") @Nullable Boolean snapshot,
+      @JsonPropertyDescription(AT_REVISION) @Nullable String atRevision)
       implements KeyRange {}
 
   public record ListKeysResponse(
@@ -178,14 +184,28 @@ public final class KeyRoutes {
 
   private static CompletableFuture<GetKeyResponse> get(GetKey request, ApiCall call) {
     ByteString key = JsonFields.bytes("key", request.key, request.keyBase64);
-    return call.read(ReadRequest.newBuilder().setGet(Get.newBuilder().setKey(key)))
+    Get.Builder get = Get.newBuilder().setKey(key).setAtRevision(atRevision(request.atRevision));
+    return call.read(ReadRequest.newBuilder().setGet(get))
         .thenApply(
             reply -> {
               if (!reply.getGet().getFound()) {
-                throw RequestException.notFound("key " + key.toStringUtf8() + " does not exist");
+                String absent =
+                    request.atRevision == null
+                        ? " does not exist"
+                        : " did not exist at revision " + request.atRevision;
+                throw RequestException.notFound("key " + key.toStringUtf8() + absent);
               }
               return new GetKeyResponse(KeyRecord.of(reply.getGet().getKv()), ReadHeader.of(reply));
             });
+  }
+
+  private static long atRevision(@Nullable String text) {
+    long revision = text == null ? 0 : JsonFields.parseUnsigned("at_revision", text);
+    if (text != null && revision == 0) {
+      throw HttpException.invalid(
+          "\"at_revision\" must be at least 1; omit it to read the current state");
+    }
+    return revision;
   }
 
   private static CompletableFuture<PutKeyResponse> put(PutKey request, ApiCall call) {
@@ -278,6 +298,7 @@ public final class KeyRoutes {
             .setKeysOnly(keysOnly)
             .setDescending(Boolean.TRUE.equals(request.descending))
             .setCountOnly(countOnly)
+            .setAtRevision(atRevision(request.atRevision))
             .setPin(Boolean.TRUE.equals(request.snapshot));
     return call.read(ReadRequest.newBuilder().setScan(scan))
         .thenApply(

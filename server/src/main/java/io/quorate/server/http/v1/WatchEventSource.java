@@ -49,6 +49,7 @@ public final class WatchEventSource implements EventSource {
       @Nullable Long version,
       @Nullable String lease,
       @Nullable Long ttlMs,
+      @Nullable KeyRecord previous,
       boolean lastInTransaction,
       @JsonPropertyDescription("whether the event reports existing data instead of a change")
           boolean snapshot,
@@ -70,6 +71,7 @@ public final class WatchEventSource implements EventSource {
           hasKey ? kv.getVersion() : null,
           JsonFields.unsignedUnlessZero(kv.getLeaseId()),
           kv.hasTtlMs() ? kv.getTtlMs() : null,
+          event.hasPrevious() ? KeyRecord.of(event.getPrevious(), !keysOnly) : null,
           event.getLastInTransaction(),
           event.getSnapshot(),
           event.getCursor());

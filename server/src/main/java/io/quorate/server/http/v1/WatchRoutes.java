@@ -38,7 +38,10 @@ public final class WatchRoutes {
           @Nullable String after,
       @JsonPropertyDescription("starts with the changes that have this revision or a higher one")
           @Nullable String startRevision,
-      @JsonPropertyDescription("whether to omit values and metadata") @Nullable Boolean keysOnly) {}
+      @JsonPropertyDescription("whether to omit values and metadata") @Nullable Boolean keysOnly,
+      @JsonPropertyDescription(
+              "whether to send each key's previous record; requires watch.previous_values")
+          @Nullable Boolean previous) {}
 
   public List<Route<?, ?>> all() {
     return List.of(
@@ -85,7 +88,9 @@ public final class WatchRoutes {
           "a watch needs exactly one of \"key\", \"prefix\" and \"collection\"");
     }
     WatchRequest.Builder request =
-        WatchRequest.newBuilder().setKeysOnly(Boolean.TRUE.equals(fields.keysOnly));
+        WatchRequest.newBuilder()
+            .setKeysOnly(Boolean.TRUE.equals(fields.keysOnly))
+            .setPrevious(Boolean.TRUE.equals(fields.previous));
     if (key != null) {
       request.setKey(key);
     } else if (prefix != null) {
