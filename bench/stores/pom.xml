@@ -15,7 +15,6 @@
   <description>Adapters for the stores that bench/peers compares with Quorate; built only by the benchmark scripts</description>
 
   <modules>
-    <module>etcd-api</module>
     <module>etcd</module>
     <module>postgresql</module>
     <module>redis</module>

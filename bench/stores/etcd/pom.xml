@@ -18,24 +18,16 @@
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-bench-etcd-api</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <!-- Provided at run time by the Quorate client, so that both clients use the same gRPC version. -->
-    <dependency>
-      <groupId>com.google.protobuf</groupId>
-      <artifactId>protobuf-java</artifactId>
-      <scope>provided</scope>
+      <artifactId>quorate-etcd-proto</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
-      <artifactId>grpc-protobuf</artifactId>
-      <scope>provided</scope>
+      <artifactId>grpc-netty-shaded</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-stub</artifactId>
-      <scope>provided</scope>
+      <groupId>io.etcd</groupId>
+      <artifactId>jetcd-core</artifactId>
+      <version>${jetcd.version}</version>
     </dependency>
   </dependencies>
 </project>

@@ -2,13 +2,13 @@ package io.quorate.bench.etcd;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Channel;
-import io.quorate.bench.etcd.api.KVGrpc;
-import io.quorate.bench.etcd.api.PutRequest;
-import io.quorate.bench.etcd.api.RequestOp;
-import io.quorate.bench.etcd.api.TxnRequest;
-import io.quorate.bench.etcd.api.TxnResponse;
 import io.quorate.bench.measurement.KeySet;
 import io.quorate.bench.measurement.StandardLoad;
+import io.quorate.etcd.proto.KVGrpc;
+import io.quorate.etcd.proto.PutRequest;
+import io.quorate.etcd.proto.RequestOp;
+import io.quorate.etcd.proto.TxnRequest;
+import io.quorate.etcd.proto.TxnResponse;
 import io.quorate.harness.load.KeySpace;
 import java.util.ArrayDeque;
 import java.util.SplittableRandom;

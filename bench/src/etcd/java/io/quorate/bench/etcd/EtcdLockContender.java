@@ -2,16 +2,16 @@ package io.quorate.bench.etcd;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
-import io.quorate.bench.etcd.api.LeaseGrantRequest;
-import io.quorate.bench.etcd.api.LeaseGrpc;
-import io.quorate.bench.etcd.api.LeaseRevokeRequest;
-import io.quorate.bench.etcd.api.LockGrpc;
-import io.quorate.bench.etcd.api.LockRequest;
-import io.quorate.bench.etcd.api.LockResponse;
-import io.quorate.bench.etcd.api.UnlockRequest;
-import io.quorate.bench.etcd.api.UnlockResponse;
 import io.quorate.bench.measurement.ClientPool;
 import io.quorate.bench.measurement.LockContender;
+import io.quorate.etcd.proto.LeaseGrantRequest;
+import io.quorate.etcd.proto.LeaseGrpc;
+import io.quorate.etcd.proto.LeaseRevokeRequest;
+import io.quorate.etcd.proto.lock.LockGrpc;
+import io.quorate.etcd.proto.lock.LockRequest;
+import io.quorate.etcd.proto.lock.LockResponse;
+import io.quorate.etcd.proto.lock.UnlockRequest;
+import io.quorate.etcd.proto.lock.UnlockResponse;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -20,10 +20,10 @@ import java.util.concurrent.TimeUnit;
 record EtcdLockContender(ManagedChannel channel, long lease) implements LockContender {
   /** Creates one contender for each channel. Closing the pool also closes the channels. */
   static ClientPool open(List<ManagedChannel> channels) {
-    var grant = LeaseGrantRequest.newBuilder().setTtl(LEASE_SECONDS).build();
+    var grant = LeaseGrantRequest.newBuilder().setTTL(LEASE_SECONDS).build();
     var contenders =
         channels.stream()
-            .map(each -> new EtcdLockContender(each, leases(each).leaseGrant(grant).getId()))
+            .map(each -> new EtcdLockContender(each, leases(each).leaseGrant(grant).getID()))
             .toList();
     return new ClientPool(contenders, () -> contenders.forEach(EtcdLockContender::close));
   }
@@ -54,7 +54,7 @@ record EtcdLockContender(ManagedChannel channel, long lease) implements LockCont
 
   private void close() {
     try {
-      var _ = leases(channel).leaseRevoke(LeaseRevokeRequest.newBuilder().setId(lease).build());
+      var _ = leases(channel).leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
     } finally {
       channel.shutdownNow();
     }

@@ -4,12 +4,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
-import io.quorate.bench.etcd.api.KVGrpc;
-import io.quorate.bench.etcd.api.MaintenanceGrpc;
-import io.quorate.bench.etcd.api.PutRequest;
-import io.quorate.bench.etcd.api.RangeRequest;
-import io.quorate.bench.etcd.api.StatusRequest;
-import io.quorate.bench.etcd.api.StatusResponse;
 import io.quorate.bench.measurement.BenchmarkCase;
 import io.quorate.bench.measurement.ClientPool;
 import io.quorate.bench.measurement.HttpLoadTarget;
@@ -23,12 +17,19 @@ import io.quorate.bench.peers.Leader;
 import io.quorate.bench.peers.NodeLocation;
 import io.quorate.bench.peers.Peer;
 import io.quorate.bench.peers.ServerProcesses;
+import io.quorate.etcd.proto.KVGrpc;
+import io.quorate.etcd.proto.MaintenanceGrpc;
+import io.quorate.etcd.proto.PutRequest;
+import io.quorate.etcd.proto.RangeRequest;
+import io.quorate.etcd.proto.StatusRequest;
+import io.quorate.etcd.proto.StatusResponse;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -56,6 +57,13 @@ public final class EtcdPeer extends ServerProcesses implements Peer {
   private List<NodeLocation> locations = List.of();
   private String leader = "";
   private String version = "";
+  private boolean jetcd;
+
+  @Override
+  public Function<List<String>, ClientPool> useJetcd() {
+    jetcd = true;
+    return JetcdTarget::open;
+  }
 
   @Override
   public boolean isJitCompiled() {
@@ -74,6 +82,15 @@ public final class EtcdPeer extends ServerProcesses implements Peer {
 
   @Override
   public Optional<String> meaning(BenchmarkCase row) {
+    if (jetcd) {
+      var offered =
+          row.workload() == Workload.KEYS
+              && !row.separate()
+              && List.of(OperationType.PUT, OperationType.GET).contains(row.work());
+      return offered
+          ? Optional.of("one jetcd client with all three endpoints, for both stores")
+          : Optional.empty();
+    }
     if (row.workload() == Workload.WATCH) {
       return Optional.of("Put and Watch at the leader; one stream per connection of watchers");
     }
@@ -199,10 +216,11 @@ public final class EtcdPeer extends ServerProcesses implements Peer {
 
   @Override
   public ClientPool clients(BenchmarkCase row) {
-    return clients(row, addresses(row.work()));
+    return clients(row, jetcd ? nodes() : addresses(row.work()));
   }
 
-  private static ClientPool clients(BenchmarkCase row, List<String> addresses) {
+  private ClientPool clients(BenchmarkCase row, List<String> addresses) {
+    if (jetcd) return JetcdTarget.open(addresses);
     var channels = new ArrayList<ManagedChannel>();
     for (var i = 0; i < row.connections(CONNECTIONS); i++) {
       channels.add(open(addresses.get(i % addresses.size())));

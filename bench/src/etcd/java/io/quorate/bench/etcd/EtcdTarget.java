@@ -2,11 +2,11 @@ package io.quorate.bench.etcd;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
-import io.quorate.bench.etcd.api.KVGrpc.KVStub;
-import io.quorate.bench.etcd.api.PutRequest;
-import io.quorate.bench.etcd.api.PutResponse;
-import io.quorate.bench.etcd.api.RangeRequest;
-import io.quorate.bench.etcd.api.RangeResponse;
+import io.quorate.etcd.proto.KVGrpc.KVStub;
+import io.quorate.etcd.proto.PutRequest;
+import io.quorate.etcd.proto.PutResponse;
+import io.quorate.etcd.proto.RangeRequest;
+import io.quorate.etcd.proto.RangeResponse;
 import io.quorate.harness.load.LoadTarget;
 import io.quorate.harness.load.OperationFailure;
 import java.util.concurrent.CompletableFuture;

@@ -7,7 +7,9 @@ import io.quorate.bench.measurement.LoadDriver;
 import io.quorate.bench.measurement.ProgressLog;
 import io.quorate.bench.measurement.StandardLoad;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 
 /**
  * A store whose clients run in the benchmark's JVM. Implementations in {@code bench/stores} are
@@ -19,6 +21,14 @@ public interface Peer extends BenchmarkedStore {
 
   /** Opens the clients that the given benchmark case needs. */
   ClientPool clients(BenchmarkCase row) throws IOException, InterruptedException;
+
+  /**
+   * Switches to jetcd before the store starts, and returns a function that connects the same client
+   * to other addresses. Only etcd supports this.
+   */
+  default Function<List<String>, ClientPool> useJetcd() {
+    throw new UnsupportedOperationException(name() + " has no etcd API");
+  }
 
   /**
    * Loads the keys in parts and retries a part that fails, so that one timeout ends no long run.

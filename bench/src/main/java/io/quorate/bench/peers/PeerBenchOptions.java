@@ -39,6 +39,9 @@ record PeerBenchOptions(
   /** The peer that is this tree with TLS and access control. */
   static final String TLS = "tls";
 
+  /** The peer that is etcd, with jetcd as the client of both stores. */
+  static final String JETCD = "jetcd";
+
   /** The prefix of a peer that is another commit or a built source tree. */
   private static final String COMMIT = "commit=";
 
@@ -85,9 +88,14 @@ record PeerBenchOptions(
     if (peers.size() > 1 && peers.stream().anyMatch(PeerBenchOptions::isBuild)) {
       throw new IllegalArgumentException("commit=COMMIT or tls must be the only store in --peers");
     }
-    if (failovers + firstSeconds + idleSeconds > 0 && !peers.equals(List.of("etcd"))) {
+    if (peers.size() > 1 && peers.contains(JETCD)) {
+      throw new IllegalArgumentException("jetcd must be the only store in --peers");
+    }
+    if (failovers + firstSeconds + idleSeconds > 0
+        && !peers.contains(JETCD)
+        && !peers.equals(List.of("etcd"))) {
       throw new IllegalArgumentException(
-          "--failovers, --first-seconds and --idle require --peers etcd");
+          "--failovers, --first-seconds and --idle require --peers etcd or jetcd");
     }
     return new PeerBenchOptions(
         modes,
@@ -149,9 +157,9 @@ record PeerBenchOptions(
   private static List<String> peers(String value) {
     var names = BenchArguments.list(value);
     for (var name : names) {
-      if (!PEERS.contains(name) && !isBuild(name)) {
+      if (!PEERS.contains(name) && !name.equals(JETCD) && !isBuild(name)) {
         throw new IllegalArgumentException(
-            "unknown peer \"%s\"; expected one of %s,tls,commit=COMMIT"
+            "unknown peer \"%s\"; expected one of %s,jetcd,tls,commit=COMMIT"
                 .formatted(name, String.join(",", PEERS)));
       }
     }

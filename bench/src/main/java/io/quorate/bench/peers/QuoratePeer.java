@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,9 +35,15 @@ import org.jspecify.annotations.Nullable;
 public final class QuoratePeer implements Peer {
   private final ReplicationMode mode;
   private @Nullable Cluster cluster;
+  private @Nullable Function<List<String>, ClientPool> etcdClient;
 
   public QuoratePeer(ReplicationMode mode) {
     this.mode = mode;
+  }
+
+  /** Sends the load through the etcd API. Must be called before the cluster starts. */
+  void useEtcdApi(Function<List<String>, ClientPool> client) {
+    etcdClient = client;
   }
 
   @Override
@@ -53,6 +60,7 @@ public final class QuoratePeer implements Peer {
   public void start(Path directory) {
     var builder = ProductionCluster.in(directory);
     if (mode != ReplicationMode.CONSENSUS) builder.primary(mode.configName());
+    if (etcdClient != null) builder.set("etcd.enabled", "true");
     cluster = builder.start();
   }
 
@@ -78,6 +86,12 @@ public final class QuoratePeer implements Peer {
 
   @Override
   public ClientPool clients(BenchmarkCase row) {
+    return clients(row, running().nodes().stream());
+  }
+
+  /** An etcd client uses the given nodes, whereas Quorate's client finds the leader. */
+  private ClientPool clients(BenchmarkCase row, Stream<ClusterNode> nodes) {
+    if (etcdClient != null) return etcdClient.apply(nodes.map(ClusterNode::address).toList());
     var options =
         switch (row.work()) {
           case PUT, GET -> "";
@@ -157,7 +171,7 @@ public final class QuoratePeer implements Peer {
         new Leader() {
           @Override
           public ClientPool survivingClients(BenchmarkCase row) {
-            return clients(row);
+            return clients(row, running().nodes().stream().filter(other -> other != node));
           }
 
           @Override

@@ -100,6 +100,11 @@ final class StoreComparisonRunner implements AutoCloseable {
   }
 
   private BenchmarkedStore open(String name) throws IOException {
+    if (name.equals(PeerBenchOptions.JETCD)) {
+      var etcd = StoreLoader.load("etcd");
+      ((QuoratePeer) quorate).useEtcdApi(etcd.useJetcd());
+      return etcd;
+    }
     if (!options.comparesBuilds()) return StoreLoader.load(name);
     return name.equals(PeerBenchOptions.TLS) ? QuorateBuild.secured() : QuorateBuild.otherCommit();
   }

@@ -7,6 +7,7 @@ import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Enumeration;
 import java.util.List;
 import java.util.ServiceLoader;
 
@@ -49,6 +50,14 @@ final class StoreLoader extends URLClassLoader {
         .findFirst()
         .orElseThrow(
             () -> new IOException("the adapter has not been built; found no jar in " + target));
+  }
+
+  /** Hides Quorate's gRPC providers, which do not fit a store's own copy of gRPC. */
+  @Override
+  public Enumeration<URL> getResources(String name) throws IOException {
+    return name.startsWith("META-INF/services/io.grpc.")
+        ? findResources(name)
+        : super.getResources(name);
   }
 
   @Override
