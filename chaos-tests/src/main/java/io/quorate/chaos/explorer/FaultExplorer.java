@@ -10,13 +10,14 @@ import io.quorate.chaos.scenario.WorkloadResult;
 import io.quorate.chaos.scenario.WorkloadRunner;
 import io.quorate.chaos.workload.LockWorkload;
 import io.quorate.chaos.workload.RegisterWorkload;
+import io.quorate.chaos.workload.Workload;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
+import java.util.function.Supplier;
 
 /**
  * Runs plans, each on a new in-process cluster under load. Raft's invariants are checked after each
@@ -27,6 +28,16 @@ public final class FaultExplorer {
   private static final Duration MAX_PAUSE = Duration.ofMillis(100);
 
   private final Map<RareState, Integer> reached = new EnumMap<>(RareState.class);
+  private final Supplier<List<Workload>> newWorkloads;
+
+  /** Creates an explorer that runs the register and lock workloads. */
+  public FaultExplorer() {
+    this(() -> List.of(new RegisterWorkload(), new LockWorkload()));
+  }
+
+  public FaultExplorer(Supplier<List<Workload>> newWorkloads) {
+    this.newWorkloads = newWorkloads;
+  }
 
   /** Returns how often the plans so far have reached each state. Those never reached are absent. */
   public Map<RareState, Integer> rareStates() {
@@ -41,9 +52,12 @@ public final class FaultExplorer {
    *     directory in which the logs and the data are kept
    */
   public void run(Plan plan, long seed) {
-    var cluster = builder(plan).start();
+    var workloads = newWorkloads.get();
+    var builder = builder(plan);
+    workloads.forEach(workload -> workload.configure(builder));
+    var cluster = builder.start();
     try {
-      run(plan, cluster, seed);
+      run(plan, cluster, workloads, seed);
     } catch (IOException | RuntimeException | Error e) {
       var state = cluster.describe();
       try {
@@ -91,11 +105,12 @@ public final class FaultExplorer {
     };
   }
 
-  private static void run(Plan plan, Cluster cluster, long seed) throws IOException {
+  private static void run(Plan plan, Cluster cluster, List<Workload> selected, long seed)
+      throws IOException {
     var journal = ScenarioLog.inFile(cluster.directory().resolve("report.txt"));
     var histories = cluster.directory().resolve("history");
     var workloads =
-        Stream.of(new RegisterWorkload(), new LockWorkload())
+        selected.stream()
             .map(workload -> new WorkloadRunner(workload, cluster, histories, seed, MAX_PAUSE))
             .toList();
     journal.line("%s", plan);

@@ -189,6 +189,10 @@ public record Plan(Topology topology, List<Step> steps) {
     return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
+  public boolean usesConsensus() {
+    return List.of(Topology.CONSENSUS, Topology.MIRROR, Topology.WITNESS).contains(topology);
+  }
+
   boolean has(Action action) {
     return steps.stream().anyMatch(step -> step.action == action);
   }

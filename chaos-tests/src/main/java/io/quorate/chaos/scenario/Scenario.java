@@ -123,6 +123,7 @@ public record Scenario(
             .set("snapshot.rate_bytes_per_second", "2MiB");
     nemeses().forEach(nemesis -> builder.allowErrors(nemesis.errors().toArray(String[]::new)));
     resources.configure(builder);
+    workloads.forEach(workload -> workload.configure(builder));
     var cluster = builder.start();
     try {
       var workerGroups = perform(cluster, resources, journal);

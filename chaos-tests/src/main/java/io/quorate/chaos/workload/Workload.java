@@ -1,5 +1,6 @@
 package io.quorate.chaos.workload;
 
+import io.quorate.chaos.cluster.ClusterBuilder;
 import io.quorate.checker.Checker;
 import java.util.List;
 
@@ -29,6 +30,9 @@ public interface Workload {
   default int minOperations(int defaultCount) {
     return defaultCount;
   }
+
+  /** Adds the settings that this workload needs. */
+  default void configure(ClusterBuilder cluster) {}
 
   /** Sets up the initial data. Called once on a healthy cluster before any worker starts. */
   default void prepare(WorkloadContext context) {}

@@ -152,7 +152,8 @@ public final class WorkloadContext implements AutoCloseable {
     return file;
   }
 
-  private synchronized <T extends AutoCloseable> T register(T resource) {
+  /** Returns the resource, which will be closed with this context. */
+  public synchronized <T extends AutoCloseable> T register(T resource) {
     resources.add(resource);
     return resource;
   }
