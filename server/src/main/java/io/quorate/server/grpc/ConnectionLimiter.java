@@ -23,6 +23,7 @@ import io.quorate.server.security.TransportSecurity;
 import io.quorate.server.storage.disk.FileDescriptorBudget;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.Set;
@@ -91,6 +92,15 @@ final class ConnectionLimiter implements ProtocolNegotiator {
   private synchronized void onClosed(Runnable connection) {
     open.remove(connection);
     idle.remove(connection);
+  }
+
+  /** Closes the sockets of all connections, without waiting. */
+  void closeConnections() {
+    List<Runnable> connections;
+    synchronized (this) {
+      connections = List.copyOf(open);
+    }
+    connections.forEach(Runnable::run);
   }
 
   @Override

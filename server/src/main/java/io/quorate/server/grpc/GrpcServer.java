@@ -57,6 +57,7 @@ public final class GrpcServer {
   private final int port;
   private final GrpcErrorMapper errors;
   private final Server server;
+  private final ConnectionLimiter limiter;
   private final ServiceRegistry registry;
   private final GroupIdentityInterceptor groupHeader;
 
@@ -113,9 +114,10 @@ public final class GrpcServer {
     this.groupHeader = new GroupIdentityInterceptor(errors);
     var files = FileDescriptorBudget.ofThisProcess();
     ClientLimits affordable = ConnectionLimiter.affordable(connections, files.limit());
+    this.limiter = new ConnectionLimiter(files, security, affordable.total());
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
-            .protocolNegotiator(new ConnectionLimiter(files, security, affordable.total()))
+            .protocolNegotiator(limiter)
             .addTransportFilter(new ConnectionSlots(ClientLimiter.ofConnections(affordable)))
             .fallbackHandlerRegistry(registry)
             .addStreamTracerFactory(InboundMemoryLimit.FACTORY)
@@ -231,7 +233,12 @@ public final class GrpcServer {
         LOG.debug(
             "canceling calls that are still in flight after the grace period of {} ms",
             grace.toMillis());
-        server.shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
+        // gRPC would reset the streams. Clients see that as CANCELLED, after which etcd's clients
+        // abandon their watches, whereas a closed socket makes them resume on another node.
+        limiter.closeConnections();
+        if (!server.awaitTermination(1, TimeUnit.SECONDS)) {
+          server.shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
+        }
       }
     } catch (InterruptedException e) {
       server.shutdownNow();

@@ -238,6 +238,7 @@ class GrpcServerTest {
     await().until(() -> !client.frames.isEmpty());
     stuck.grpcServer.stop(Duration.ofMillis(100));
     await().until(() -> client.failure != null);
+    assertEquals(Status.Code.UNAVAILABLE, Status.fromThrowable(client.failure).getCode());
     stuck.close();
   }
 
