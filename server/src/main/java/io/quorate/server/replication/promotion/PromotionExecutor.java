@@ -60,6 +60,9 @@ final class PromotionExecutor {
    */
   private boolean begun;
 
+  /** Whether the promotion began in consensus mode, which a temporary primary must not end. */
+  private boolean wasConsensus;
+
   /**
    * The number of the last epoch that this promotion asked a member to start, or 0 if there is
    * none.
@@ -124,6 +127,7 @@ final class PromotionExecutor {
     if (request.getTimeoutMs() > 0) {
       deadline = deadline.orEarlier(Deadline.after(Duration.ofMillis(request.getTimeoutMs() / 2)));
     }
+    wasConsensus = first.isConsensus();
     boolean elected = PromotionPlanner.isElected(request, first);
     String target = PromotionPlanner.chooseTarget(first, request, elected);
     MemberStates states = awaitCatchUp(first, target, elected, deadline);
@@ -243,9 +247,12 @@ final class PromotionExecutor {
     // attempt then enables elections.
     boolean startsWithElection =
         elected && (sealed.canStartWithElection(firstPrimary) || !loss.isNone());
+    ReplicationModeChange change =
+        wasConsensus && startsWithElection
+            ? ReplicationModeChange.BACK_TO_CONSENSUS
+            : planner.modeChange();
     GroupSpec next =
-        EpochPlanner.fromBestLog(
-            sealed, ballot, firstPrimary, startsWithElection, planner.modeChange());
+        EpochPlanner.fromBestLog(sealed, ballot, firstPrimary, startsWithElection, change);
     LOG.info("{} is starting epoch {}", sealed.name(firstPrimary), epoch);
     lossNote = lossNote.isEmpty() && !loss.isNone() ? before.describeLoss() : lossNote;
     loweredQuorumNote =

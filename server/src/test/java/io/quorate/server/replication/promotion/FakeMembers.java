@@ -25,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A group of members with real promotion acceptors and coordinators, but fake logs that the test
@@ -117,6 +118,7 @@ final class FakeMembers implements AutoCloseable {
     volatile GroupSpec group;
     private volatile ReplicaSet replicas;
     private volatile boolean sealed;
+    private volatile List<ReplicaSet> earlierSets = List.of();
     private final PromotionAcceptor acceptor;
     final PromotionCoordinator coordinator;
 
@@ -152,6 +154,19 @@ final class FakeMembers implements AutoCloseable {
           new ReplicaSet(first.address.id(), ids, mode.equals("async") ? 1 : 2, mode, 1, false);
     }
 
+    /** Makes this a member of a leaderless consensus cluster in which n4 is replacing n3. */
+    void beginReplacingVoter() {
+      earlierSets = List.of(voters(1, 2, 3));
+      replicas = voters(1, 2, 4);
+      sealed = true;
+    }
+
+    private ReplicaSet voters(Integer... numbers) {
+      Set<String> ids =
+          Stream.of(numbers).map(number -> get(number).address.id()).collect(Collectors.toSet());
+      return ReplicaSet.ofVoters(get(1).address.id(), ids, false, 1);
+    }
+
     PromotionReply promote(String node, boolean acceptLoss) {
       return coordinator.promote(
           PromotionRequest.newBuilder().setNode(node).setAcceptLoss(acceptLoss).build());
@@ -174,7 +189,14 @@ final class FakeMembers implements AutoCloseable {
     @Override
     public Optional<ParticipantState> participantState() {
       return Optional.of(
-          new ParticipantState(group, end, end, List.of(replicas), acceptsWrites(), "", Set.of()));
+          new ParticipantState(
+              group,
+              end,
+              end,
+              Stream.concat(earlierSets.stream(), Stream.of(replicas)).toList(),
+              acceptsWrites(),
+              "",
+              Set.of()));
     }
 
     @Override
@@ -210,6 +232,7 @@ final class FakeMembers implements AutoCloseable {
       EpochHistory history = Objects.requireNonNull(next.history());
       group = next;
       replicas = history.initialSet();
+      earlierSets = List.of();
       end = new TermIndex(next.termBefore() + 1, history.startPosition().index() + 1);
       sealed = false;
     }

@@ -10,11 +10,13 @@ import io.quorate.command.TermIndex;
 import io.quorate.proto.internal.v1.PromotionStepRequest;
 import io.quorate.proto.v1.Error;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.LeaderSelection;
 import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.PromotionReply;
 import io.quorate.proto.v1.PromotionRequest;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.raft.Ballot;
+import io.quorate.server.raft.EffectiveReplicationMode;
 import io.quorate.server.raft.GroupSpec;
 import io.quorate.server.raft.PeerAddress;
 import java.io.IOException;
@@ -77,6 +79,22 @@ class PromotionCoordinatorTest {
     try (var members = new FakeMembers(directory, 3, "semi-sync")) {
       members.get(2).freezesAfter = PromotionStepRequest::hasEnter;
       assertAbandonedAsUnresponsive(members);
+    }
+  }
+
+  @Test
+  void aRecoveryThatNeedsATemporaryPrimaryReturnsToConsensusMode() {
+    try (var members = new FakeMembers(directory, 4, "semi-sync")) {
+      for (int i = 1; i <= 4; i++) {
+        members.get(i).beginReplacingVoter();
+      }
+      var request =
+          PromotionRequest.newBuilder()
+              .setRecovery(true)
+              .setLeaderSelection(LeaderSelection.ELECTED);
+
+      assertEquals(3, members.get(1).coordinator.promote(request.build()).getEpoch());
+      assertEquals("consensus", EffectiveReplicationMode.elected(members.get(1).group).name());
     }
   }
 
