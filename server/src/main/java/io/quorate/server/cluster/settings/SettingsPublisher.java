@@ -68,12 +68,15 @@ public final class SettingsPublisher implements AutoCloseable {
     this.task =
         ticker.wakeWhen(
             POLL_INTERVAL, this::isDue, new BackgroundTask("quorate-settings", this::publish));
-    replicator.onLeadershipChange(
-        () -> {
-          if (isDue()) {
-            task.wake();
-          }
-        });
+    replicator.onLeadershipChange(this::wakeIfDue);
+    // The only voter of a cluster may have become its leader already.
+    wakeIfDue();
+  }
+
+  private void wakeIfDue() {
+    if (isDue()) {
+      task.wake();
+    }
   }
 
   public static Command.Configure of(NodeConfig config) {
