@@ -19,11 +19,18 @@ import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.GetRange;
 import io.quorate.proto.v1.KeyValue;
 import io.quorate.proto.v1.Operation;
+import io.quorate.store.Batch;
+import io.quorate.store.ColumnFamily;
+import io.quorate.store.Keyspace;
+import io.quorate.store.RecordHasher;
+import io.quorate.store.RocksStore;
+import io.quorate.store.StateDirectory;
+import io.quorate.store.StoreOptions;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Random;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -71,13 +78,13 @@ class PastRevisionTest extends EngineFixture {
   }
 
   private static void compare(
-      StateView view, long revision, SortedMap<Bytes, KeyValue> model, Random random) {
+      StateView view, long revision, NavigableMap<Bytes, KeyValue> model, Random random) {
     Bytes start = randomKey(random);
     Bytes end =
         List.of(Bytes.EMPTY, randomKey(random), start.concat(Bytes.wrap(new byte[1])))
             .get(random.nextInt(3));
     List<KeyValue> inRange =
-        model.tailMap(start).keySet().stream()
+        model.tailMap(start, true).keySet().stream()
             .filter(key -> end.isEmpty() || key.compareTo(end) < 0)
             .map(model::get)
             .toList();
@@ -211,6 +218,25 @@ class PastRevisionTest extends EngineFixture {
     try (StateView view = driver.engine.view()) {
       assertEquals(16, view.history().getOldestRevision());
     }
+  }
+
+  @Test
+  void aGapInTheChangeLogIsDetected() {
+    driver.run(ON);
+    IntStream.rangeClosed(2, 9).forEach(revision -> driver.put("k", "v" + revision));
+    driver.engine.flush();
+    driver.close();
+    // Removing the change of revision 5 simulates a file that is dropped under a snapshot.
+    try (RocksStore store = new StateDirectory(directory).open(StoreOptions.SMALL)) {
+      var batch = new Batch(store, 1, driver.index, driver.timeMs, 1, new RecordHasher());
+      batch.delete(ColumnFamily.CHANGE, Keyspace.change(4));
+      store.write(batch);
+      store.flush();
+    }
+    driver = new Driver(directory);
+    assertFails(ErrorCode.CURSOR_EXPIRED, 2);
+    assertFails(ErrorCode.CURSOR_EXPIRED, 4);
+    assertEquals("v6", valueAt(6));
   }
 
   @Test

@@ -46,6 +46,15 @@ class ReplicationConfigTest {
   }
 
   @Test
+  void theEtcdApiNeedsConsensusMode() {
+    assertTrue(
+        variables("QUORATE_ETCD_ENABLED=true\nQUORATE_MIRROR_UPSTREAMS=127.0.0.1:1")
+            .get(WatchSettings.PREVIOUS_VALUES));
+    String problem = problem("QUORATE_ETCD_ENABLED=true\nQUORATE_REPLICATION_ROLE=primary");
+    assertTrue(problem.startsWith("etcd.enabled: etcd's API requires consensus mode"), problem);
+  }
+
+  @Test
   void twoVariablesStartAWitness() {
     NodeConfig config =
         variables(
