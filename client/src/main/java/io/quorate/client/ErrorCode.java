@@ -65,13 +65,13 @@ public enum ErrorCode {
   UNAUTHENTICATED,
   /** The caller lacks a permission that the request needs. */
   PERMISSION_DENIED,
-  /** The changes after a watch cursor are no longer retained. */
+  /** The changes after a watch cursor or the revision of a read are not retained. */
   CURSOR_EXPIRED,
   /** The client has seen state that a restore or a forced promotion has discarded. */
   ROLLED_BACK,
   /** The collection's embedder is unreachable or returned an invalid response. */
   EMBEDDER_FAILED,
-  /** A watch's start revision is higher than the cluster's next revision. */
+  /** A read or watch names a revision that the cluster has not reached. */
   FUTURE_REVISION,
   /** The request is valid, but its result does not fit in a response. */
   RESULT_TOO_LARGE,
