@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Queue;
@@ -48,6 +49,9 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
   private static final ReadRequest HISTORY =
       ReadRequest.newBuilder().setHistory(Empty.getDefaultInstance()).build();
 
+  /** A connection may exceed its send budget by one response, so a larger one reserves memory. */
+  private static final int UNRESERVED_BYTES = 4 << 20;
+
   private final EtcdCall call;
   private final Duration notifyInterval;
   private final Map<Long, EtcdWatch> watches = new HashMap<>();
@@ -59,7 +63,7 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
   /** The responses to send next. Clients cannot reassemble fragments that are not consecutive. */
   private final Queue<WatchResponse> responses = new ArrayDeque<>();
 
-  private final RequestMemoryLimiter.Reservation fragmentMemory;
+  private final RequestMemoryLimiter.Reservation responseMemory;
 
   /** The watches that may have a response. Each round polls them once. */
   private final Set<EtcdWatch> ready = ConcurrentHashMap.newKeySet();
@@ -81,7 +85,7 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
   WatchMultiplexer(EtcdCall call, Duration notifyInterval) {
     this.call = call;
     this.notifyInterval = notifyInterval;
-    this.fragmentMemory = RequestMemoryLimiter.ofThisProcess().open(call.caller().client());
+    this.responseMemory = RequestMemoryLimiter.ofThisProcess().open(call.caller().client());
   }
 
   @Override
@@ -258,7 +262,7 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
       inRound = true;
     }
     while (responses.isEmpty()) {
-      fragmentMemory.resize(0);
+      responseMemory.resize(0);
       OptionalLong reached = progress.poll();
       if (reached.isPresent()) {
         return response(NO_ID, reached.getAsLong()).build();
@@ -300,14 +304,12 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
   }
 
   private void send(WatchResponse response, boolean inFragments) {
-    if (!inFragments || response.getSerializedSize() < WatchMessages.FRAGMENT_BYTES) {
-      responses.add(response);
-      return;
+    int bytes = response.getSerializedSize();
+    boolean splits = inFragments && bytes >= WatchMessages.FRAGMENT_BYTES;
+    if (splits || bytes > UNRESERVED_BYTES) {
+      responseMemory.grow(bytes + (long) response.getEventsCount() * WatchApi.EVENT_OVERHEAD_BYTES);
     }
-    fragmentMemory.grow(
-        response.getSerializedSize()
-            + (long) response.getEventsCount() * WatchApi.EVENT_OVERHEAD_BYTES);
-    responses.addAll(WatchMessages.fragments(response));
+    responses.addAll(splits ? WatchMessages.fragments(response) : List.of(response));
   }
 
   private void failed(EtcdWatch watch, RequestException cause) {
@@ -354,6 +356,6 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
     closed = true;
     watches.values().forEach(EtcdWatch::close);
     watches.clear();
-    fragmentMemory.close();
+    responseMemory.close();
   }
 }
