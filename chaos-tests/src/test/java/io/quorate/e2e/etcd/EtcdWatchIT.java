@@ -161,9 +161,9 @@ class EtcdWatchIT {
   }
 
   @Test
-  void aStalledReplayIsNotBufferedAndIsCanceledOnceItsEventsAreTrimmed() {
+  void aStalledReplayStarvesNoOtherWatchAndIsCanceledOnceItsEventsAreTrimmed() {
     long start = put("replay");
-    IntStream.range(0, 8).forEach(_ -> kv.put("replay", "x".repeat(270_000)));
+    IntStream.range(0, 16).forEach(_ -> kv.put("replay", "x".repeat(270_000)));
     var narrow =
         NettyChannelBuilder.forTarget(node.address())
             .usePlaintext()
@@ -173,24 +173,23 @@ class EtcdWatchIT {
     try (var slow = new WatchClient(narrow)) {
       long live = slow.create("key: 'live'").getWatchId();
       slow.create("key: 'replay' start_revision: " + start);
-      trimChangeLog();
       // The progress reply shows that this node has dispatched the event.
       stream.create("key: 'live'");
       assertEquals(List.of(put("live")), stream.drainRevisions());
 
       long next = start;
-      int liveEvents = 0;
       WatchResponse response = slow.next();
       for (; !response.getCanceled(); response = slow.next()) {
         if (response.getWatchId() == live) {
-          liveEvents++;
+          trimChangeLog();
+          assertEquals(List.of(), stream.drain());
         } else {
           assertEquals(next, response.getEvents(0).getKv().getModRevision());
           next += response.getEventsCount();
+          assertTrue(next < start + 16, "the replay was buffered, or preceded the live event");
         }
       }
       assertTrue(response.getCompactRevision() > next);
-      assertEquals(1, liveEvents + slow.drain().size());
     }
   }
 

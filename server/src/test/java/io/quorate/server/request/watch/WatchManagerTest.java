@@ -194,6 +194,21 @@ class WatchManagerTest {
   }
 
   @Test
+  void withEtcdsApiAWatchCanStartAtTheRevisionOfALongIdleCluster() {
+    WatchedState node = node();
+    node.apply(SETTINGS.withFlags(false, true, true));
+    long old = node.put("a/1", "x").getRevision();
+    node.timeMs += Duration.ofDays(1).toMillis();
+    node.put("a/1", "y");
+    node.timeMs += Duration.ofDays(1).toMillis();
+    node.apply(new Command.Noop());
+
+    String request = PREFIX + "previous: true start_revision: ";
+    watch(node, request + (old + 1)).expect("PUT a/1=y;");
+    assertEquals(ErrorCode.CURSOR_EXPIRED, rejection(node, request + old));
+  }
+
+  @Test
   void onlyAWatchThatAsksGetsPreviousValues() {
     WatchedState node = node();
     node.apply(SETTINGS.withFlags(false, true, false));
