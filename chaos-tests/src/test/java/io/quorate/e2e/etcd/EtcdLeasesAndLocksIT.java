@@ -26,10 +26,17 @@ import io.quorate.etcd.proto.LeaseTimeToLiveResponse;
 import io.quorate.etcd.proto.ProclaimRequest;
 import io.quorate.etcd.proto.ResignRequest;
 import io.quorate.etcd.proto.TxnRequest;
+import io.quorate.proto.v1.WriteReply;
+import io.quorate.server.api.Deadline;
+import io.quorate.server.api.KvApi;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -40,11 +47,20 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class EtcdLeasesAndLocksIT {
   private static final int MAX_WAITS = 4;
 
+  /** Receives the next write, instead of the node, as an action that submits it. */
+  private static final AtomicReference<@Nullable CompletableFuture<Runnable>> NEXT_WRITE =
+      new AtomicReference<>();
+
   @RegisterExtension
   static final SharedCluster SHARED =
       new SharedCluster(
           EtcdCluster.named("etcd-locks")
               .nodes(1)
+              .beforeStart(
+                  cluster ->
+                      cluster
+                          .node(1)
+                          .intercept((KvApi.Interceptor) EtcdLeasesAndLocksIT::holdNextWrite))
               .set("lock.max_waits_per_client", String.valueOf(MAX_WAITS)));
 
   private final EtcdStubs etcd = EtcdStubs.connect(SHARED.get(), SHARED.get().node(1));
@@ -156,6 +172,39 @@ class EtcdLeasesAndLocksIT {
     earlier.cancel(true);
     etcd.unlock(held).get();
     assertEquals(retry.get().getKey(), etcd.list("retry/").getFirst().getKey());
+  }
+
+  @Test
+  void theLateCleanupOfACanceledCallDoesNotReleaseTheLockOfItsRetry() throws Exception {
+    ByteString held = etcd.lock("late", 0).get().getKey();
+    long lease = etcd.grant();
+    var earlier = etcd.lock("late", lease);
+    etcd.awaitKeys("late/", 2);
+    var heldWrite = new CompletableFuture<Runnable>();
+    NEXT_WRITE.set(heldWrite);
+    earlier.cancel(true);
+    Runnable cleanup = heldWrite.get();
+    etcd.unlock(held).get();
+    etcd.lock("late", lease).get();
+    cleanup.run();
+    assertEquals(1, etcd.list("late/").size());
+  }
+
+  private static KvApi holdNextWrite(KvApi api) {
+    return api.withWrites(
+        (writes, context, executor) -> {
+          var held = NEXT_WRITE.getAndSet(null);
+          if (held == null) {
+            return api.writes().writeAll(writes, context, executor);
+          }
+          var reply = new CompletableFuture<WriteReply>();
+          var extended = context.withDeadline(Deadline.after(Duration.ofMinutes(1)));
+          held.complete(
+              () ->
+                  reply.complete(
+                      api.writes().writeAll(writes, extended, executor).getFirst().join()));
+          return List.of(reply);
+        });
   }
 
   @Test

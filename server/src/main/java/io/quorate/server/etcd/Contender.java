@@ -12,6 +12,7 @@ import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
+import io.quorate.proto.v1.Relation;
 import io.quorate.proto.v1.Transaction;
 import io.quorate.proto.v1.WatchEvent;
 import io.quorate.proto.v1.WatchRequest;
@@ -116,7 +117,7 @@ final class Contender {
       waiter.checkActive();
       return new Ownership(own, joined.getObservedRevision(), won);
     } catch (RuntimeException e) {
-      leave();
+      leave(own.getCreateRevision());
       throw e;
     }
   }
@@ -163,14 +164,22 @@ final class Contender {
   }
 
   /**
-   * Removes the key unless another request has taken it over. If this fails, the lease removes it.
+   * Removes the key, unless another request has taken it over or the key is the oldest. A repeated
+   * request may already have reported the oldest key as the winner. The lease removes what remains.
    */
-  private void leave() {
+  private void leave(long createRevision) {
     if (written != 0) {
+      var isOldest =
+          Compare.newBuilder()
+              .setKey(prefix(name))
+              .setEnd(oldest(name).getEnd())
+              .setRelation(Relation.GREATER)
+              .setCreateRevision(createRevision - 1);
+      var unlessOldest = Transaction.newBuilder().addCompares(isOldest).addOtherwise(delete(key));
       var leave =
           Transaction.newBuilder()
               .addCompares(Compare.newBuilder().setKey(key).setRevision(written))
-              .addThen(delete(key));
+              .addThen(Operation.newBuilder().setTransaction(unlessOldest));
       var _ =
           call.detached()
               .writeIdempotent(Operation.newBuilder().setTransaction(leave).build())
