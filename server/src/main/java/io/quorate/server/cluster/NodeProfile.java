@@ -40,7 +40,7 @@ public record NodeProfile(
     boolean allowBootstrap,
     @Nullable EffectiveReplicationMode initialMode) {
   /** The version of the node protocol. Nodes with different versions cannot form a cluster. */
-  public static final int PROTOCOL = 5;
+  public static final int PROTOCOL = 6;
 
   public NodeProfile {
     initialMembers = Collections.unmodifiableSortedMap(new TreeMap<>(initialMembers));

@@ -11,8 +11,8 @@ import java.util.regex.Pattern;
  * The format numbers in other files cannot show that, because development builds used them too.
  */
 public enum FormatMarker {
-  DATA_DIRECTORY("data directory", "quorate-data-directory", 5),
-  REPOSITORY("backup repository", "quorate-backup-repository", 5);
+  DATA_DIRECTORY("data directory", "quorate-data-directory", 6),
+  REPOSITORY("backup repository", "quorate-backup-repository", 6);
 
   public static final String NAME = "FORMAT";
 

@@ -40,8 +40,8 @@ class RepositoryFormatTest {
 
   @Test
   void aNewerMarkerIsRefused() throws IOException {
-    Files.writeString(root.resolve("FORMAT"), "quorate-backup-repository 6\n");
-    assertRefused(null, "has format 6, but this version supports only format 5");
+    Files.writeString(root.resolve("FORMAT"), "quorate-backup-repository 7\n");
+    assertRefused(null, "has format 7, but this version supports only format 6");
   }
 
   @Test
@@ -58,7 +58,7 @@ class RepositoryFormatTest {
   void theMarkerOfAnEncryptedRepositoryCanBeReadWithoutTheKey() throws IOException {
     RepositoryFormat.mark(open(key()).repository());
     create(MANIFEST);
-    assertEquals("quorate-backup-repository 5\n", Files.readString(root.resolve("FORMAT")));
+    assertEquals("quorate-backup-repository 6\n", Files.readString(root.resolve("FORMAT")));
     var _ = open(null);
   }
 

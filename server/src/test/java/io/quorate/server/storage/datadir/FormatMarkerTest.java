@@ -31,9 +31,9 @@ class FormatMarkerTest {
 
   @ParameterizedTest
   @CsvSource({
-    "quorate-data-directory 4, A prerelease build of Quorate wrote it",
-    "quorate-data-directory 6, Use the newer version",
-    "quorate-backup-repository 5, is not a data directory",
+    "quorate-data-directory 5, A prerelease build of Quorate wrote it",
+    "quorate-data-directory 7, Use the newer version",
+    "quorate-backup-repository 6, is not a data directory",
     "'', FORMAT file is damaged"
   })
   void anotherMarkerIsRefusedUntouched(String marker, String message) throws IOException {
@@ -51,7 +51,7 @@ class FormatMarkerTest {
       Files.createFile(root.resolve(name));
     }
     DataDirectory.open(root, "c", "n1").close();
-    assertEquals("quorate-data-directory 5\n", Files.readString(root.resolve("FORMAT")));
+    assertEquals("quorate-data-directory 6\n", Files.readString(root.resolve("FORMAT")));
     DataDirectory.open(root, "c", "n1").close();
   }
 
