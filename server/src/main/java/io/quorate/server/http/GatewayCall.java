@@ -27,6 +27,7 @@ import java.util.concurrent.Executor;
 import java.util.function.LongConsumer;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -52,7 +53,7 @@ final class GatewayCall extends RpcDriver {
   private @Nullable Queue<Message> requests;
   private @Nullable HttpReply reply;
   private long requestBytes;
-  private boolean streaming;
+  private Content.@Nullable Sink stream;
   private volatile boolean inputDiscarded;
 
   GatewayCall(
@@ -178,7 +179,7 @@ final class GatewayCall extends RpcDriver {
     if (!written.isDone() || written.isCompletedExceptionally()) {
       return 0;
     }
-    if (streaming) {
+    if (stream != null) {
       memory.resize(hasRequest() ? requestBytes : 0);
     }
     return Integer.MAX_VALUE;
@@ -193,12 +194,14 @@ final class GatewayCall extends RpcDriver {
       return;
     }
     ByteBuffer chunk = line(Map.of("result", GatewayJson.toTree(message)), reserve);
-    if (!streaming) {
-      streaming = true;
+    if (stream == null) {
+      stream = ChunkWriter.of(response);
       HttpReply.UNBUFFERED.forEach(response.getHeaders()::put);
       response.getHeaders().put(HttpHeader.CONTENT_TYPE, "application/json");
     }
-    written = Callback.Completable.with(done -> response.write(false, chunk, done));
+    var done = new Callback.Completable();
+    written = done;
+    stream.write(false, chunk, done);
     AsyncCalls.whenDone(
         written,
         (_, failure) -> {
@@ -218,7 +221,7 @@ final class GatewayCall extends RpcDriver {
 
   @Override
   protected void finish(@Nullable RpcException error) {
-    if (streaming) {
+    if (stream != null) {
       ByteBuffer last = error == null ? ByteBuffer.allocate(0) : line(toJson(error), _ -> {});
       AsyncCalls.whenDone(
           written,

@@ -399,7 +399,7 @@ final class HttpRequestExchange {
       events.close();
       callback.succeeded();
     } else {
-      new EventStreamWriter(events, response, errors, memory, callback).start();
+      new EventStreamWriter(events, ChunkWriter.of(response), errors, memory, callback).start();
     }
   }
 
