@@ -36,6 +36,10 @@
       <groupId>com.google.guava</groupId>
       <artifactId>guava</artifactId>
     </dependency>
+    <dependency>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java-util</artifactId>
+    </dependency>
     <!-- The targets treat logged errors as findings. -->
     <dependency>
       <groupId>ch.qos.logback</groupId>
@@ -69,7 +73,7 @@
               <goal>copy-dependencies</goal>
             </goals>
             <configuration>
-              <includeGroupIds>com.code-intelligence</includeGroupIds>
+              <includeArtifactIds>jazzer,jazzer-api,protobuf-java-util,gson</includeArtifactIds>
               <stripVersion>true</stripVersion>
               <overWriteReleases>true</overWriteReleases>
               <outputDirectory>${project.build.directory}/lib</outputDirectory>

@@ -37,6 +37,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -69,6 +70,7 @@ final class FuzzedNode {
       Pattern.compile(Role.RESERVED_PREFIX + "|://(?!127\\.0\\.0\\.1:1/)");
 
   private final String canary = UUID.randomUUID().toString().replace("-", "");
+  private final List<String> canarySpellings = spellings(canary);
   private final AtomicReference<@Nullable AssertionError> failure = new AtomicReference<>();
   private final Multiset<String> results = TreeMultiset.create();
   private final Map<Role, ManagedChannel> channels = new EnumMap<>(Role.class);
@@ -192,7 +194,17 @@ final class FuzzedNode {
    * learn the canary from the node's comparisons, and a response may repeat its request.
    */
   boolean containsCanary(byte[] bytes) {
-    return new String(bytes, ISO_8859_1).contains(canary);
+    return canarySpellings.stream().anyMatch(new String(bytes, ISO_8859_1)::contains);
+  }
+
+  /** Returns a string, and a part of its Base64 encoding for each alignment within a value. */
+  private static List<String> spellings(String text) {
+    var all = new ArrayList<>(List.of(text));
+    for (var offset = 0; offset < 3; offset++) {
+      var wholeGroups = text.substring(offset, offset + (text.length() - offset) / 3 * 3);
+      all.add(Base64.getEncoder().encodeToString(wholeGroups.getBytes(ISO_8859_1)));
+    }
+    return all;
   }
 
   /** Returns whether a request could change the targets' users, or make the node call a host. */

@@ -18,6 +18,7 @@ import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
+import io.quorate.etcd.proto.WatchRequest;
 import io.quorate.proto.StatusDetails;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.NodeGrpc;
@@ -78,12 +79,13 @@ public final class GrpcFuzzer {
     findMethods();
     var seeds = GrpcSeeds.byMethod(node.groupId());
     for (var method : METHODS) {
-      NEVER_SUCCEEDED.add(method.getFullMethodName());
+      if (!isEtcd(method) || seeds.containsKey(method)) {
+        NEVER_SUCCEEDED.add(method.getFullMethodName());
+      }
       for (var text : seeds.getOrDefault(method, List.of(""))) {
-        var request = prototype(method).newBuilderForType();
-        TextFormat.merge(text, request);
-        SEEDS.put(method, request.build());
-        var bytes = request.build().toByteArray();
+        var request = parseText(method, text);
+        SEEDS.put(method, request);
+        var bytes = request.toByteArray();
         for (var role : Role.values()) {
           for (var changes = 0; changes <= (mayCall(role, method) ? 1 : 0); changes++) {
             Workspace.addSeed(bytes, role.selector(), METHODS.indexOf(method), changes);
@@ -96,8 +98,8 @@ public final class GrpcFuzzer {
   /** Lists the methods of all generated services, so that new ones are fuzzed automatically. */
   private static void findMethods() throws IOException, ReflectiveOperationException {
     var classPath = ClassPath.from(KvGrpc.class.getClassLoader());
-    for (var type : classPath.getTopLevelClassesRecursive("io.quorate.proto")) {
-      if (type.getName().endsWith("Grpc")) {
+    for (var type : classPath.getTopLevelClassesRecursive("io.quorate")) {
+      if (type.getName().matches(".*\\.proto\\..*Grpc")) {
         var service = type.load().getMethod("getServiceDescriptor").invoke(null);
         METHODS.addAll(((ServiceDescriptor) service).getMethods());
       }
@@ -129,10 +131,16 @@ public final class GrpcFuzzer {
       return;
     }
     var requests = new ArrayList<byte[]>();
-    if (message instanceof TailRequest tail && !tail.hasStart()) {
+    if ((message instanceof TailRequest tail && !tail.hasStart())
+        || message instanceof WatchRequest) {
       requests.add(SEEDS.get(method).getFirst().toByteArray());
     }
     requests.add(request);
+    if (message instanceof WatchRequest) {
+      // Varies what follows on the same stream, such as a cancellation or a progress request.
+      requests.add(
+          new MessageMutator(Arrays.hashCode(input)).pick(SEEDS.get(method)).toByteArray());
+    }
     check(role, method, message != null, send(role, method, requests));
   }
 
@@ -145,6 +153,15 @@ public final class GrpcFuzzer {
     }
   }
 
+  static Message parseText(MethodDescriptor<?, ?> method, String text)
+      throws TextFormat.ParseException {
+    return TextFormat.parse(text, prototype(method).getClass());
+  }
+
+  private static boolean isEtcd(MethodDescriptor<?, ?> method) {
+    return !method.getFullMethodName().startsWith("quorate.");
+  }
+
   private static Message prototype(MethodDescriptor<?, ?> method) {
     var marshaller = (MethodDescriptor.PrototypeMarshaller<?>) method.getRequestMarshaller();
     return (Message) requireNonNull(marshaller.getMessagePrototype());
@@ -154,7 +171,7 @@ public final class GrpcFuzzer {
       Role role, MethodDescriptor<?, T> method, List<byte[]> requests) {
     var raw = method.toBuilder(new RawMarshaller(), method.getResponseMarshaller()).build();
     var isTail = method.equals(LogShippingGrpc.getTailMethod());
-    var endless = isTail || method.equals(WatchGrpc.getWatchMethod());
+    var endless = isTail || method.getFullMethodName().matches(".*/(Watch|Observe)");
     var options =
         CallOptions.DEFAULT.withDeadlineAfter(
             endless ? FuzzedNode.STREAM_TIMEOUT : FuzzedNode.TIMEOUT);
@@ -179,7 +196,9 @@ public final class GrpcFuzzer {
     // gRPC itself answers an unparsable request with INTERNAL or UNKNOWN.
     var crashed =
         status.getCode() == Status.Code.INTERNAL
-            || (status.getCode() == Status.Code.UNKNOWN && !response.hasDetails);
+            || (status.getCode() == Status.Code.UNKNOWN
+                && !response.hasDetails
+                && !EtcdSeeds.isLockError(String.valueOf(status.getDescription())));
     if (response.internalError || (parsable && crashed)) {
       throw new AssertionError(method.getFullMethodName() + " had an internal error: " + status);
     }
@@ -191,6 +210,7 @@ public final class GrpcFuzzer {
   }
 
   private static boolean mayCall(Role role, MethodDescriptor<?, ?> method) {
+    if (isEtcd(method)) return EtcdSeeds.mayCall(role, method);
     return switch (requireNonNull(method.getServiceName())) {
       case NodeGrpc.SERVICE_NAME -> false;
       case LogShippingGrpc.SERVICE_NAME -> role == Role.MIRROR;

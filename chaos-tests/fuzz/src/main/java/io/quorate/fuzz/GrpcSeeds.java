@@ -36,6 +36,11 @@ final class GrpcSeeds {
       transaction {compares {key: 'NAME/a' revision: 1 relation: GREATER} \
         compares {key: 'NAME/a' create_revision: 0 relation: NOT_EQUAL} \
         then {update_documents {collection: 'NAME' ids: 'a' unset: 'q'}}}
+      transaction {compares {key: 'NAME/' end: 'NAME0' version: 0 relation: GREATER} \
+        then {transaction {then {get_range {RANGE}} otherwise {delete {key: 'app/b'}}}}}
+      put {key: 'NAME/a' keep_value: true keep_lease: true return_previous: true}
+      delete_range {start: 'NAME/b' end: 'NAME/c' complete: true return_previous: true}
+      compact {revision: 2}
       lease_grant {lease_id: 7 ttl_ms: 5000}
       lease_keep_alive {lease_id: 7}
       lease_revoke {lease_id: 7}
@@ -62,11 +67,22 @@ final class GrpcSeeds {
 
   private static final String SCAN = "start: 'NAME/' end: 'NAME0' limit: 1 pin: true";
 
+  private static final String RANGE =
+      "start: 'NAME/' end: 'NAME0' limit: 2 order: VALUE descending: true count: true min_revision:"
+          + " 1";
+
   private static final String READS =
       """
       get {key: 'NAME/a'} options {consistency: BOUNDED max_staleness_ms: 1000}
       multi_get {keys: 'app/a' keys: 'NAME/a'} options {consistency: EVENTUAL}
       scan {SCAN}
+      scan {SCAN at_revision: 9}
+      get {key: 'NAME/a' at_revision: 9}
+      get_range {RANGE}
+      get_range {RANGE at_revision: 9}
+      transaction {compares {key: 'app/' end: 'app0' exists: true} \
+        then {transaction {then {get_range {RANGE at_revision: 9}} then {get {key: 'NAME/a'}}}}}
+      history {}
       scan {collection: 'NAME' limit: 1 pin: true}
       lease_get {lease_id: 7}
       lease_get {lease_id: 7 keys: true}
@@ -93,6 +109,8 @@ final class GrpcSeeds {
       key: 'NAME/a' keys_only: true options {consistency: EVENTUAL}
       prefix: 'NAME/' snapshot {}
       prefix: 'NAME/' cursor: 'a'
+      range {start: 'NAME/' end: 'NAME0'} snapshot {}
+      range {start: 'NAME/' end: 'NAME0'} start_revision: 9 previous: true whole_transactions: true
       collection: 'NAME' snapshot {}
       collection: 'NAME' after {term: 1 index: 1}
       """;
@@ -118,7 +136,10 @@ final class GrpcSeeds {
 
   private GrpcSeeds() {}
 
-  /** Returns the requests by method. The first request for Tail starts the stream. */
+  /**
+   * Returns the requests by method. The first request for Tail, and for etcd's Watch, starts the
+   * stream.
+   */
   static Map<MethodDescriptor<?, ?>, List<String>> byMethod(String groupId) {
     var frames =
         new ArrayList<>(
@@ -162,13 +183,15 @@ final class GrpcSeeds {
     seeds.put(SnapshotsGrpc.getOpenMethod(), open);
     seeds.put(SnapshotsGrpc.getReadMethod(), read);
     seeds.put(SnapshotsGrpc.getCloseMethod(), close);
+    EtcdSeeds.ALL.forEach(seed -> seeds.put(seed.method(), seed.requests()));
     return seeds;
   }
 
-  private static List<String> expand(String format, String lines) {
+  static List<String> expand(String format, String lines) {
     return lines
         .replace("FILTER", FILTER)
         .replace("SCAN", SCAN)
+        .replace("RANGE", RANGE)
         .replace("TRACE", TRACE)
         .replace("URL", Workspace.CLOSED_URL)
         .lines()

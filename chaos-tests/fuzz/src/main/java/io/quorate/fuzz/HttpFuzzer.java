@@ -3,9 +3,11 @@ package io.quorate.fuzz;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.util.stream.Collectors.joining;
 
+import com.google.protobuf.util.JsonFormat;
 import io.quorate.fuzz.HttpConnection.Request;
 import io.quorate.fuzz.HttpRequestGenerator.Operation;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -31,11 +33,13 @@ public final class HttpFuzzer {
   private static final List<String> METHODS =
       List.of("GET", "POST", "DELETE", "PUT", "PATCH", "HEAD", "OPTIONS");
   private static final Pattern PUBLIC_PATHS =
-      Pattern.compile("/(livez|readyz|health|writable|leader|primary|replica)/?|/console(/.*)?");
+      Pattern.compile(
+          "/(livez|readyz|health|writable|leader|primary|replica|version)/?|/console(/.*)?"
+              + "|/v3(alpha|beta)?/cluster/member/list");
   private static final Pattern HEADER =
       Pattern.compile("(?i)(?!content-length|transfer-encoding|expect|upgrade)[a-z-]+:\\P{Cntrl}*");
   private static final Pattern INTERNAL_ERROR_EVENT =
-      Pattern.compile("\nevent: error\ndata: .*\"code\":\"INTERNAL\"");
+      Pattern.compile("\nevent: error\ndata: .*\"code\":\"INTERNAL\"|\"(grpc_)?code\":13\\b");
 
   /**
    * The operations that would disable the node or make it call a host. Only other roles call them.
@@ -52,6 +56,7 @@ public final class HttpFuzzer {
       GET /
       GET /console
       GET /console/vendor/htm.js
+      GET /version
       OPTIONS /readyz
       HEAD /v1/watch?key=NAME/a
       GET /v1/watch?prefix=NAME&snapshot=true
@@ -85,6 +90,8 @@ public final class HttpFuzzer {
       Authorization: Bearer $TOKEN
       Authorization: Bearer $IDAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA
       Authorization: Basic dTpw
+      Authorization: $TOKEN
+      Grpc-Metadata-Token: $TOKEN|Grpc-Metadata-Hasleader: true
       Idempotency-Key: a
       If-Match: "1"
       If-None-Match: W/"a"
@@ -100,6 +107,7 @@ public final class HttpFuzzer {
       GET /console/
       GET /v1/watch?key=app/a
       PUT /v1/keys/app/a {"value":"v"}
+      POST /v3beta/kv/range {"key":"YXBwL2E="}
       """;
 
   private static final Set<String> NEVER_SUCCEEDED = new TreeSet<>();
@@ -127,6 +135,7 @@ public final class HttpFuzzer {
         if (role == Role.ADMIN) addSeed(role, generator.generate(operations.get(i), i));
       }
     }
+    addGatewaySeeds();
     for (var role : List.of(Role.RESTRICTED, Role.ADMIN)) {
       for (var name : List.of("app", "secret")) {
         for (var line : SEEDS.replace("NAME", name).lines().toList()) addSeed(role, line, "");
@@ -136,6 +145,22 @@ public final class HttpFuzzer {
       for (var line : HEADER_SEEDS.lines().toList()) {
         for (var header : HEADERS.lines().toList())
           addSeed(role, line, header.replace('|', '\n') + "\n");
+      }
+    }
+  }
+
+  private static void addGatewaySeeds() throws IOException {
+    var printer =
+        JsonFormat.printer().preservingProtoFieldNames().omittingInsignificantWhitespace();
+    for (var seeds : EtcdSeeds.ALL) {
+      NEVER_SUCCEEDED.add(seeds.path());
+      var bodies = new ArrayList<String>();
+      for (var text : seeds.requests())
+        bodies.add(printer.print(GrpcFuzzer.parseText(seeds.method(), text)));
+      // The body of a stream may have several requests.
+      if (!seeds.method().getType().clientSendsOneMessage()) bodies.add(String.join("\n", bodies));
+      for (var role : Role.values()) {
+        for (var body : bodies) addSeed(role, new Request("POST", seeds.path(), "", body));
       }
     }
   }
@@ -171,11 +196,13 @@ public final class HttpFuzzer {
     var status = response.isEmpty() ? "no response" : response.split(" ", 3)[1];
     node.check(role, status, response.getBytes(ISO_8859_1));
     generator.observe(response);
-    if (status.equals("500") || INTERNAL_ERROR_EVENT.matcher(response).find()) {
+    if ((status.equals("500") && !EtcdSeeds.isLockError(response))
+        || INTERNAL_ERROR_EVENT.matcher(response).find()) {
       throw new AssertionError(request + " had an internal error: " + response);
     }
     if (!status.startsWith("2")) return;
     operations.forEach(operation -> NEVER_SUCCEEDED.remove(operation.id()));
+    NEVER_SUCCEEDED.remove(request.path());
     if (!maySucceed(role, request, operations)) {
       throw new AssertionError(request + " succeeded for " + role);
     }

@@ -58,6 +58,7 @@ final class Workspace {
     settings.put("election.warm_up", "false");
     settings.put("disk.ballast_bytes", "0");
     settings.put("auth.required", "true");
+    settings.put("etcd.enabled", "true");
     // Without an endpoint, the node ignores the trace context of a request.
     settings.put("tracing.endpoint", CLOSED_URL);
     return NodeConfig.load(null, Map.of(), settings);
