@@ -66,7 +66,7 @@ final class EtcdWatch {
   WatchResponse.@Nullable Builder translate(io.quorate.proto.v1.WatchResponse page) {
     delivered = Math.max(delivered, page.getRevision());
     WatchResponse.Builder response = WatchResponse.newBuilder().setWatchId(id);
-    for (WatchEvent event : page.getEventsList()) {
+    for (WatchEvent event : WatchMessages.withCommittedPrevious(page.getEventsList())) {
       if (event.getRevision() >= start && (WatchMessages.isPut(event) ? puts : deletes)) {
         response.addEvents(WatchMessages.toEtcd(event, compactRevision));
       }

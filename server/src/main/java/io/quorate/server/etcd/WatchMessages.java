@@ -13,6 +13,7 @@ import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RpcException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 
@@ -47,6 +48,33 @@ final class WatchMessages {
 
   static boolean isPut(WatchEvent event) {
     return event.getType() == WatchEvent.Type.PUT;
+  }
+
+  /**
+   * Replaces the previous values that existed only within a transaction. etcd reports the value
+   * from before the revision, whereas a native event has the one that its step replaced.
+   */
+  static List<WatchEvent> withCommittedPrevious(List<WatchEvent> events) {
+    if (events.stream().noneMatch(WatchMessages::replacesOwnRevision)) {
+      return events;
+    }
+    var firstChanges = new HashMap<ByteString, WatchEvent>();
+    var result = new ArrayList<WatchEvent>();
+    for (WatchEvent event : events) {
+      WatchEvent first =
+          firstChanges.merge(
+              event.getKv().getKey(), event, (a, b) -> a.getRevision() == b.getRevision() ? a : b);
+      WatchEvent.Builder copy = event.toBuilder().clearPrevious();
+      if (event.hasPrevious() && first.hasPrevious()) {
+        copy.setPrevious(first.getPrevious());
+      }
+      result.add(copy.build());
+    }
+    return result;
+  }
+
+  private static boolean replacesOwnRevision(WatchEvent event) {
+    return event.getPrevious().getRevision() == event.getRevision();
   }
 
   static Event toEtcd(WatchEvent change, long compactRevision) {
