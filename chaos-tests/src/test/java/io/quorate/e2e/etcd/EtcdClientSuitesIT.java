@@ -1,0 +1,138 @@
+package io.quorate.e2e.etcd;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.chaos.Clusters;
+import io.quorate.chaos.TestLog;
+import io.quorate.chaos.Tier;
+import io.quorate.chaos.cluster.Cluster;
+import io.quorate.chaos.cluster.ClusterNode;
+import java.nio.file.Path;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs the test suites that Debian ships with the Python libraries etcd3gw and tooz. No test is
+ * excluded for an administrative call, because the suites only read the status and the member list.
+ */
+class EtcdClientSuitesIT {
+  /**
+   * A test of tooz that expects a lease to expire within one second, which a busy machine can miss.
+   */
+  private static final String TIMED_TEST = "test_timeout";
+
+  /**
+   * Fails with the gRPC driver on any server: python-etcd3 cannot wait for a lock with tenacity 8.
+   */
+  private static final String BROKEN_TEST = "test_get_lock_concurrency_locking_same_lock";
+
+  private enum Suite {
+    ETCD3GW("etcd3gw.tests.test_etcd3gw", 22),
+    TOOZ_GRPC("tooz.tests.test_coordination", 49),
+    TOOZ_GATEWAY("tooz.tests.test_coordination", 52);
+
+    final String module;
+
+    /** How many untimed tests pass against etcd. tooz skips features that a driver lacks. */
+    final int passes;
+
+    Suite(String module, int passes) {
+      this.module = module;
+      this.passes = passes;
+    }
+  }
+
+  @RegisterExtension final Clusters clusters = new Clusters();
+  @TempDir private Path directory;
+
+  /** Uses one node, because these clients do not retry after a leader change. */
+  @Test
+  void theSuitesPass() throws Exception {
+    ClusterNode node = clusters.start(EtcdCluster.named("etcd-suites").nodes(1)).node(1);
+    run(node.address(), node.http(), "not " + TIMED_TEST)
+        .forEach(
+            (suite, output) -> {
+              assertEquals(Set.of(), tests(output, "failed"), output);
+              assertEquals(suite.passes, tests(output, "passed").size(), output);
+            });
+  }
+
+  @Test
+  @Tag(Tier.ETCD)
+  void aFollowerPassesEveryTestThatEtcdPasses() throws Exception {
+    Map<Suite, String> reference;
+    try (var etcd = RealEtcd.start(directory)) {
+      reference = run(etcd.address(), etcd.address(), "test_");
+    }
+    ClusterNode node =
+        clusters
+            .start(Cluster.named("etcd-suites").set("etcd.enabled", "true"))
+            .followers()
+            .getFirst();
+    Map<Suite, String> actual = run(node.address(), node.http(), "test_");
+    reference.forEach(
+        (suite, etcdOutput) -> {
+          String output = actual.getOrDefault(suite, "");
+          Set<String> expected = tests(etcdOutput, "passed");
+          Set<String> passed = tests(output, "passed");
+          TestLog.line(
+              "%s: etcd passes %d tests, and Quorate %d", suite, expected.size(), passed.size());
+          assertTrue(expected.size() >= suite.passes, etcdOutput);
+          expected.removeAll(passed);
+          assertEquals(Set.of(), expected, output);
+        });
+  }
+
+  /** Runs the suites concurrently, because they mostly sleep, and returns their output. */
+  private Map<Suite, String> run(String grpc, String gateway, String filter) throws Exception {
+    String root = Program.installed("debian/etcd-suites");
+    String script = Path.of("src/test/python/run_etcd_suite.py").toAbsolutePath().toString();
+    var programs = new EnumMap<Suite, Program>(Suite.class);
+    try {
+      for (Suite suite : Suite.values()) {
+        String url =
+            suite == Suite.TOOZ_GRPC
+                ? "etcd3://" + grpc
+                : "etcd3+http://" + gateway + "?api_version=v3";
+        programs.put(
+            suite,
+            new Program(
+                directory,
+                Map.of("LD_LIBRARY_PATH", Program.libraryPath(root), "TOOZ_TEST_URL", url),
+                List.of(
+                    root + "/usr/bin/python3",
+                    "-I",
+                    script,
+                    gateway,
+                    suite.module,
+                    "-k",
+                    suite == Suite.TOOZ_GRPC ? filter + " and not " + BROKEN_TEST : filter)));
+      }
+      var outputs = new EnumMap<Suite, String>(Suite.class);
+      for (var entry : programs.entrySet()) {
+        outputs.put(entry.getKey(), entry.getValue().awaitSuccess());
+      }
+      return outputs;
+    } finally {
+      programs.values().forEach(Program::close);
+    }
+  }
+
+  private static Set<String> tests(String output, String outcome) {
+    String prefix = "OUTCOME " + outcome + " ";
+    return output
+        .lines()
+        .filter(line -> line.startsWith(prefix))
+        .map(line -> line.substring(prefix.length()))
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+}
