@@ -4,7 +4,8 @@ package io.quorate.change;
  * The retention limits of the change log, by count, size and age. An operation counts once for each
  * change that it made.
  *
- * @param disksFull whether the disks are full, which lowers the size and age limits
+ * @param disksFull whether the disks are full, which lowers the size and age limits, and exempts no
+ *     revision
  * @param keepsLastRevision whether the last revision is exempt from the age limit. etcd's clients
  *     start a watch at the revision of a read, however long the cluster has been idle
  */
@@ -20,6 +21,7 @@ public record ChangeLogRetention(
     if (disksFull) {
       bytes = Math.min(bytes, FULL_DISK_BYTES);
       ageMs = Math.min(ageMs, FULL_DISK_AGE_MS);
+      keepsLastRevision = false;
     }
   }
 }

@@ -33,6 +33,17 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ChangeLogTest extends EngineFixture {
   @Test
+  void fullDisksAlsoTrimTheLastRevision() {
+    driver.run(new Command.Configure(0, 0, 0, 0, 0, 0).withFlags(true, true, true));
+    driver.put("k", "v");
+    driver.timeMs += 2 * ChangeLogRetention.FULL_DISK_AGE_MS;
+    driver.run(new Command.Noop());
+    try (StateView view = driver.engine.view()) {
+      assertEquals(view.operations() + 1, view.firstChange());
+    }
+  }
+
+  @Test
   void recordsChangesInOrderAndMarksTheLastOfEachOperation() {
     driver.entry(
         ProposedCommand.of(new Command.Noop()),
