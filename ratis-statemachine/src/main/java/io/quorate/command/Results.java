@@ -25,9 +25,9 @@ public final class Results {
       OperationResult.newBuilder().setResolve(ResolveResult.getDefaultInstance()).build();
 
   /**
-   * The result of a command that was skipped because earlier commands in the same log entry reached
-   * the entry's work limit. The command had no effect, and this result is not recorded for
-   * deduplication. The leader proposes the command again.
+   * The result of a command that was skipped because earlier commands or expiries in the same log
+   * entry reached the entry's work limit. The command had no effect, and this result is not
+   * recorded for deduplication. The leader proposes the command again.
    */
   public static final OperationResult DEFERRED =
       rejected(

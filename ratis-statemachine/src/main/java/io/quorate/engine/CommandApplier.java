@@ -312,6 +312,10 @@ final class CommandApplier {
       if (expireKeysOf(proposed.operation(), ordinal)) {
         batch.budget().beginOperation();
         result = execute(proposed, ordinal);
+      } else if (batch.budget().hasMadeProgress()) {
+        // The next attempt finds fewer expired keys. A mere trickle of them must not cause retries,
+        // because an operation that can never fit would then delay all other writes.
+        return Results.DEFERRED;
       } else {
         result = batch.budget().rejection();
       }

@@ -111,15 +111,15 @@ public final class KvTable {
 
     @Override
     void scan(Bytes start, Bytes end, boolean descending, Predicate<Row> visitor) {
-      // The seek is work even if it finds nothing.
-      batch.budget().read(start.size());
+      batch.budget().seek();
       var due = new ArrayList<KeyValue>();
       super.scan(
           start,
           end,
           descending,
           row -> {
-            if (isExhausted()) {
+            // This leaves room to delete some of the due keys, which then exhausts the budget.
+            if (batch.budget().isExhaustedAfter(due.size(), 0)) {
               return false;
             }
             boolean expired = mayHaveExpiredKeys() && row.load(false).ttlMs() <= 0;
@@ -344,8 +344,12 @@ public final class KvTable {
    */
   public OperationResult deleteRange(DeleteRange range, boolean atomic) {
     var chunk = new Chunk(range);
-    batch.scan(
-        ColumnFamily.KV, Bytes.copyOf(range.getStart()), Bytes.copyOf(range.getEnd()), chunk);
+    Bytes start = Bytes.copyOf(range.getStart());
+    Bytes end = Bytes.copyOf(range.getEnd());
+    if (!KeySource.isSingleKey(start, end)) {
+      batch.budget().seek();
+    }
+    batch.scan(ColumnFamily.KV, start, end, chunk);
     if (atomic && !chunk.resume.isEmpty() && chunk.records.size() < chunk.limit) {
       return Results.rejected(
           ErrorCode.TOO_LARGE,

@@ -38,6 +38,8 @@ public final class WorkBudget {
   private static final long VALUE_DECODED = UNIT / 16;
   private static final long VALUE_COMPARED = UNIT / 4;
   private static final long VECTOR_COMPONENT = UNIT / 128;
+  private static final long SEEK = 96 * UNIT;
+  private static final long MIN_PROGRESS = 64 * UNIT;
 
   private long used;
 
@@ -73,6 +75,16 @@ public final class WorkBudget {
     recordsWritten++;
     used += UNIT;
     extendWrite(bytes);
+  }
+
+  /** Counts a scan's fixed cost, in place of its tombstones, which differ between nodes. */
+  public void seek() {
+    used += SEEK;
+  }
+
+  /** Returns whether the current operation has written enough to justify another log entry. */
+  public boolean hasMadeProgress() {
+    return recordsWritten * UNIT + bytesWritten * BYTE_WRITTEN >= MIN_PROGRESS;
   }
 
   /** Counts further bytes of a record whose write has been counted. */

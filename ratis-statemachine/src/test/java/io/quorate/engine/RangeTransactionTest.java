@@ -25,7 +25,7 @@ class RangeTransactionTest extends EngineFixture {
 
   @Test
   void aWriteFailsAsAWholeIfARangeExceedsTheWorkLimit() {
-    fill(17_000, "v");
+    fill(17_000, "value: 'v'");
     for (String part :
         List.of(
             "compares { end: '' version: 1 }",
@@ -42,6 +42,35 @@ class RangeTransactionTest extends EngineFixture {
     assertEquals(17_000, read("get_range { count_only: true }", 0).getGetRange().getCount());
     var deleted = write("transaction { then { delete_range { end: 'k02600' complete: true } } }");
     assertEquals(2600, deleted.getTransaction().getResults(0).getDeleteRange().getDeleted());
+  }
+
+  @Test
+  void theWorkLimitBoundsTheNumberOfSeeks() {
+    String compare = "compares { key: 'a' end: 'b' exists: false } ";
+    for (String part :
+        List.of(
+            compare,
+            "then { get_range { start: 'a' end: 'b' } }",
+            "then { delete_range { start: 'a' end: 'b' complete: true } }")) {
+      assertTooLarge("transaction { " + part.repeat(200) + " }");
+      assertTrue(
+          write("transaction { " + compare.repeat(16) + part.repeat(128) + " }").hasTransaction());
+      String singleKey = part.replace("'b'", "'a\\0'");
+      assertTrue(write("transaction { " + singleKey.repeat(512) + " }").hasTransaction());
+    }
+  }
+
+  @Test
+  void aBacklogOfExpiredKeysDefersATransaction() {
+    fill(17_000, "ttl_ms: 1000");
+    driver.timeMs += 1000;
+    OperationResult result = Results.DEFERRED;
+    for (int i = 0; i < 20 && result.equals(Results.DEFERRED); i++) {
+      result =
+          write("transaction { compares { end: '' exists: false } then { put { key: 'a' } } }");
+    }
+    assertTrue(result.getTransaction().getSucceeded(), result.toString());
+    assertEquals(List.of("a"), keys(read("get_range {}", 1000)));
   }
 
   @Test
@@ -64,7 +93,7 @@ class RangeTransactionTest extends EngineFixture {
 
   @Test
   void aSortWithALimitReservesMemoryOnlyForItsResult() {
-    fill(2000, "v".repeat(1000));
+    fill(2000, "value: '" + "v".repeat(1000) + "'");
     var reserved = new AtomicLong();
     try (StateView view = driver.engine.view()) {
       var newest = parse("get_range { order: REVISION descending: true limit: 2 }");
@@ -147,11 +176,11 @@ class RangeTransactionTest extends EngineFixture {
     assertTrue(read(exists, 0).getTransaction().getSucceeded());
   }
 
-  private void fill(int count, String value) {
+  private void fill(int count, String fields) {
     for (int first = 0; first < count; first += 500) {
       var steps = new StringBuilder();
       for (int i = first; i < first + 500; i++) {
-        steps.append("then { put { key: 'k%05d' value: '%s' } }".formatted(i, value));
+        steps.append("then { put { key: 'k%05d' %s } }".formatted(i, fields));
       }
       write("transaction { " + steps + " }");
     }
