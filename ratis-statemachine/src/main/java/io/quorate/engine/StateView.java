@@ -37,7 +37,6 @@ import io.quorate.proto.v1.CollectionList;
 import io.quorate.proto.v1.CountDocuments;
 import io.quorate.proto.v1.DocumentList;
 import io.quorate.proto.v1.GetDocuments;
-import io.quorate.proto.v1.GetRange;
 import io.quorate.proto.v1.History;
 import io.quorate.proto.v1.ListChanges;
 import io.quorate.proto.v1.ListCollections;
@@ -206,20 +205,22 @@ public final class StateView implements AutoCloseable {
    * revision 0. It supports only gets of single keys, scans and sizes within that range, and does
    * not have to be closed.
    *
+   * @param needsValues if false, the view may return records with empty values
    * @throws RevisionUnavailableException if the revision is too old, discarded or not reached yet
    */
-  public StateView at(long revision, Bytes start, Bytes end) {
-    return at(revision, start, end, undoLog());
+  public StateView at(long revision, Bytes start, Bytes end, boolean needsValues) {
+    var read = new UndoLog.Read(revision, start, end, needsValues);
+    return at(read, undoLog(List.of(read)));
   }
 
-  private StateView at(long revision, Bytes start, Bytes end, UndoLog undo) {
-    return revision == 0
+  private StateView at(UndoLog.Read read, UndoLog undo) {
+    return read.revision() == 0
         ? this
-        : new StateView(state, meter, undo.rewind(revision, start, end), head, cache, generation);
+        : new StateView(state, meter, undo.rewind(read), head, cache, generation);
   }
 
-  private UndoLog undoLog() {
-    return new UndoLog(this, reader, meter, head.timeMs());
+  private UndoLog undoLog(List<UndoLog.Read> reads) {
+    return new UndoLog(this, reader, meter, head.timeMs(), reads);
   }
 
   public Optional<KeyValue> get(Bytes key) {
@@ -264,29 +265,22 @@ public final class StateView implements AutoCloseable {
    * @param maxBytes the limit on {@link Results#valueBytes}, above which the result is a rejection
    */
   public OperationResult evaluate(Operation operation, long maxBytes) {
-    UndoLog undo = undoLog();
-    return operation.hasTransaction()
-        ? new TransactionPlan(operation.getTransaction(), keys(), reader)
-            .run(maxBytes, (step, usedBytes) -> evaluateStep(step, undo, maxBytes, usedBytes))
-        : evaluateStep(operation, undo, maxBytes, 0);
+    if (!operation.hasTransaction()) {
+      return evaluateStep(operation, undoLog(List.of(UndoLog.Read.of(operation))), maxBytes, 0);
+    }
+    var plan = new TransactionPlan(operation.getTransaction(), keys(), reader);
+    UndoLog undo = undoLog(plan.steps().stream().map(UndoLog.Read::of).toList());
+    return plan.run(maxBytes, (step, usedBytes) -> evaluateStep(step, undo, maxBytes, usedBytes));
   }
 
   private OperationResult evaluateStep(
       Operation step, UndoLog undo, long maxBytes, long usedBytes) {
+    var read = UndoLog.Read.of(step);
+    KeySource source = at(read, undo).keys();
     if (step.hasGetRange()) {
-      GetRange range = step.getGetRange();
-      StateView source =
-          at(
-              range.getAtRevision(),
-              Bytes.copyOf(range.getStart()),
-              Bytes.copyOf(range.getEnd()),
-              undo);
-      return RangeQuery.run(source.keys(), range, maxBytes, usedBytes);
+      return RangeQuery.run(source, step.getGetRange(), maxBytes, usedBytes);
     }
-    Bytes key = Bytes.copyOf(step.getGet().getKey());
-    StateView source =
-        at(step.getGet().getAtRevision(), key, key.concat(Bytes.wrap(new byte[1])), undo);
-    OperationResult result = Results.found(source.keys().get(key));
+    OperationResult result = Results.found(source.get(read.start()));
     reader.retain((long) RangeQuery.COPIES * result.getSerializedSize());
     return result;
   }

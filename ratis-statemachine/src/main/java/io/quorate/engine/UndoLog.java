@@ -5,13 +5,22 @@ import io.quorate.command.Bytes;
 import io.quorate.kv.KeySource;
 import io.quorate.kv.PastKeys;
 import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.GetRange;
 import io.quorate.proto.v1.KeyValue;
+import io.quorate.proto.v1.Operation;
 import io.quorate.store.StateReader;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Reconstructs keys at past revisions from the previous records in the change log. One instance
- * serves one request, so that the steps of a transaction share its limits. Not thread-safe.
+ * serves one request, so that the steps of a transaction share its limits, and one pass for each
+ * revision. Not thread-safe.
  */
 final class UndoLog {
   private static final int MAX_CHANGES = 250_000;
@@ -23,26 +32,53 @@ final class UndoLog {
   private static final int CHANGE_OVERHEAD_BYTES = 512;
   private static final int RECORD_OVERHEAD_BYTES = 160;
 
+  /** A read of the keys in [start, end). Revision 0 is the current one. */
+  record Read(long revision, Bytes start, Bytes end, boolean needsValues) {
+    static Read of(Operation step) {
+      if (step.hasGet()) {
+        Bytes key = Bytes.copyOf(step.getGet().getKey());
+        Bytes end = key.concat(Bytes.wrap(new byte[1]));
+        return new Read(step.getGet().getAtRevision(), key, end, true);
+      }
+      GetRange range = step.getGetRange();
+      boolean byValue = range.getOrder() == GetRange.Order.VALUE;
+      return new Read(
+          range.getAtRevision(),
+          Bytes.copyOf(range.getStart()),
+          Bytes.copyOf(range.getEnd()),
+          !range.getCountOnly() && (byValue || !range.getKeysOnly()));
+    }
+  }
+
   private final StateView view;
   private final StateReader reader;
   private final ReadMeter meter;
   private final long timeMs;
+  private final List<Read> reads;
+  private final Map<Long, PastKeys> byRevision = new HashMap<>();
   private long changes;
   private long changeBytes;
   private long restoredBytes;
 
-  UndoLog(StateView view, StateReader reader, ReadMeter meter, long timeMs) {
+  UndoLog(StateView view, StateReader reader, ReadMeter meter, long timeMs, List<Read> reads) {
     this.view = view;
     this.reader = reader;
     this.meter = meter;
     this.timeMs = timeMs;
+    this.reads = reads;
   }
 
-  /** See {@link StateView#at}. */
-  StateReader rewind(long revision, Bytes start, Bytes end) {
-    if (checkAvailable(revision) == view.revision() || isUnchangedKey(revision, start, end)) {
-      return reader;
-    }
+  /** Returns the keys for one of the request's reads. See {@link StateView#at}. */
+  StateReader rewind(Read read) {
+    return checkAvailable(read.revision) == view.revision() || isUnchangedKey(read)
+        ? reader
+        : byRevision.computeIfAbsent(read.revision, this::restore);
+  }
+
+  private PastKeys restore(long revision) {
+    List<Read> ranges = reads.stream().filter(read -> read.revision == revision).toList();
+    Predicate<Bytes> needsKey = union(ranges.stream());
+    Predicate<Bytes> needsValue = union(ranges.stream().filter(Read::needsValues));
     long next = view.searchChanges(change -> change.getRevision() > revision);
     changes += view.operations() + 1 - next;
     var past = new PastKeys(reader, revision, timeMs);
@@ -50,10 +86,12 @@ final class UndoLog {
       List<ChangeRecord> page = readPage(next, revision);
       for (ChangeRecord record : page) {
         KeyValue previous = record.change().getPrevious();
+        Bytes key = Bytes.copyOf(previous.getKey());
         // Only the first later change of a key replaces a record that is old enough.
         if (record.change().hasPrevious()
             && previous.getRevision() <= revision
-            && contains(start, end, Bytes.copyOf(previous.getKey()))) {
+            && needsKey.test(key)) {
+          previous = needsValue.test(key) ? previous : previous.toBuilder().clearValue().build();
           reserve(previous, revision);
           past.restore(previous);
         }
@@ -85,9 +123,9 @@ final class UndoLog {
     return equivalent;
   }
 
-  private boolean isUnchangedKey(long revision, Bytes start, Bytes end) {
-    return KeySource.isSingleKey(start, end)
-        && view.get(start).filter(record -> record.revision() <= revision).isPresent();
+  private boolean isUnchangedKey(Read read) {
+    return KeySource.isSingleKey(read.start, read.end)
+        && view.get(read.start).filter(record -> record.revision() <= read.revision).isPresent();
   }
 
   private List<ChangeRecord> readPage(long from, long revision) {
@@ -115,8 +153,24 @@ final class UndoLog {
     reader.retain(bytes);
   }
 
-  private static boolean contains(Bytes start, Bytes end, Bytes key) {
-    return start.compareTo(key) <= 0 && (end.isEmpty() || key.compareTo(end) < 0);
+  /** Returns a test, which takes logarithmic time, for whether any of the ranges has a key. */
+  private static Predicate<Bytes> union(Stream<Read> ranges) {
+    var endByStart = new TreeMap<Bytes, Bytes>();
+    for (Read range : ranges.sorted(Comparator.comparing(Read::start)).toList()) {
+      var last = endByStart.lastEntry();
+      // A range that lies within an earlier one is omitted.
+      if (last == null || (!last.getValue().isEmpty() && isBefore(last.getValue(), range.end))) {
+        endByStart.put(range.start, range.end);
+      }
+    }
+    return key -> {
+      var range = endByStart.floorEntry(key);
+      return range != null && isBefore(key, range.getValue());
+    };
+  }
+
+  private static boolean isBefore(Bytes key, Bytes end) {
+    return end.isEmpty() || key.compareTo(end) < 0;
   }
 
   private static RevisionUnavailableException expired(long revision, String reason) {

@@ -108,7 +108,7 @@ class PastRevisionTest extends EngineFixture {
     assertEquals(range.getCount() ? inRange.size() : 0, result.getCount());
 
     var keys = new ArrayList<Bytes>();
-    view.at(revision, Bytes.EMPTY, Bytes.EMPTY)
+    view.at(revision, Bytes.EMPTY, Bytes.EMPTY, false)
         .sizes("", Bytes.EMPTY, Bytes.EMPTY, (key, _) -> keys.add(key));
     assertEquals(List.copyOf(model.keySet()), keys);
   }
@@ -294,10 +294,64 @@ class PastRevisionTest extends EngineFixture {
             .getDeleted());
     assertEquals(8, driver.run(TestOperations.revokeLease(7)).getLease().getKeysDeleted());
     try (StateView view = driver.engine.view()) {
-      assertThrows(RevisionUnavailableException.class, () -> view.at(before, KEY, Bytes.EMPTY));
+      assertThrows(
+          RevisionUnavailableException.class, () -> view.at(before, KEY, Bytes.EMPTY, true));
       assertEquals(
           LARGE,
-          view.at(before, KEY, Bytes.utf8("k1")).get(Bytes.utf8("k0")).orElseThrow().value());
+          view.at(before, KEY, Bytes.utf8("k1"), true).get(Bytes.utf8("k0")).orElseThrow().value());
+    }
+  }
+
+  @Test
+  void stepsAtOneRevisionShareOnePassOverTheChanges() {
+    driver.run(ON);
+    var random = new Random(1);
+    var puts = IntStream.range(0, 500).mapToObj(i -> Driver.put("k" + i % 16, 0));
+    ProposedCommand[] commands = puts.map(ProposedCommand::of).toArray(ProposedCommand[]::new);
+    IntStream.range(0, 5).forEach(_ -> driver.entry(commands));
+    var read = Operation.newBuilder();
+    for (int i = 0; i < 128; i++) {
+      read.getTransactionBuilder()
+          .addThenBuilder()
+          .getGetRangeBuilder()
+          .setStart(randomKey(random).toByteString())
+          .setEnd((i % 50 == 0 ? Bytes.EMPTY : randomKey(random)).toByteString())
+          .setKeysOnly(random.nextBoolean())
+          .setAtRevision(10 + random.nextInt(20));
+    }
+    try (StateView view = driver.engine.view()) {
+      var together = view.evaluate(read.build(), 1 << 20).getTransaction();
+      for (int i = 0; i < 128; i++) {
+        assertEquals(
+            view.evaluate(read.getTransaction().getThen(i), 1 << 20), together.getResults(i));
+      }
+    }
+  }
+
+  @Test
+  void onlyTheValuesThatAReadNeedsAreRestored() {
+    putLargeValues(17);
+    driver.put("k9a", "");
+    var all = GetRange.newBuilder().setAtRevision(driver.engine.revision());
+    IntStream.range(0, 17).forEach(i -> driver.put("k" + i, ""));
+    var read = Operation.newBuilder();
+    var steps = read.getTransactionBuilder();
+    steps.addThenBuilder().setGetRange(all.clone().setCountOnly(true));
+    steps.addThenBuilder().setGetRange(all.setKeysOnly(true));
+    steps
+        .addThenBuilder()
+        .setGetRange(all.setStart(Bytes.utf8("k9").toByteString()).setOrder(GetRange.Order.VALUE));
+    steps
+        .addThenBuilder()
+        .getGetBuilder()
+        .setKey(Bytes.utf8("k0").toByteString())
+        .setAtRevision(all.getAtRevision());
+    try (StateView view = driver.engine.view()) {
+      var results = view.evaluate(read.build(), 4 << 20).getTransaction();
+      assertEquals(18, results.getResults(0).getGetRange().getCount());
+      assertEquals(18, results.getResults(1).getGetRange().getKvsCount());
+      assertEquals("k9a", results.getResults(2).getGetRange().getKvs(0).getKey().toStringUtf8());
+      assertEquals(LARGE.size(), results.getResults(3).getGet().getKv().getValue().size());
     }
   }
 

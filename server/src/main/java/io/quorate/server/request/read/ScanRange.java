@@ -141,7 +141,7 @@ record ScanRange(
         from.isEmpty() || !descending
             ? end
             : Bytes.wrap(Arrays.copyOf(from.array(), from.size() + 1));
-    StateView view = current.at(atRevision, lower, upper);
+    StateView view = current.at(atRevision, lower, upper, !keysOnly && !countOnly);
     if (!contains(lower)) {
       return new Slice(countOnly ? page.setCount(0) : page, Bytes.EMPTY);
     }
