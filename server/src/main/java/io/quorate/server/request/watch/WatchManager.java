@@ -53,6 +53,12 @@ public final class WatchManager implements WatchApi, AutoCloseable {
   /** The estimated heap of a watch and its call. */
   private static final int WATCH_BYTES = 4 << 10;
 
+  /**
+   * How many times lower the limits are for ranges that are not prefixes. Any number of them can
+   * contain one key, and the dispatcher builds an event for each.
+   */
+  private static final int RANGE_COST = 50;
+
   /** The first cursor of a watch, and the position of the view in which it was found. */
   private record Resolved(WatchCursor cursor, WatchCursor head) {}
 
@@ -60,6 +66,7 @@ public final class WatchManager implements WatchApi, AutoCloseable {
   private final Duration leaderTimeout;
   private final ClientLimiter perConnection;
   private final ClientLimiter perClient;
+  private final ClientLimiter ranges;
   private final PageLoader loader = new PageLoader();
   private final WatchStats stats = new WatchStats();
   private final WatchDispatcher dispatcher;
@@ -101,6 +108,14 @@ public final class WatchManager implements WatchApi, AutoCloseable {
                 .withinHeap(WATCH_BYTES),
             "watch.max_per_client",
             "watch.max_per_node and memory.budget");
+    this.ranges =
+        new ClientLimiter(
+            "watches of ranges that are not prefixes",
+            new ClientLimits(
+                Math.ceilDiv(config.get(WatchSettings.MAX_PER_CLIENT), RANGE_COST),
+                Math.ceilDiv(config.get(WatchSettings.MAX_PER_NODE), RANGE_COST)),
+            "watch.max_per_client",
+            "watch.max_per_node");
     this.dispatcher = new WatchDispatcher(source, tuning.bufferBytes, this::tick, loader::clear);
     this.shared =
         new Watcher.Shared(
@@ -126,7 +141,7 @@ public final class WatchManager implements WatchApi, AutoCloseable {
     // The node's own watches follow lock queues, where a delay would slow down every handover.
     boolean urgent = context.caller().origin() == Caller.Origin.SELF;
     long generation = source.state().generation();
-    Runnable release = count(context.caller());
+    Runnable release = count(context.caller(), target);
     return AsyncCalls.call(() -> resolve(start, WatchCursor.groupOf(groupId), request, context))
         .<WatchStream>thenApply(
             resolved -> {
@@ -157,19 +172,25 @@ public final class WatchManager implements WatchApi, AutoCloseable {
   }
 
   /** Counts a watch toward the limits until the result is run, which may happen more than once. */
-  private Runnable count(Caller caller) {
+  private Runnable count(Caller caller, WatchTarget target) {
     // The node's own watches serve the waiters of locks, which have their own limits.
     if (caller.origin() == Caller.Origin.SELF) {
       return () -> {};
     }
     Registration client = perClient.acquire(caller.limitKey());
+    ClientLimiter.Slot range = ranges.newSlot();
     try {
+      if (target.isArbitraryRange()) {
+        range.acquire(caller.limitKey());
+      }
       Registration connection = perConnection.acquire("connection " + caller.name());
       return () -> {
         connection.close();
+        range.close();
         client.close();
       };
     } catch (RequestException e) {
+      range.close();
       client.close();
       throw e;
     }

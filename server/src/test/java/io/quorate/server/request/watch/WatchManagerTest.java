@@ -36,6 +36,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -887,6 +888,22 @@ class WatchManagerTest {
     stopping.watches.close();
     assertEquals(ErrorCode.UNAVAILABLE, stopped.failure().getCode());
     assertEquals(ErrorCode.UNAVAILABLE, rejection(stopping, PREFIX));
+  }
+
+  @Test
+  void rangesThatAreNotPrefixesHaveALowerLimit() {
+    WatchedState node = node();
+    IntFunction<String> range = i -> "range { start: 'a' end: 'z" + i + "' }";
+    var open = IntStream.range(0, 100).mapToObj(i -> watch(node, range.apply(i))).toList();
+    assertEquals(ErrorCode.OVERLOADED, rejection(node, range.apply(100)));
+    assertEquals(100, node.watches.openWatches());
+
+    // These are etcd's forms of a prefix and of all keys.
+    watch(node, "range { start: 'a' end: 'b' }");
+    watch(node, "range { start: '\\0' }");
+    resources.add(node.watch(request(range.apply(100)), from("10.0.0.2:1")).join());
+    open.getFirst().close();
+    watch(node, range.apply(100));
   }
 
   @Test
