@@ -16,8 +16,14 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.util.SetSystemProperty;
 
-/** Exercises the test kit the way a user's test would. */
+/**
+ * Exercises the test kit the way a user's test would. The nodes start from the runnable jar, whose
+ * AOT cache halves their startup time. The consumer tests start them from an application's class
+ * path.
+ */
+@SetSystemProperty(key = "java.class.path", value = "../cli/target/quorate.jar")
 @QuorateCluster(nodes = 3, settings = "preset=ci")
 class ClusterControlIT {
   private static final RaftInvariants INVARIANTS = new RaftInvariants();
@@ -26,7 +32,7 @@ class ClusterControlIT {
   private final ClusterControl cluster;
 
   ClusterControlIT(QuorateClient client, ClusterControl cluster) {
-    // These nodes have no AOT cache, so their first write can take seconds on a busy machine.
+    // A node's first write can take seconds on a busy machine.
     this.kv = client.kv().withTimeout(Cluster.TIMEOUT);
     this.cluster = cluster;
   }
