@@ -28,7 +28,9 @@ jobs:
       # The integration tier needs root for namespaces, packet filters and loop devices. Ubuntu has no package of
       # Chromium's headless shell, so the tests use the runner's browser.
       - name: Build and test
-        run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" CHROMIUM=/usr/bin/chromium MAVEN_ARGS=--batch-mode .ci/run
+        run: >-
+          sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" CHROMIUM=/usr/bin/chromium MAVEN_ARGS=--batch-mode
+          "DEBIAN_MIRROR=${{ vars.DEBIAN_MIRROR }}" .ci/run
 
       - name: Upload the time of each test class
         if: always()

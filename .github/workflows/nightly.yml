@@ -48,7 +48,7 @@ jobs:
       - name: Run the job
         run: >-
           sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" CHROMIUM=/usr/bin/chromium
-          "GITHUB_STEP_SUMMARY=$GITHUB_STEP_SUMMARY"
+          "GITHUB_STEP_SUMMARY=$GITHUB_STEP_SUMMARY" "DEBIAN_MIRROR=${{ vars.DEBIAN_MIRROR }}"
           .ci/nightly ${{ matrix.job }} >${{ matrix.output || '&1' }}
 
       # Otherwise, the next checkout on a self-hosted runner could not delete the files.
