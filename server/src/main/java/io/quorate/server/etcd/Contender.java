@@ -40,8 +40,11 @@ final class Contender {
   private final long lease;
   private final ByteString key;
 
-  /** The revision at which this request last wrote the key, or 0 if it must not remove the key. */
+  /** The revision at which this request last wrote the key, or 0 if it knows of none. */
   private long written;
+
+  /** Whether a reply was lost, so that this request may have created the key that it found. */
+  private volatile boolean replyLost;
 
   Contender(EtcdCall call, Waiter waiter, ByteString name, long lease) {
     this.call = call;
@@ -92,6 +95,7 @@ final class Contender {
     Operation get = Operation.newBuilder().setGet(Get.newBuilder().setKey(key)).build();
     var join = ifCreatedAt(key, 0, put(key, value == null ? ByteString.EMPTY : value, lease));
     join.getTransactionBuilder().addThen(get).addOtherwise(get);
+    long before = call.member().header().getRevision();
     OperationResult joined = write(join);
     written = joined.getRevision();
     KeyValue found = joined.getTransaction().getResultsList().getLast().getGet().getKv();
@@ -102,12 +106,11 @@ final class Contender {
             .build();
     try {
       if (!own.equals(found)) {
-        var _ = rewrite(own);
+        written = rewrite(own);
       }
       long won = awaitTurn(own);
       if (won == 0 && written == 0) {
         // An earlier request removed its key before this one could take it over.
-        waiter.checkActive();
         return acquire(value);
       }
       // The keys of a lease outlast it briefly. This also checks who owns the lease.
@@ -117,6 +120,9 @@ final class Contender {
       waiter.checkActive();
       return new Ownership(own, joined.getObservedRevision(), won);
     } catch (RuntimeException e) {
+      if (written == 0 && replyLost && own.getCreateRevision() > before) {
+        written = own.getCreateRevision();
+      }
       leave(own.getCreateRevision());
       throw e;
     }
@@ -180,16 +186,14 @@ final class Contender {
           Transaction.newBuilder()
               .addCompares(Compare.newBuilder().setKey(key).setRevision(written))
               .addThen(Operation.newBuilder().setTransaction(unlessOldest));
-      var _ =
-          call.detached()
-              .writeIdempotent(Operation.newBuilder().setTransaction(leave).build())
-              .handle((_, _) -> true)
-              .join();
+      waiter.cleanUp(Operation.newBuilder().setTransaction(leave).build());
     }
   }
 
   /** Waits for the result even if the call ends, because the key may have to be removed. */
   private OperationResult write(Operation.Builder operation) {
-    return call.detached().writeIdempotent(operation.build()).join();
+    // An abandoned request must not take over the key of its retry.
+    waiter.checkActive();
+    return call.detached().write(operation.build(), () -> replyLost = true).join();
   }
 }

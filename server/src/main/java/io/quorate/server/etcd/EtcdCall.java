@@ -16,7 +16,9 @@ import io.quorate.server.api.WatchApi.WatchStream;
 import io.quorate.server.rpc.AsyncCalls;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One call of etcd's API, which reads, writes and watches with the caller's permissions. Each such
@@ -27,13 +29,16 @@ final class EtcdCall {
   private final RpcCall transport;
   private final KvApi api;
   private final EtcdMember member;
+  private final BooleanSupplier serving;
   private final boolean detached;
   private final CompletableFuture<Void> ended;
 
-  EtcdCall(RpcCall transport, KvApi api, EtcdMember member, boolean detached) {
+  EtcdCall(
+      RpcCall transport, KvApi api, EtcdMember member, BooleanSupplier serving, boolean detached) {
     this.transport = transport;
     this.api = api;
     this.member = member;
+    this.serving = serving;
     this.ended = detached ? new CompletableFuture<>() : transport.ended();
     this.detached = detached;
   }
@@ -47,14 +52,19 @@ final class EtcdCall {
    * operation.
    */
   CompletableFuture<OperationResult> write(Operation operation) {
+    return write(operation, null);
+  }
+
+  /** Unless {@code onRepeat} is null, runs it and writes again after each unknown outcome. */
+  CompletableFuture<OperationResult> write(Operation operation, @Nullable Runnable onRepeat) {
     return withContext(
-        context -> new RetriedWrite(api.writes(), operation, false, context, executor()).start());
+        context ->
+            new RetriedWrite(api.writes(), operation, onRepeat, context, executor()).start());
   }
 
   /** Like {@link #write}, but also repeats the operation if a leader change hides its outcome. */
   CompletableFuture<OperationResult> writeIdempotent(Operation operation) {
-    return withContext(
-        context -> new RetriedWrite(api.writes(), operation, true, context, executor()).start());
+    return write(operation, () -> {});
   }
 
   /** Establishes a watch, which the service must close even if the call has ended meanwhile. */
@@ -74,7 +84,12 @@ final class EtcdCall {
 
   /** Returns a view whose operations outlive the call and its deadline, for cleaning up. */
   EtcdCall detached() {
-    return new EtcdCall(transport, api, member, true);
+    return new EtcdCall(transport, api, member, serving, true);
+  }
+
+  /** Returns false once the node has stopped, or has closed the group that admitted the call. */
+  boolean isServing() {
+    return serving.getAsBoolean();
   }
 
   ResponseHeader header(long revision) {

@@ -228,7 +228,9 @@ public final class EtcdServer {
         throw EtcdError.STOPPED.exception();
       }
     }
-    var stream = endpoint.open().apply(new EtcdCall(call, current.api, current.member, false));
+    var admitted =
+        new EtcdCall(call, current.api, current.member, () -> current.equals(backend), false);
+    var stream = endpoint.open().apply(admitted);
     call.start(
         stream,
         request -> {

@@ -30,7 +30,10 @@ final class RetriedWrite {
 
   private final WriteApi api;
   private final List<WriteRequest> request;
-  private final boolean idempotent;
+
+  /** Runs before an unknown outcome is retried. Null if the write must apply at most once. */
+  private final @Nullable Runnable onRepeat;
+
   private final RequestContext context;
   private final Executor executor;
   private final CompletableFuture<WriteReply> reply = new CompletableFuture<>();
@@ -41,12 +44,12 @@ final class RetriedWrite {
   RetriedWrite(
       WriteApi api,
       Operation operation,
-      boolean idempotent,
+      @Nullable Runnable onRepeat,
       RequestContext context,
       Executor executor) {
     this.api = api;
     this.request = List.of(WriteRequest.newBuilder().setOperation(operation).build());
-    this.idempotent = idempotent;
+    this.onRepeat = onRepeat;
     this.context = context;
     this.executor = executor;
   }
@@ -75,6 +78,7 @@ final class RetriedWrite {
         && context.deadline().remaining().compareTo(PAUSE.multipliedBy(2)) > 0) {
       if (e.error().getOutcome() != Outcome.NOT_APPLIED) {
         unknown = e;
+        Objects.requireNonNull(onRepeat).run();
       }
       AFTER_PAUSE.execute(this::attempt);
     } else {
@@ -85,7 +89,7 @@ final class RetriedWrite {
   private boolean isRetryable(RequestException failure) {
     return switch (failure.error().getCode()) {
       case NOT_LEADER, UNAVAILABLE, LEADERSHIP_LOST ->
-          idempotent || failure.error().getOutcome() == Outcome.NOT_APPLIED;
+          onRepeat != null || failure.error().getOutcome() == Outcome.NOT_APPLIED;
       default -> false;
     };
   }

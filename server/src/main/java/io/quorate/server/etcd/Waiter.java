@@ -4,11 +4,13 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.Message;
 import com.google.rpc.Code;
 import io.quorate.proto.v1.Consistency;
+import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
 import io.quorate.proto.v1.WatchEvent;
 import io.quorate.proto.v1.WatchRequest;
 import io.quorate.proto.v1.WatchResponse;
+import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.LimitExceededException;
 import io.quorate.server.api.RequestException;
@@ -37,6 +39,7 @@ final class Waiter {
   static final int BYTES = 8 << 10;
 
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
+  private static final Duration CLEANUP_TIMEOUT = Duration.ofMinutes(1);
 
   private final EtcdCall call;
   private final ClientLimiter.Slot slot;
@@ -140,16 +143,30 @@ final class Waiter {
     }
   }
 
+  /** Repeats an idempotent write for a limited time, even if the call has ended. Never throws. */
+  void cleanUp(Operation operation) {
+    Deadline deadline = Deadline.after(CLEANUP_TIMEOUT);
+    while (true) {
+      Throwable failure = call.detached().write(operation).handle((_, e) -> e).join();
+      if (failure == null || !isTransient(failure) || !call.isServing() || deadline.isPast()) {
+        return;
+      }
+      Uninterruptibles.sleepUninterruptibly(RETRY_DELAY);
+    }
+  }
+
+  private static boolean isTransient(Throwable failure) {
+    return ExceptionCauses.of(failure) instanceof RequestException e
+        && switch (e.error().getCode()) {
+          case NOT_LEADER, UNAVAILABLE, TIMEOUT, LEADERSHIP_LOST, CURSOR_EXPIRED, ROLLED_BACK ->
+              true;
+          case OVERLOADED -> !(e instanceof LimitExceededException);
+          default -> false;
+        };
+  }
+
   private void pauseIfTransient(RuntimeException failure) {
-    boolean isTransient =
-        ExceptionCauses.of(failure) instanceof RequestException e
-            && switch (e.error().getCode()) {
-              case NOT_LEADER, UNAVAILABLE, TIMEOUT, LEADERSHIP_LOST, CURSOR_EXPIRED, ROLLED_BACK ->
-                  true;
-              case OVERLOADED -> !(e instanceof LimitExceededException);
-              default -> false;
-            };
-    if (!isTransient) {
+    if (!isTransient(failure)) {
       throw failure;
     }
     Uninterruptibles.sleepUninterruptibly(RETRY_DELAY);
