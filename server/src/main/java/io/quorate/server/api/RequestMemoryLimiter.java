@@ -83,7 +83,11 @@ public final class RequestMemoryLimiter {
 
   /** Returns a reservation for a lease or a lock, which does not use the client's normal share. */
   public Reservation openUrgent(String client) {
-    return open(client + " (urgent)");
+    return open(urgentShare(client));
+  }
+
+  static String urgentShare(String client) {
+    return client + " (urgent)";
   }
 
   /** Returns the number of bytes that requests have currently reserved. */

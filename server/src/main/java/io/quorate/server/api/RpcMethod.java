@@ -9,11 +9,17 @@ import java.util.function.Consumer;
  *
  * @param prototype any instance of the request type
  * @param mutating whether the method may modify state
+ * @param urgent whether the method obtains or renews leases
  * @param maxRequestBytes a limit that applies in addition to {@code limits.message_bytes}
  * @param open authorizes a call, and then starts or fails it. No request is read before that
  */
 public record RpcMethod(
-    Kind kind, Message prototype, boolean mutating, int maxRequestBytes, Consumer<RpcCall> open) {
+    Kind kind,
+    Message prototype,
+    boolean mutating,
+    boolean urgent,
+    int maxRequestBytes,
+    Consumer<RpcCall> open) {
   /** The shape of a call. {@code WAITING} is a unary call that may take indefinitely. */
   public enum Kind {
     UNARY,
@@ -25,7 +31,12 @@ public record RpcMethod(
   /** Returns a method whose calls all fail. */
   public static RpcMethod refusing(RpcException reason) {
     return new RpcMethod(
-        Kind.UNARY, Empty.getDefaultInstance(), false, 0, call -> call.fail(reason));
+        Kind.UNARY, Empty.getDefaultInstance(), false, false, 0, call -> call.fail(reason));
+  }
+
+  /** Returns the share of the node's memory and open calls that a call uses. */
+  public String shareOf(Caller caller) {
+    return urgent ? RequestMemoryLimiter.urgentShare(caller.client()) : caller.client();
   }
 
   public boolean isStreaming() {

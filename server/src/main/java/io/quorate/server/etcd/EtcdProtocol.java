@@ -34,6 +34,8 @@ final class EtcdProtocol {
   /** The methods that need no credentials. Patroni lists the members before it authenticates. */
   static final Set<String> PUBLIC = Set.of("Authenticate", "MemberList");
 
+  static final Set<String> URGENT = Set.of("LeaseGrant", "LeaseKeepAlive");
+
   static final Set<String> READ_ONLY =
       Set.of(
           "Range",

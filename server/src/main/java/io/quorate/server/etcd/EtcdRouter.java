@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Finds etcd's methods by their gRPC names and gateway paths. Read-only once the node has started.
  */
 final class EtcdRouter implements RpcService, EtcdMethods {
-  /** The size limit for requests that an open stream keeps, or that need no credentials. */
+  /** The size limit for requests that a stream keeps, that are urgent, or that are anonymous. */
   private static final int SMALL_REQUEST_BYTES = 64 << 10;
 
   private static final EtcdRefusal UNKNOWN =
@@ -98,12 +98,14 @@ final class EtcdRouter implements RpcService, EtcdMethods {
             addresses.getFirst(),
             rule,
             call -> (RpcStream<Message, ? extends Message>) open.apply(call));
-    boolean small = rule == Rule.PUBLIC || descriptor.isServerStreaming();
+    boolean urgent = EtcdProtocol.URGENT.contains(name);
+    boolean small = urgent || rule == Rule.PUBLIC || descriptor.isServerStreaming();
     var method =
         new RpcMethod(
             kind,
             prototype,
             !EtcdProtocol.READ_ONLY.contains(name),
+            urgent,
             small ? SMALL_REQUEST_BYTES : Integer.MAX_VALUE,
             call -> server.accept(endpoint, call));
     addresses.forEach(address -> methods.put(address, method));

@@ -215,7 +215,7 @@ public final class EtcdServer {
     } else if (call.method().isPassive()) {
       closeAfter(call, passiveCalls.acquire(caller.client()));
     } else {
-      closeAfter(call, activeCalls.acquire(caller.client()));
+      closeAfter(call, activeCalls.acquire(call.method().shareOf(caller)));
       closeAfter(call, authorizer.openCall(caller));
     }
     call.admit(caller, authenticated);

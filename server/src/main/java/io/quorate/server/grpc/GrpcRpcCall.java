@@ -127,7 +127,7 @@ final class GrpcRpcCall extends RpcDriver {
     if (authenticated) {
       ConnectionSlots.of(call).acquire(caller().hostKey());
     }
-    InboundMemoryLimit.onExceeded(context, caller(), this::fail);
+    InboundMemoryLimit.onExceeded(context, method.shareOf(caller()), this::fail);
   }
 
   @Override

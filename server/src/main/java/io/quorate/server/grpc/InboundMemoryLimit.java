@@ -8,7 +8,6 @@ import io.grpc.Status;
 import io.quorate.proto.internal.v1.LogShippingGrpc;
 import io.quorate.proto.internal.v1.NodeGrpc;
 import io.quorate.proto.v1.SnapshotsGrpc;
-import io.quorate.server.api.Caller;
 import io.quorate.server.api.ReceiveBufferLimiter;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.rpc.AsyncCalls;
@@ -58,14 +57,14 @@ final class InboundMemoryLimit extends ServerStreamTracer {
    * exceed the memory limit.
    */
   static void onExceeded(Consumer<RequestException> abort) {
-    onExceeded(Context.current(), CallerInterceptor.caller(), abort);
+    onExceeded(Context.current(), CallerInterceptor.caller().client(), abort);
   }
 
-  static void onExceeded(Context call, Caller caller, Consumer<RequestException> abort) {
+  static void onExceeded(Context call, String client, Consumer<RequestException> abort) {
     InboundMemoryLimit current = KEY.get(call);
     if (current != null) {
       current.abort = abort;
-      current.buffered.chargeTo(caller.client());
+      current.buffered.chargeTo(client);
     }
   }
 

@@ -95,12 +95,12 @@ final class GatewayCall extends RpcDriver {
     } catch (HttpException e) {
       throw toRpcException(e);
     }
-    memory.transferTo(caller().client());
+    memory.transferTo(method.shareOf(caller()));
     if (authenticated) {
       exchange.admitConnection(caller());
     }
     int maxBytes = Math.min(config.maxBodyBytes(), method.maxRequestBytes());
-    var body = new BodyReader(request, caller().client(), maxBytes, InvocationType.BLOCKING);
+    var body = new BodyReader(request, method.shareOf(caller()), maxBytes, InvocationType.BLOCKING);
     body.run();
     exchange.failRequestUnlessDone(body);
     bodyRead = body.thenAcceptAsync(this::parse, executor());

@@ -106,7 +106,7 @@ public abstract class RpcDriver implements RpcCall {
     if (hasRequest()) {
       receiving = true;
       requestsEnded = single;
-      var memory = RequestMemoryLimiter.ofThisProcess().open(caller.client());
+      var memory = RequestMemoryLimiter.ofThisProcess().open(method.shareOf(caller));
       AsyncCalls.whenDone(
           AsyncCalls.call(() -> receiver.apply(takeRequest(memory))),
           (_, cause) -> {
