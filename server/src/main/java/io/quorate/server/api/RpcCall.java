@@ -32,6 +32,9 @@ public interface RpcCall {
   /** Makes the transport poll the call's {@link RpcStream} once it can send a response. */
   void wake();
 
+  /** Notes that the call may take effect, so that a lack of memory must not reject its reply. */
+  void beginWrite();
+
   /** Sets how failures are reported. Until then, the call may fail only with an RpcException. */
   void mapErrors(Function<Throwable, RpcException> mapper);
 

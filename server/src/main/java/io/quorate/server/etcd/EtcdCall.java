@@ -12,6 +12,7 @@ import io.quorate.server.api.KvApi;
 import io.quorate.server.api.RequestContext;
 import io.quorate.server.api.RequestMemoryLimiter;
 import io.quorate.server.api.RpcCall;
+import io.quorate.server.api.RpcMethod;
 import io.quorate.server.api.WatchApi.WatchStream;
 import io.quorate.server.rpc.AsyncCalls;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 final class EtcdCall {
+  private static final int LARGE_REPLY_BYTES = 16 << 10;
+
   private final RpcCall transport;
   private final KvApi api;
   private final EtcdMember member;
@@ -44,7 +47,18 @@ final class EtcdCall {
   }
 
   CompletableFuture<ReadReply> read(ReadRequest request) {
-    return withContext(context -> api.reads().read(request, context));
+    return withContext(context -> api.reads().read(request, context).thenApply(this::retain));
+  }
+
+  /** Keeps a large result counted until the transport has taken over the unary call's reply. */
+  private ReadReply retain(ReadReply reply) {
+    if (transport.method().kind() == RpcMethod.Kind.UNARY
+        && reply.getSerializedSize() > LARGE_REPLY_BYTES) {
+      var memory = RequestMemoryLimiter.ofThisProcess().open(caller().client());
+      memory.resize(reply.getSerializedSize());
+      AsyncCalls.whenDone(transport.ended(), (_, _) -> memory.close());
+    }
+    return reply;
   }
 
   /**
@@ -57,6 +71,7 @@ final class EtcdCall {
 
   /** Unless {@code onRepeat} is null, runs it and writes again after each unknown outcome. */
   CompletableFuture<OperationResult> write(Operation operation, @Nullable Runnable onRepeat) {
+    transport.beginWrite();
     return withContext(
         context ->
             new RetriedWrite(api.writes(), operation, onRepeat, context, executor()).start());

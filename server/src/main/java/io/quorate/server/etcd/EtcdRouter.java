@@ -122,7 +122,14 @@ final class EtcdRouter implements RpcService, EtcdMethods {
 
     @Override
     public CompletableFuture<?> receive(Q request) {
-      return handler.apply(request).thenAccept(result -> reply = result);
+      return handler
+          .apply(request)
+          .thenAccept(
+              result -> {
+                // The message caches its size, so the event loop need not visit its records.
+                var _ = result.getSerializedSize();
+                reply = result;
+              });
     }
 
     @Override

@@ -20,11 +20,15 @@ import io.quorate.server.rpc.CallerInterceptor;
 import io.quorate.server.rpc.RpcDriver;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Serves one call of an {@link RpcMethod} on its connection's event loop. */
 final class GrpcRpcCall extends RpcDriver {
+  /** The largest unary reply that the event loop encodes. */
+  private static final int INLINE_REPLY_BYTES = 256 << 10;
+
   private final ServerCall<ByteString, Message> call;
   private final Metadata headers;
   private final Context context = Context.current();
@@ -33,6 +37,7 @@ final class GrpcRpcCall extends RpcDriver {
   /** Holds a unary reply until it is sent. Streams use the {@link #budget} instead. */
   private RequestMemoryLimiter.@Nullable Reservation replyMemory;
 
+  private CompletableFuture<?> sent = CompletableFuture.completedFuture(null);
   private @Nullable ByteString request;
   private boolean requested;
   private boolean halfClosed;
@@ -112,7 +117,8 @@ final class GrpcRpcCall extends RpcDriver {
     }
     super.step();
     if (closed && replyMemory != null) {
-      replyMemory.close();
+      var memory = replyMemory;
+      AsyncCalls.whenDone(sent, (_, _) -> memory.close());
     }
     if (budget != null) {
       if (ended().isDone() || !call.isReady()) {
@@ -173,11 +179,16 @@ final class GrpcRpcCall extends RpcDriver {
       responded = true;
       call.sendHeaders(new Metadata());
     }
-    call.sendMessage(response);
     if (budget == null) {
       replyMemory = RequestMemoryLimiter.ofThisProcess().open(caller().client());
       replyMemory.resize(response.getSerializedSize());
-    } else if (!call.isReady()) {
+      if (response.getSerializedSize() > INLINE_REPLY_BYTES) {
+        sent = CompletableFuture.runAsync(() -> call.sendMessage(response), AsyncCalls.SCANS);
+        return;
+      }
+    }
+    call.sendMessage(response);
+    if (budget != null && !call.isReady()) {
       unsentBytes += response.getSerializedSize();
       budget.add(response.getSerializedSize());
     }
@@ -185,11 +196,13 @@ final class GrpcRpcCall extends RpcDriver {
 
   @Override
   protected void finish(@Nullable RpcException error) {
-    call.close(
+    Status status =
         error == null
             ? Status.OK
-            : Status.fromCodeValue(error.code().getNumber()).withDescription(error.getMessage()),
-        new Metadata());
+            : Status.fromCodeValue(error.code().getNumber()).withDescription(error.getMessage());
+    AsyncCalls.whenDone(
+        sent,
+        (_, failure) -> call.close(failure == null ? status : Status.INTERNAL, new Metadata()));
   }
 
   @Override

@@ -188,7 +188,7 @@ final class GatewayCall extends RpcDriver {
   @Override
   protected void send(Message message) {
     // The reply to a write must be delivered, because an error would claim that it had no effect.
-    LongConsumer reserve = method.mutating() ? _ -> {} : memory::grow;
+    LongConsumer reserve = writeBegun ? _ -> {} : memory::grow;
     if (!method.isStreaming()) {
       reply = HttpReply.of(200, GatewayJson.toTree(message), reserve);
       return;

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 public abstract class RpcDriver implements RpcCall {
   protected final RpcMethod method;
   protected final CoalescingSerialTask task;
+  protected volatile boolean writeBegun;
 
   private final Executor executor;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -143,6 +144,11 @@ public abstract class RpcDriver implements RpcCall {
   /** Ends the call because the client has left. */
   protected final void cancel() {
     fail(new RpcException(Code.CANCELLED, "the client canceled the call"));
+  }
+
+  @Override
+  public final void beginWrite() {
+    writeBegun = true;
   }
 
   @Override
