@@ -19,6 +19,7 @@ import io.quorate.proto.v1.Empty;
 import io.quorate.proto.v1.ErrorCode;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.OperationResult;
+import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.ReadOptions;
 import io.quorate.proto.v1.ReadReply;
 import io.quorate.proto.v1.ReadRequest;
@@ -26,7 +27,6 @@ import io.quorate.proto.v1.Transaction;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.LongConsumer;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.LongStream;
@@ -67,6 +67,7 @@ final class EtcdKv {
     return call.read(
             (get.hasGet() ? read.setGet(get.getGet()) : read.setGetRange(get.getGetRange()))
                 .build())
+        .exceptionallyCompose(EtcdKv::adviseOnSize)
         .thenApply(
             reply ->
                 KvResponses.range(request, reply.getGet(), reply.getGetRange())
@@ -104,18 +105,20 @@ final class EtcdKv {
     KvValidator.checkKey(request.getKey());
     KvValidator.checkWriteSize(request);
     return call.write(KvRequests.delete(request))
-        .exceptionally(EtcdKv::adviseOnLargeDelete)
+        .exceptionallyCompose(EtcdKv::adviseOnSize)
         .thenApply(result -> KvResponses.delete(result).setHeader(call.header(result)).build());
   }
 
-  private static OperationResult adviseOnLargeDelete(Throwable failure) {
+  private static <T> CompletableFuture<T> adviseOnSize(Throwable failure) {
     if (ExceptionCauses.of(failure) instanceof RequestException e
-        && e.error().getCode() == ErrorCode.TOO_LARGE
-        && e.error().hasWrite()) {
+        && e.error().getOutcome() == Outcome.NOT_APPLIED
+        && e.error().getCode()
+            == (e.error().hasWrite() ? ErrorCode.TOO_LARGE : ErrorCode.RESULT_TOO_LARGE)) {
       throw RequestException.tooLarge(
-          e.error().getMessage() + "; `quorate kv delete-range` deletes any number of keys");
+          e.error().getMessage()
+              + "; `quorate kv scan` and `quorate kv delete-range` handle any number of keys");
     }
-    throw new CompletionException(ExceptionCauses.of(failure));
+    return CompletableFuture.failedFuture(failure);
   }
 
   private static CompletableFuture<TxnResponse> transaction(TxnRequest txn, EtcdCall call) {
@@ -135,7 +138,7 @@ final class EtcdKv {
               + " `quorate kv get`");
     }
     return call.write(KvRequests.transaction(txn, _ -> 0))
-        .exceptionally(EtcdKv::adviseOnLargeDelete)
+        .exceptionallyCompose(EtcdKv::adviseOnSize)
         .thenApply(
             result ->
                 new KvResponses(result.getObservedRevision(), result.getRevision() != 0, _ -> {})
@@ -171,7 +174,8 @@ final class EtcdKv {
   private static CompletableFuture<ReadReply> read(
       TxnRequest txn, LongUnaryOperator revisions, EtcdCall call) {
     Transaction transaction = KvRequests.transaction(txn, revisions).getTransaction();
-    return call.read(newRead(isSerializable(txn)).setTransaction(transaction).build());
+    return call.read(newRead(isSerializable(txn)).setTransaction(transaction).build())
+        .exceptionallyCompose(EtcdKv::adviseOnSize);
   }
 
   private static TxnResponse response(
