@@ -54,6 +54,10 @@ class EtcdForwardingIT {
         clusters.start(
             EtcdCluster.named("etcd-forwarding")
                 .nodes(3)
+                .set("raft.election_timeout_min", "300ms")
+                .set("raft.election_timeout_max", "600ms")
+                .set("raft.heartbeat_interval", "100ms")
+                .set("raft.request_timeout", "1s")
                 .beforeStart(
                     created ->
                         created
