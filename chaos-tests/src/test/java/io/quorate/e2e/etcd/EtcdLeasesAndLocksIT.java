@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.common.collect.Lists;
@@ -26,14 +27,22 @@ import io.quorate.etcd.proto.LeaseTimeToLiveResponse;
 import io.quorate.etcd.proto.ProclaimRequest;
 import io.quorate.etcd.proto.ResignRequest;
 import io.quorate.etcd.proto.TxnRequest;
+import io.quorate.proto.v1.ErrorCode;
+import io.quorate.proto.v1.Outcome;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.KvApi;
+import io.quorate.server.api.RequestException;
+import io.quorate.server.api.RequestMemoryLimiter;
+import java.net.http.HttpClient;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -47,8 +56,17 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class EtcdLeasesAndLocksIT {
   private static final int MAX_WAITS = 4;
 
-  /** Receives the next write, instead of the node, as an action that submits it. */
-  private static final AtomicReference<@Nullable CompletableFuture<Runnable>> NEXT_WRITE =
+  /** A write that the test submits and answers itself. */
+  private record HeldWrite(
+      String client, Supplier<WriteReply> submit, CompletableFuture<WriteReply> reply) {
+    void release() {
+      reply.complete(submit.get());
+    }
+  }
+
+  private static volatile Runnable afterRead = () -> {};
+
+  private static final AtomicReference<@Nullable CompletableFuture<HeldWrite>> NEXT_WRITE =
       new AtomicReference<>();
 
   @RegisterExtension
@@ -60,7 +78,7 @@ class EtcdLeasesAndLocksIT {
                   cluster ->
                       cluster
                           .node(1)
-                          .intercept((KvApi.Interceptor) EtcdLeasesAndLocksIT::holdNextWrite))
+                          .intercept((KvApi.Interceptor) EtcdLeasesAndLocksIT::intercept))
               .set("lock.max_waits_per_client", String.valueOf(MAX_WAITS)));
 
   private final EtcdStubs etcd = EtcdStubs.connect(SHARED.get(), SHARED.get().node(1));
@@ -180,31 +198,112 @@ class EtcdLeasesAndLocksIT {
     long lease = etcd.grant();
     var earlier = etcd.lock("late", lease);
     etcd.awaitKeys("late/", 2);
-    var heldWrite = new CompletableFuture<Runnable>();
-    NEXT_WRITE.set(heldWrite);
+    var heldWrite = holdNextWrite();
     earlier.cancel(true);
-    Runnable cleanup = heldWrite.get();
+    HeldWrite cleanup = heldWrite.get();
     etcd.unlock(held).get();
     etcd.lock("late", lease).get();
-    cleanup.run();
+    cleanup.release();
     assertEquals(1, etcd.list("late/").size());
   }
 
-  private static KvApi holdNextWrite(KvApi api) {
-    return api.withWrites(
-        (writes, context, executor) -> {
-          var held = NEXT_WRITE.getAndSet(null);
-          if (held == null) {
-            return api.writes().writeAll(writes, context, executor);
-          }
-          var reply = new CompletableFuture<WriteReply>();
-          var extended = context.withDeadline(Deadline.after(Duration.ofMinutes(1)));
-          held.complete(
-              () ->
-                  reply.complete(
-                      api.writes().writeAll(writes, extended, executor).getFirst().join()));
-          return List.of(reply);
-        });
+  @Test
+  void aRejectedCleanupIsRepeated() throws Exception {
+    etcd.lock("overload", 0).get();
+    var waiter = etcd.lock("overload", 0);
+    etcd.awaitKeys("overload/", 2);
+    var cleanup = holdNextWrite();
+    waiter.cancel(true);
+    cleanup.get().reply.completeExceptionally(RequestException.overloaded(1, "injected"));
+    etcd.awaitKeys("overload/", 1);
+  }
+
+  @Test
+  void aCanceledCallDoesNotTakeOverTheKeyOfItsRetry() throws Exception {
+    ByteString held = etcd.lock("slow", 0).get().getKey();
+    long lease = etcd.grant();
+    var heldWrite = holdNextWrite();
+    var earlier = etcd.campaign("slow", lease, "earlier");
+    HeldWrite join = heldWrite.get();
+    earlier.cancel(true);
+    var retry = etcd.campaign("slow", lease, "retry");
+    etcd.awaitKeys("slow/", 2);
+    join.release();
+    etcd.unlock(held).get();
+    retry.get();
+    assertEquals("retry", etcd.list("slow/").getFirst().getValue().toStringUtf8());
+  }
+
+  @Test
+  void aClientThatHasUsedUpItsMemoryKeepsItsLeases() throws Exception {
+    etcd.put("share", 0).get();
+    var write = holdNextWrite();
+    var put = etcd.put("share", 0);
+    write.get().release();
+    put.get();
+    var limiter = RequestMemoryLimiter.ofThisProcess();
+    var load = new ArrayList<>(List.of(limiter.open(write.get().client)));
+    try {
+      load.getFirst().resize(Runtime.getRuntime().maxMemory());
+      assertThrows(
+          RequestException.class,
+          () -> {
+            while (true) {
+              load.add(limiter.open(write.get().client));
+              load.getLast().grow(8 << 10);
+            }
+          });
+      load.getLast().resize(16 << 10);
+      assertEquals("etcdserver: too many requests", failure(etcd.put("share", 0)::get));
+      var stream = etcd.keepAlives();
+      stream.write(LeaseKeepAliveRequest.newBuilder().setID(etcd.grant()).build());
+      assertEquals(600, stream.read().getTTL());
+    } finally {
+      load.forEach(RequestMemoryLimiter.Reservation::close);
+    }
+  }
+
+  @Test
+  void theLargeReplyOfAReadOnlyTransactionNeedsMemory() throws Exception {
+    leaseWithKeys("a".repeat(4000), 300);
+    assertEquals(300, etcd.list("aaa").size());
+    String txn = "{'success':[{'request_range':{'key':'YWFh','range_end':'YWFi'}}]}";
+    var request = EtcdCluster.post(SHARED.get(), SHARED.get().node(1), "/v3/kv/txn", txn).build();
+    try (var http = HttpClient.newHttpClient();
+        var load = RequestMemoryLimiter.ofThisProcess().open("other")) {
+      assertEquals(200, http.send(request, BodyHandlers.discarding()).statusCode());
+      afterRead = () -> load.resize(Runtime.getRuntime().maxMemory());
+      assertEquals(429, http.send(request, BodyHandlers.discarding()).statusCode());
+    } finally {
+      afterRead = () -> {};
+    }
+  }
+
+  private static Future<HeldWrite> holdNextWrite() {
+    var held = new CompletableFuture<HeldWrite>();
+    NEXT_WRITE.set(held);
+    return held;
+  }
+
+  private static KvApi intercept(KvApi api) {
+    return api.withReads(
+            (read, context) ->
+                api.reads().read(read, context).whenComplete((_, _) -> afterRead.run()))
+        .withWrites(
+            (writes, context, executor) -> {
+              var held = NEXT_WRITE.getAndSet(null);
+              if (held == null) {
+                return api.writes().writeAll(writes, context, executor);
+              }
+              var reply = new CompletableFuture<WriteReply>();
+              var extended = context.withDeadline(Deadline.after(Duration.ofMinutes(1)));
+              held.complete(
+                  new HeldWrite(
+                      context.caller().client(),
+                      () -> api.writes().writeAll(writes, extended, executor).getFirst().join(),
+                      reply));
+              return List.of(reply);
+            });
   }
 
   @Test
@@ -216,6 +315,17 @@ class EtcdLeasesAndLocksIT {
     assertEquals(
         Status.Code.RESOURCE_EXHAUSTED, Status.fromThrowable(rejected.exceptionNow()).getCode());
     etcd.lock("free", 0).get();
+
+    // A rejected call removes its key even if the reply to the key's creation was lost.
+    long lease = etcd.grant();
+    var join = holdNextWrite();
+    var unanswered = etcd.lock("busy", lease);
+    var _ = join.get().submit.get();
+    join.get()
+        .reply
+        .completeExceptionally(
+            RequestException.of(ErrorCode.LEADERSHIP_LOST, Outcome.UNKNOWN, "injected"));
+    assertEquals("etcdserver: too many requests", failure(unanswered::get));
     waiters.forEach(waiter -> waiter.cancel(true));
     etcd.awaitKeys("busy/", 1);
   }
