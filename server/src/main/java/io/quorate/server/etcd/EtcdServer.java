@@ -94,7 +94,7 @@ public final class EtcdServer {
 
   /** Starts serving. The API must authorize its requests, but not count them toward rate limits. */
   public void serve(KvApi api, EtcdMember member) {
-    backend = new Backend(api.withReads(new GetBatcher(api.reads())), member);
+    backend = new Backend(RequestBatcher.decorate(api), member);
     suspended = false;
   }
 
