@@ -44,10 +44,7 @@ class EtcdAvailabilityIT {
   @RegisterExtension
   static final SharedCluster CLUSTER =
       new SharedCluster(
-          EtcdCluster.named("etcd-availability")
-              .set("raft.election_timeout_min", "1s")
-              .set("raft.election_timeout_max", "1500ms")
-              .set("election.transfer_timeout", "5s"));
+          EtcdCluster.withStableLeader("etcd-availability").set("election.transfer_timeout", "5s"));
 
   private final Cluster cluster = CLUSTER.get();
 
@@ -87,6 +84,7 @@ class EtcdAvailabilityIT {
         assertFails(Code.UNAVAILABLE, "etcdserver: server stopped", idle::read);
         var started = threads.submit(() -> node.start());
         await()
+            .atMost(Cluster.TIMEOUT)
             .until(
                 () -> {
                   channel.resetConnectBackoff();

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,10 +26,12 @@ import org.junit.jupiter.api.io.TempDir;
  * excluded for an administrative call, because the suites only read the status and the member list.
  */
 class EtcdClientSuitesIT {
-  /**
-   * A test of tooz that expects a lease to expire within one second, which a busy machine can miss.
-   */
-  private static final String TIMED_TEST = "test_timeout";
+  /** Omits two tests of etcd3gw that sleep, and assume that a watch has started by then. */
+  private static final String SHORT_ETCD3GW = "not test_watch_key and not test_watch_prefix";
+
+  /** Selects tests of tooz's groups and locks that do not depend on timing. */
+  private static final String SHORT_TOOZ =
+      "test_get_members or test_update_capabilities or test_get_lock_multiple_coords";
 
   /**
    * Fails with the gRPC driver on any server: python-etcd3 cannot wait for a lock with tenacity 8.
@@ -36,18 +39,25 @@ class EtcdClientSuitesIT {
   private static final String BROKEN_TEST = "test_get_lock_concurrency_locking_same_lock";
 
   private enum Suite {
-    ETCD3GW("etcd3gw.tests.test_etcd3gw", 22),
-    TOOZ_GRPC("tooz.tests.test_coordination", 49),
-    TOOZ_GATEWAY("tooz.tests.test_coordination", 52);
+    ETCD3GW("etcd3gw.tests.test_etcd3gw", 22, SHORT_ETCD3GW, 20),
+    TOOZ_GRPC("tooz.tests.test_coordination", 49, SHORT_TOOZ, 4),
+    TOOZ_GATEWAY("tooz.tests.test_coordination", 52, SHORT_TOOZ, 4);
 
     final String module;
 
     /** How many untimed tests pass against etcd. tooz skips features that a driver lacks. */
     final int passes;
 
-    Suite(String module, int passes) {
+    /** The pytest expression that selects the tests of the short form. */
+    final String shortFilter;
+
+    final int shortPasses;
+
+    Suite(String module, int passes, String shortFilter, int shortPasses) {
       this.module = module;
       this.passes = passes;
+      this.shortFilter = shortFilter;
+      this.shortPasses = shortPasses;
     }
   }
 
@@ -56,13 +66,13 @@ class EtcdClientSuitesIT {
 
   /** Uses one node, because these clients do not retry after a leader change. */
   @Test
-  void theSuitesPass() throws Exception {
+  void theFastTestsPass() throws Exception {
     ClusterNode node = clusters.start(EtcdCluster.named("etcd-suites").nodes(1)).node(1);
-    run(node.address(), node.http(), "not " + TIMED_TEST)
+    run(node.address(), node.http(), suite -> suite.shortFilter)
         .forEach(
             (suite, output) -> {
               assertEquals(Set.of(), tests(output, "failed"), output);
-              assertEquals(suite.passes, tests(output, "passed").size(), output);
+              assertEquals(suite.shortPasses, tests(output, "passed").size(), output);
             });
   }
 
@@ -71,14 +81,14 @@ class EtcdClientSuitesIT {
   void aFollowerPassesEveryTestThatEtcdPasses() throws Exception {
     Map<Suite, String> reference;
     try (var etcd = RealEtcd.start(directory)) {
-      reference = run(etcd.address(), etcd.address(), "test_");
+      reference = run(etcd.address(), etcd.address(), _ -> "test_");
     }
     ClusterNode node =
         clusters
             .start(Cluster.named("etcd-suites").set("etcd.enabled", "true"))
             .followers()
             .getFirst();
-    Map<Suite, String> actual = run(node.address(), node.http(), "test_");
+    Map<Suite, String> actual = run(node.address(), node.http(), _ -> "test_");
     reference.forEach(
         (suite, etcdOutput) -> {
           String output = actual.getOrDefault(suite, "");
@@ -93,12 +103,14 @@ class EtcdClientSuitesIT {
   }
 
   /** Runs the suites concurrently, because they mostly sleep, and returns their output. */
-  private Map<Suite, String> run(String grpc, String gateway, String filter) throws Exception {
+  private Map<Suite, String> run(String grpc, String gateway, Function<Suite, String> filters)
+      throws Exception {
     String root = Program.installed("debian/etcd-suites");
     String script = Path.of("src/test/python/run_etcd_suite.py").toAbsolutePath().toString();
     var programs = new EnumMap<Suite, Program>(Suite.class);
     try {
       for (Suite suite : Suite.values()) {
+        String filter = "(" + filters.apply(suite) + ")";
         String url =
             suite == Suite.TOOZ_GRPC
                 ? "etcd3://" + grpc

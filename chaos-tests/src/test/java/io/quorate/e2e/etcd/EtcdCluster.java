@@ -26,6 +26,13 @@ final class EtcdCluster {
     return Cluster.named(name).inProcess().set("etcd.enabled", "true");
   }
 
+  /** Uses long election timeouts, because a spurious election can fail a write of etcd's API. */
+  static ClusterBuilder withStableLeader(String name) {
+    return named(name)
+        .set("raft.election_timeout_min", "3s")
+        .set("raft.election_timeout_max", "4s");
+  }
+
   /** Opens a plaintext channel for the generated stubs, which closes with the cluster. */
   static ManagedChannel channel(Cluster cluster, ClusterNode node) {
     var channel =

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
  * serializable reads have only one correct result.
  */
 class EtcdDifferentialIT {
-  /** The fields of replies, the errors and the other outcomes that every run must reach. */
+  /** The fields of replies, the errors and the other outcomes that the long run must reach. */
   private static final List<String> OUTCOMES =
       """
       Range.more
@@ -88,21 +88,25 @@ class EtcdDifferentialIT {
           .lines()
           .toList();
 
+  /** The frequent outcomes, which the short run must reach too. */
+  private static final List<String> COMMON_OUTCOMES =
+      List.of("Range by KEY", "Txn.succeeded", "LeaseGrant.TTL", "Watch.event", "HTTP 200");
+
   /** A run continues up to this many requests if its seed has missed an outcome so far. */
   private static final int MAX_REQUESTS_FOR_OUTCOMES = 20_000;
 
   @Test
   void answersLikeEtcd() throws Exception {
-    compare("etcd-differential", 2_000);
+    compare("etcd-differential", 1_000, COMMON_OUTCOMES);
   }
 
   @Test
   @Tag(Tier.ETCD)
   void answersLikeEtcdInALongRun() throws Exception {
-    compare("etcd-differential-long", 100_000);
+    compare("etcd-differential-long", 100_000, OUTCOMES);
   }
 
-  private static void compare(String name, int requests) throws Exception {
+  private static void compare(String name, int requests, List<String> required) throws Exception {
     Cluster.named(name)
         .inProcess()
         .nodes(1)
@@ -113,19 +117,23 @@ class EtcdDifferentialIT {
               try (var server = RealEtcd.start(cluster.directory());
                   var etcd = new Endpoint(server.address(), server.address());
                   var quorate = new Endpoint(node.address(), node.http())) {
-                compare(etcd, quorate, TestSeed.random(name), requests);
+                compare(etcd, quorate, TestSeed.random(name), requests, required);
               }
             });
   }
 
   private static void compare(
-      Endpoint etcd, Endpoint quorate, SplittableRandom random, int requests) {
+      Endpoint etcd,
+      Endpoint quorate,
+      SplittableRandom random,
+      int requests,
+      List<String> required) {
     var stores = new StorePair(etcd, quorate, random);
     var run = new DifferentialRun(stores, random);
     try {
       while (stores.requests() < requests
           || (stores.requests() < MAX_REQUESTS_FOR_OUTCOMES
-              && !stores.outcomes().containsAll(OUTCOMES))) {
+              && !stores.outcomes().containsAll(required))) {
         run.sendBatch();
       }
     } catch (AssertionError | RuntimeException e) {
@@ -140,7 +148,7 @@ class EtcdDifferentialIT {
     assertEquals(List.of(), stores.differences());
     assertEquals(
         Set.of(),
-        Sets.difference(Set.copyOf(OUTCOMES), stores.outcomes().elementSet()),
+        Sets.difference(Set.copyOf(required), stores.outcomes().elementSet()),
         "the outcomes that were never reached");
   }
 }

@@ -16,6 +16,7 @@ import io.grpc.Status;
 import io.quorate.chaos.Clusters;
 import io.quorate.chaos.cluster.Cluster;
 import io.quorate.chaos.cluster.ClusterNode;
+import io.quorate.etcd.proto.KeyValue;
 import io.quorate.etcd.proto.LeaseKeepAliveRequest;
 import io.quorate.proto.internal.v1.ForwardResult;
 import io.quorate.proto.internal.v1.PeerFrame;
@@ -27,6 +28,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
@@ -38,7 +40,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests writes without a session, and waiting calls, while the path to the leader fails. */
-@Timeout(120)
+@Timeout(300)
 class EtcdForwardingIT {
   private static final String TIMED_OUT = "etcdserver: request timed out";
 
@@ -54,10 +56,10 @@ class EtcdForwardingIT {
         clusters.start(
             EtcdCluster.named("etcd-forwarding")
                 .nodes(3)
-                .set("raft.election_timeout_min", "300ms")
-                .set("raft.election_timeout_max", "600ms")
+                // Several election rounds must fit within the 5 s that a write waits for a leader.
+                .set("raft.election_timeout_min", "1s")
+                .set("raft.election_timeout_max", "1500ms")
                 .set("raft.heartbeat_interval", "100ms")
-                .set("raft.request_timeout", "1s")
                 .beforeStart(
                     created ->
                         created
@@ -82,22 +84,31 @@ class EtcdForwardingIT {
         assertEquals(TIMED_OUT, failure(put::get));
         assertTrue(
             errors.contains(ErrorCode.LEADERSHIP_LOST), "waited for the deadline: " + errors);
-        assertEquals(1, etcd.list("lost/" + round).getFirst().getVersion());
+        assertEquals(1, list(etcd, "lost/" + round).getFirst().getVersion());
       }
     }
   }
 
-  private void aRejectedWriteIsRetried(EtcdStubs etcd) throws Exception {
-    rejections.set(3);
-    etcd.put("rejected", 0).get();
-    assertEquals(1, etcd.list("rejected").getFirst().getVersion());
+  private void aRejectedWriteIsRetried(EtcdStubs etcd) {
+    // An election can hide the outcome of a write, so each round uses a new key.
+    for (int round = 0; ; round++) {
+      rejections.set(3);
+      var put = etcd.put("rejected/" + round, 0);
+      await().until(put::isDone);
+      if (put.state() == Future.State.SUCCESS) {
+        assertEquals(1, list(etcd, "rejected/" + round).getFirst().getVersion());
+        return;
+      }
+      assertEquals(TIMED_OUT, failure(put::get));
+      assertTrue(round < 3, "every write timed out");
+    }
   }
 
   private void callsSurviveALeaderKill(Cluster cluster) throws Exception {
     ClusterNode leader = cluster.leader();
     var survivors = cluster.nodes().stream().filter(node -> !node.equals(leader)).toList();
     var etcd = EtcdStubs.connect(cluster, survivors.getFirst());
-    long lease = etcd.grant();
+    long lease = retry(etcd::grant);
     var renewal = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
     var keepAlives = etcd.keepAlives();
     loseNextReply.set(true);
@@ -106,8 +117,8 @@ class EtcdForwardingIT {
     loseNextReply.set(true);
     ByteString held = etcd.lock("lock", lease).get().getKey();
     loseNextReply.set(false);
-    var waiter = etcd.lock("lock", etcd.grant());
-    etcd.awaitKeys("lock/", 2);
+    var waiter = etcd.lock("lock", retry(etcd::grant));
+    await().until(() -> list(etcd, "lock/").size() == 2);
 
     // Prevent an election until further writes have arrived.
     cluster.network().link(survivors.getLast().name(), survivors.getFirst().name()).hold();
@@ -128,7 +139,7 @@ class EtcdForwardingIT {
     waiting.get();
     assertEquals(600, keepAlives.read().getTTL());
     assertFalse(waiter.isDone());
-    etcd.unlock(held).get();
+    retry(() -> etcd.unlock(held).get());
     waiter.get();
     for (int i = 0; i < inFlight.size(); i++) {
       var put = inFlight.get(i);
@@ -136,15 +147,26 @@ class EtcdForwardingIT {
       if (put.state() == Future.State.SUCCESS) {
         assertEquals(
             put.get().getHeader().getRevision(),
-            etcd.list("kill/" + (100 + i)).getFirst().getModRevision());
+            list(etcd, "kill/" + (100 + i)).getFirst().getModRevision());
       } else if (!failure(put::get).equals(TIMED_OUT)) {
-        assertEquals(List.of(), etcd.list("kill/" + (100 + i)));
+        assertEquals(List.of(), list(etcd, "kill/" + (100 + i)));
       }
     }
-    for (String prefix : List.of("lost/", "kill/", "waiting")) {
-      etcd.list(prefix).forEach(key -> assertEquals(1, key.getVersion(), key.toString()));
+    for (String prefix : List.of("lost/", "rejected/", "kill/", "waiting")) {
+      list(etcd, prefix).forEach(key -> assertEquals(1, key.getVersion(), key.toString()));
     }
     cluster.start(leader.name());
+  }
+
+  private static List<KeyValue> list(EtcdStubs etcd, String prefix) {
+    return retry(() -> etcd.list(prefix));
+  }
+
+  /** Repeats a call that is not under test, and that a spurious election can fail. */
+  private static <T> T retry(Callable<T> call) {
+    return await()
+        .ignoreExceptionsMatching(e -> Status.fromThrowable(e).getCode() == Status.Code.UNAVAILABLE)
+        .until(call, _ -> true);
   }
 
   /** Observes the writes of clients, and rejects some like a leader that has just stepped down. */

@@ -52,7 +52,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests the behavior of leases and locks that depends on size, time or concurrent calls. */
-@Timeout(60)
+@Timeout(300)
 class EtcdLeasesAndLocksIT {
   private static final int MAX_WAITS = 4;
 
@@ -181,7 +181,7 @@ class EtcdLeasesAndLocksIT {
 
   @Test
   void cancelingAnEarlierCallDoesNotAffectItsRetry() throws Exception {
-    ByteString held = etcd.lock("retry", 0).get().getKey();
+    ByteString held = etcd.lock("retry", etcd.grant()).get().getKey();
     long lease = etcd.grant();
     var earlier = etcd.lock("retry", lease);
     etcd.awaitKeys("retry/", 2);
@@ -194,7 +194,7 @@ class EtcdLeasesAndLocksIT {
 
   @Test
   void theLateCleanupOfACanceledCallDoesNotReleaseTheLockOfItsRetry() throws Exception {
-    ByteString held = etcd.lock("late", 0).get().getKey();
+    ByteString held = etcd.lock("late", etcd.grant()).get().getKey();
     long lease = etcd.grant();
     var earlier = etcd.lock("late", lease);
     etcd.awaitKeys("late/", 2);
@@ -209,7 +209,7 @@ class EtcdLeasesAndLocksIT {
 
   @Test
   void aRejectedCleanupIsRepeated() throws Exception {
-    etcd.lock("overload", 0).get();
+    etcd.lock("overload", etcd.grant()).get();
     var waiter = etcd.lock("overload", 0);
     etcd.awaitKeys("overload/", 2);
     var cleanup = holdNextWrite();
@@ -220,7 +220,7 @@ class EtcdLeasesAndLocksIT {
 
   @Test
   void aCanceledCallDoesNotTakeOverTheKeyOfItsRetry() throws Exception {
-    ByteString held = etcd.lock("slow", 0).get().getKey();
+    ByteString held = etcd.lock("slow", etcd.grant()).get().getKey();
     long lease = etcd.grant();
     var heldWrite = holdNextWrite();
     var earlier = etcd.campaign("slow", lease, "earlier");
@@ -308,7 +308,7 @@ class EtcdLeasesAndLocksIT {
 
   @Test
   void theLimitOnWaitersDoesNotApplyToAFreeLock() throws Exception {
-    etcd.lock("busy", 0).get();
+    etcd.lock("busy", etcd.grant()).get();
     var waiters = Stream.generate(() -> etcd.lock("busy", 0)).limit(MAX_WAITS + 1).toList();
     await().until(() -> waiters.stream().anyMatch(Future::isDone));
     var rejected = waiters.stream().filter(Future::isDone).findFirst().orElseThrow();

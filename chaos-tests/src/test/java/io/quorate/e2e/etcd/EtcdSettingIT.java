@@ -89,13 +89,18 @@ class EtcdSettingIT {
                       "--in-place",
                       "--accept-loss")
                   .expect(0);
-              put(node, "new");
+              long latest = put(node, "new");
               awaitValue("first", node, first);
               awaitValue("saved", node, saved);
               assertFails(COMPACTED, () -> valueAt(node, lost));
 
               var mirror = cluster.node("m1");
               cluster.start("m1");
+              Await.until(
+                  "the mirror has caught up",
+                  Cluster.TIMEOUT,
+                  () -> read(mirror, "get { key: 'k' }").getGet().getKv().getRevision() == latest,
+                  cluster::describe);
               assertEquals(
                   "first",
                   read(mirror, "get { key: 'k' at_revision: %d }".formatted(first))

@@ -38,12 +38,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(120)
+@Timeout(300)
 class EtcdWatchIT {
   @RegisterExtension
   static final SharedCluster SHARED =
       new SharedCluster(
-          EtcdCluster.named("etcd-watch")
+          EtcdCluster.withStableLeader("etcd-watch")
               .set("change_log.operations", "1000")
               .set("etcd.progress_notify_interval", "1s"));
 

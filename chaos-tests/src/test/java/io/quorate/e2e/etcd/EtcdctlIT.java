@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Runs etcdctl against a follower, without TLS. */
 class EtcdctlIT extends EtcdctlCommands {
   @RegisterExtension
-  static final SharedCluster CLUSTER = new SharedCluster(EtcdCluster.named("etcdctl"));
+  static final SharedCluster CLUSTER = new SharedCluster(EtcdCluster.withStableLeader("etcdctl"));
 
   @Override
   Etcdctl etcdctl() {

@@ -35,7 +35,7 @@ class SecuredEtcdctlIT extends EtcdctlCommands {
 
   @RegisterExtension
   static final SharedCluster CLUSTER =
-      new SharedCluster(EtcdCluster.named("secured-etcdctl").tls());
+      new SharedCluster(EtcdCluster.withStableLeader("secured-etcdctl").tls());
 
   private final Cluster cluster = CLUSTER.get();
   private final ClusterNode node = cluster.followers().getFirst();

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.TextFormat;
 import io.grpc.Channel;
 import io.grpc.stub.BlockingClientCall;
-import io.quorate.chaos.cluster.Cluster;
 import io.quorate.etcd.proto.WatchGrpc;
 import io.quorate.etcd.proto.WatchRequest;
 import io.quorate.etcd.proto.WatchResponse;
@@ -22,7 +21,7 @@ record WatchClient(BlockingClientCall<WatchRequest, WatchResponse> call) impleme
     this(
         WatchGrpc.newBlockingV2Stub(channel)
             .withWaitForReady()
-            .withDeadlineAfter(Cluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+            .withDeadlineAfter(5, TimeUnit.MINUTES)
             .watch());
   }
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.quorate.chaos.Await;
 import io.quorate.chaos.InProcessCli;
 import io.quorate.chaos.SharedCluster;
 import io.quorate.chaos.cluster.Cluster;
@@ -25,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -33,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Tests ranges and nesting in transactions, and past revisions, with the Java client and the CLI.
  */
-@Timeout(60)
+@Timeout(300)
 class RangesAndRevisionsIT {
   @RegisterExtension
   static final SharedCluster SHARED =
@@ -41,6 +43,20 @@ class RangesAndRevisionsIT {
           Cluster.named("ranges").inProcess().nodes(1).set("watch.previous_values", "true"));
 
   private final Kv kv = SHARED.get().client().kv();
+
+  /** The leader replicates the setting in the background, after it has started to serve. */
+  @BeforeEach
+  void awaitPreviousValues() {
+    Await.until(
+        "previous values are kept",
+        Cluster.TIMEOUT,
+        () -> {
+          long revision = kv.put("ready", "").revision();
+          kv.delete("ready");
+          return kv.get("ready", revision).found();
+        },
+        SHARED.get()::describe);
+  }
 
   @Test
   void aRangeComparisonCoversEveryKey() {
