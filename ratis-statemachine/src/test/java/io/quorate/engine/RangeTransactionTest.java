@@ -15,6 +15,7 @@ import io.quorate.proto.v1.KeyValue;
 import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.OperationResult;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -180,7 +181,7 @@ class RangeTransactionTest extends EngineFixture {
     for (int first = 0; first < count; first += 500) {
       var steps = new StringBuilder();
       for (int i = first; i < first + 500; i++) {
-        steps.append("then { put { key: 'k%05d' %s } }".formatted(i, fields));
+        steps.append(String.format(Locale.ROOT, "then { put { key: 'k%05d' %s } }", i, fields));
       }
       write("transaction { " + steps + " }");
     }
