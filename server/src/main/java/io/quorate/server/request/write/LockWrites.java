@@ -31,8 +31,8 @@ final class LockWrites {
     }
     List<Operation> steps = OperationInfo.steps(operation);
     if (steps.isEmpty()
-        || OperationInfo.compares(operation).stream().anyMatch(Compare::hasEnd)
-        || !steps.stream().map(OperationInfo::of).allMatch(LockWrites::usesLockKey)) {
+        || !steps.stream().map(OperationInfo::of).allMatch(LockWrites::usesLockKey)
+        || OperationInfo.compares(operation).stream().anyMatch(Compare::hasEnd)) {
       return WritePriority.NORMAL;
     }
     // An acquisition either puts a key, or deletes at most its own waiter key.
