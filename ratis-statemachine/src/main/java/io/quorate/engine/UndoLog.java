@@ -10,7 +10,6 @@ import io.quorate.proto.v1.KeyValue;
 import io.quorate.proto.v1.Operation;
 import io.quorate.store.StateReader;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -55,7 +54,7 @@ final class UndoLog {
   private final ReadMeter meter;
   private final long timeMs;
   private final List<Read> reads;
-  private final Map<Long, PastKeys> byRevision = new HashMap<>();
+  private final Map<Long, PastKeys> byRevision = new TreeMap<>();
   private long changes;
   private long changeBytes;
   private long restoredBytes;
