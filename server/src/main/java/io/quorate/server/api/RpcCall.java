@@ -41,7 +41,7 @@ public interface RpcCall {
   /**
    * Replaces the caller, and throws unless the transport's limits and protections allow the call.
    *
-   * @param authenticated whether the caller had to prove its identity
+   * @param authenticated whether the method requires authentication
    */
   void admit(Caller verified, boolean authenticated);
 
