@@ -114,7 +114,8 @@ class ClassPathsIT {
   /** The jar omits parts of its libraries. This follows the class names in the constant pools. */
   @Test
   void theClientContainsEveryClassThatItCanReach() throws IOException {
-    var className = Pattern.compile("io/quorate/[\\w/$]+");
+    // An inlined constant leaves an unused entry for its class, which shading does not relocate.
+    var className = Pattern.compile("io/quorate/(client|history|shaded)/[\\w/$]+");
     var pending = new ArrayDeque<>(List.of("io/quorate/client/QuorateClient"));
     var seen = new HashSet<>(pending);
     try (var jar = FileSystems.newFileSystem(clientJar())) {
