@@ -18,9 +18,9 @@ import java.util.concurrent.CompletableFuture;
 record EtcdAuth(Authorizer authorizer) {
   private static final String ACTION = "etcdserverpb.Auth/Authenticate";
 
-  void register(EtcdMethods methods) {
-    methods.unary("Authenticate", AuthenticateRequest.getDefaultInstance(), this::authenticate);
-    methods.unary(
+  void register(EtcdRouter router) {
+    router.unary("Authenticate", AuthenticateRequest.getDefaultInstance(), this::authenticate);
+    router.unary(
         "AuthStatus",
         AuthStatusRequest.getDefaultInstance(),
         (_, call) ->

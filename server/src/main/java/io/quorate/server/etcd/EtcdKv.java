@@ -39,12 +39,12 @@ final class EtcdKv {
 
   private EtcdKv() {}
 
-  static void register(EtcdMethods methods) {
-    methods.unary("Range", RangeRequest.getDefaultInstance(), EtcdKv::range);
-    methods.unary("Put", PutRequest.getDefaultInstance(), EtcdKv::put);
-    methods.unary("DeleteRange", DeleteRangeRequest.getDefaultInstance(), EtcdKv::delete);
-    methods.unary("Txn", TxnRequest.getDefaultInstance(), EtcdKv::transaction);
-    methods.unary("Compact", CompactionRequest.getDefaultInstance(), EtcdKv::compact);
+  static void register(EtcdRouter router) {
+    router.unary("Range", RangeRequest.getDefaultInstance(), EtcdKv::range);
+    router.unary("Put", PutRequest.getDefaultInstance(), EtcdKv::put);
+    router.unary("DeleteRange", DeleteRangeRequest.getDefaultInstance(), EtcdKv::delete);
+    router.unary("Txn", TxnRequest.getDefaultInstance(), EtcdKv::transaction);
+    router.unary("Compact", CompactionRequest.getDefaultInstance(), EtcdKv::compact);
   }
 
   private static CompletableFuture<RangeResponse> range(RangeRequest request, EtcdCall call) {

@@ -51,13 +51,13 @@ final class EtcdLeases {
 
   private EtcdLeases() {}
 
-  static void register(EtcdMethods methods) {
-    methods.unary("LeaseGrant", LeaseGrantRequest.getDefaultInstance(), EtcdLeases::grant);
-    methods.unary("LeaseRevoke", LeaseRevokeRequest.getDefaultInstance(), EtcdLeases::revoke);
-    methods.unary(
+  static void register(EtcdRouter router) {
+    router.unary("LeaseGrant", LeaseGrantRequest.getDefaultInstance(), EtcdLeases::grant);
+    router.unary("LeaseRevoke", LeaseRevokeRequest.getDefaultInstance(), EtcdLeases::revoke);
+    router.unary(
         "LeaseTimeToLive", LeaseTimeToLiveRequest.getDefaultInstance(), EtcdLeases::timeToLive);
-    methods.unary("LeaseLeases", LeaseLeasesRequest.getDefaultInstance(), (_, call) -> list(call));
-    methods.stream("LeaseKeepAlive", LeaseKeepAliveRequest.getDefaultInstance(), KeepAlives::new);
+    router.unary("LeaseLeases", LeaseLeasesRequest.getDefaultInstance(), (_, call) -> list(call));
+    router.stream("LeaseKeepAlive", LeaseKeepAliveRequest.getDefaultInstance(), KeepAlives::new);
   }
 
   static ReadRequest get(long id, boolean keys) {

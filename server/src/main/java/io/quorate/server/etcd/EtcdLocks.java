@@ -46,14 +46,14 @@ final class EtcdLocks {
             "lock.max_waits_per_node and memory.budget");
   }
 
-  void register(EtcdMethods methods) {
-    methods.waiting("Lock", LockRequest.getDefaultInstance(), this::lock);
-    methods.unary("Unlock", UnlockRequest.getDefaultInstance(), EtcdLocks::unlock);
-    methods.waiting("Campaign", CampaignRequest.getDefaultInstance(), this::campaign);
-    methods.unary("Proclaim", ProclaimRequest.getDefaultInstance(), EtcdLocks::proclaim);
-    methods.unary("Resign", ResignRequest.getDefaultInstance(), EtcdLocks::resign);
-    methods.unary("Leader", LeaderRequest.getDefaultInstance(), EtcdLocks::leader);
-    methods.stream(
+  void register(EtcdRouter router) {
+    router.waiting("Lock", LockRequest.getDefaultInstance(), this::lock);
+    router.unary("Unlock", UnlockRequest.getDefaultInstance(), EtcdLocks::unlock);
+    router.waiting("Campaign", CampaignRequest.getDefaultInstance(), this::campaign);
+    router.unary("Proclaim", ProclaimRequest.getDefaultInstance(), EtcdLocks::proclaim);
+    router.unary("Resign", ResignRequest.getDefaultInstance(), EtcdLocks::resign);
+    router.unary("Leader", LeaderRequest.getDefaultInstance(), EtcdLocks::leader);
+    router.stream(
         "Observe",
         LeaderRequest.getDefaultInstance(),
         call -> new LeaderObserver(call, new Waiter(call, waits)));

@@ -20,8 +20,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds etcd's methods by their gRPC names and gateway paths. Read-only once the node has started.
+ *
+ * <p>A service registers each method under the name of its {@code rpc} in etcd's protocol, such as
+ * {@code "Range"}. Handlers start on {@link EtcdCall#executor}, may throw, and must not block. They
+ * never see unknown fields or enum values.
  */
-final class EtcdRouter implements RpcService, EtcdMethods {
+final class EtcdRouter implements RpcService {
   /** The size limit for requests that a stream keeps, that are urgent, or that are anonymous. */
   private static final int SMALL_REQUEST_BYTES = 64 << 10;
 
@@ -61,24 +65,30 @@ final class EtcdRouter implements RpcService, EtcdMethods {
         : null;
   }
 
-  @Override
-  public <Q extends Message> void unary(
+  /** Adds a method that replies promptly. A node that stops lets its calls complete. */
+  <Q extends Message> void unary(
       String name,
       Q prototype,
       BiFunction<Q, EtcdCall, CompletableFuture<? extends Message>> handler) {
     add(name, Kind.UNARY, prototype, call -> new SingleReply<Q>(q -> handler.apply(q, call)));
   }
 
-  @Override
-  public <Q extends Message> void waiting(
+  /**
+   * Adds a unary method that may wait indefinitely. Its calls end like streams, and the handler
+   * must then give up; see {@link EtcdCall#ended}.
+   */
+  <Q extends Message> void waiting(
       String name,
       Q prototype,
       BiFunction<Q, EtcdCall, CompletableFuture<? extends Message>> handler) {
     add(name, Kind.WAITING, prototype, call -> new SingleReply<Q>(q -> handler.apply(q, call)));
   }
 
-  @Override
-  public <Q extends Message> void stream(
+  /**
+   * Adds a server-streaming or bidirectional method. Its calls also end when the node stops, when
+   * the caller's credentials are revoked, or when a required leader is lost.
+   */
+  <Q extends Message> void stream(
       String name, Q prototype, Function<EtcdCall, RpcStream<Q, ? extends Message>> open) {
     boolean both = Objects.requireNonNull(EtcdProtocol.METHODS.get(name)).isClientStreaming();
     add(name, both ? Kind.BIDIRECTIONAL : Kind.SERVER_STREAMING, prototype, open);

@@ -13,6 +13,7 @@ import io.quorate.server.api.RpcException;
 import io.quorate.server.api.RpcMethod;
 import io.quorate.server.api.RpcService;
 import io.quorate.server.api.RpcStream;
+import io.quorate.server.config.EtcdSettings;
 import io.quorate.server.config.NodeConfig;
 import io.quorate.server.etcd.EtcdRouter.Endpoint;
 import io.quorate.server.rpc.AsyncCalls;
@@ -83,7 +84,10 @@ public final class EtcdServer {
     this.authorizer = authorizer;
     this.errors = errors;
     this.unavailableReason = unavailableReason;
-    EtcdServices.register(router, config);
+    EtcdKv.register(router);
+    EtcdLeases.register(router);
+    WatchMultiplexer.register(router, config.get(EtcdSettings.PROGRESS_NOTIFY_INTERVAL));
+    new EtcdLocks(config.lockWaitLimits()).register(router);
     new EtcdAuth(authorizer).register(router);
     new EtcdStatus(authorizer).register(router);
   }

@@ -27,13 +27,13 @@ record EtcdStatus(Authorizer authorizer) {
   private static final ReadRequest BARRIER =
       ReadRequest.newBuilder().setHistory(Empty.getDefaultInstance()).build();
 
-  void register(EtcdMethods methods) {
-    methods.unary("MemberList", MemberListRequest.getDefaultInstance(), this::memberList);
-    methods.unary(
+  void register(EtcdRouter router) {
+    router.unary("MemberList", MemberListRequest.getDefaultInstance(), this::memberList);
+    router.unary(
         "Status",
         StatusRequest.getDefaultInstance(),
         (_, call) -> CompletableFuture.supplyAsync(() -> status(call.member()), AsyncCalls.SCANS));
-    methods.unary(
+    router.unary(
         "Alarm",
         AlarmRequest.getDefaultInstance(),
         (request, call) ->

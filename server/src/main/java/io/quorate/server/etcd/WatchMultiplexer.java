@@ -88,6 +88,13 @@ final class WatchMultiplexer implements RpcStream<WatchRequest, WatchResponse> {
     this.responseMemory = RequestMemoryLimiter.ofThisProcess().open(call.caller().client());
   }
 
+  static void register(EtcdRouter router, Duration notifyInterval) {
+    router.stream(
+        "Watch",
+        WatchRequest.getDefaultInstance(),
+        call -> new WatchMultiplexer(call, notifyInterval));
+  }
+
   @Override
   public CompletableFuture<?> receive(WatchRequest request) {
     lastRequest =
