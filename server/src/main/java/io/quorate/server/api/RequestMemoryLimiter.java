@@ -86,7 +86,7 @@ public final class RequestMemoryLimiter {
     return open(urgentShare(client));
   }
 
-  static String urgentShare(String client) {
+  public static String urgentShare(String client) {
     return client + " (urgent)";
   }
 

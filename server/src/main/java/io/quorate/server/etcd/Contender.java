@@ -16,7 +16,7 @@ import io.quorate.proto.v1.Relation;
 import io.quorate.proto.v1.Transaction;
 import io.quorate.proto.v1.WatchEvent;
 import io.quorate.proto.v1.WatchRequest;
-import io.quorate.server.api.RpcException;
+import io.quorate.server.rpc.RpcException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -9,7 +9,7 @@ import io.quorate.server.api.Caller;
 import io.quorate.server.api.Credentials;
 import io.quorate.server.api.Principal;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.api.RpcCall;
+import io.quorate.server.rpc.RpcCall;
 import io.quorate.server.security.Authorizer;
 import io.quorate.server.security.Rule;
 import java.util.concurrent.CompletableFuture;

@@ -9,7 +9,7 @@ import io.quorate.server.api.Caller;
 import io.quorate.server.api.Credentials;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.api.RpcException;
+import io.quorate.server.rpc.RpcException;
 
 /** The errors that etcd's clients recognize by their exact code and text. */
 enum EtcdError {

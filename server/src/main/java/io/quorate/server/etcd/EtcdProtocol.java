@@ -8,7 +8,7 @@ import com.google.rpc.Code;
 import io.quorate.etcd.proto.CampaignRequest;
 import io.quorate.etcd.proto.RangeRequest;
 import io.quorate.etcd.proto.lock.LockRequest;
-import io.quorate.server.api.RpcException;
+import io.quorate.server.rpc.RpcException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

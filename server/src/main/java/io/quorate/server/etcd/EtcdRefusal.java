@@ -1,7 +1,7 @@
 package io.quorate.server.etcd;
 
-import io.quorate.server.api.RpcMethod;
-import io.quorate.server.api.RpcService;
+import io.quorate.server.rpc.RpcMethod;
+import io.quorate.server.rpc.RpcService;
 import org.jspecify.annotations.Nullable;
 
 /** Stands in for etcd's API on a node that does not serve it, without loading its protocol. */

@@ -2,11 +2,11 @@ package io.quorate.server.etcd;
 
 import com.google.common.collect.ImmutableMap;
 import com.google.protobuf.Message;
-import io.quorate.server.api.RpcCall;
-import io.quorate.server.api.RpcMethod;
-import io.quorate.server.api.RpcMethod.Kind;
-import io.quorate.server.api.RpcService;
-import io.quorate.server.api.RpcStream;
+import io.quorate.server.rpc.RpcCall;
+import io.quorate.server.rpc.RpcMethod;
+import io.quorate.server.rpc.RpcMethod.Kind;
+import io.quorate.server.rpc.RpcService;
+import io.quorate.server.rpc.RpcStream;
 import io.quorate.server.security.Rule;
 import java.util.HashMap;
 import java.util.List;

@@ -11,7 +11,7 @@ import io.quorate.proto.v1.WatchEvent;
 import io.quorate.proto.v1.WatchRequest;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
-import io.quorate.server.api.RpcException;
+import io.quorate.server.rpc.RpcException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -13,11 +13,11 @@ import io.grpc.protobuf.ProtoUtils;
 import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
-import io.quorate.server.api.RpcException;
-import io.quorate.server.api.RpcMethod;
 import io.quorate.server.rpc.AsyncCalls;
 import io.quorate.server.rpc.CallerInterceptor;
-import io.quorate.server.rpc.RpcDriver;
+import io.quorate.server.rpc.RpcCall;
+import io.quorate.server.rpc.RpcException;
+import io.quorate.server.rpc.RpcMethod;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Serves one call of an {@link RpcMethod} on its connection's event loop. */
-final class GrpcRpcCall extends RpcDriver {
+final class GrpcRpcCall extends RpcCall {
   /** The largest unary reply that the event loop encodes. */
   private static final int INLINE_REPLY_BYTES = 256 << 10;
 

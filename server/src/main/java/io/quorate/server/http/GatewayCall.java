@@ -8,14 +8,14 @@ import io.quorate.server.api.Deadline;
 import io.quorate.server.api.ExceptionCauses;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
-import io.quorate.server.api.RpcException;
-import io.quorate.server.api.RpcMethod;
 import io.quorate.server.http.route.ApiJson;
 import io.quorate.server.http.route.DisconnectMonitor;
 import io.quorate.server.http.route.HttpConnectionLimit;
 import io.quorate.server.http.route.HttpException;
 import io.quorate.server.rpc.AsyncCalls;
-import io.quorate.server.rpc.RpcDriver;
+import io.quorate.server.rpc.RpcCall;
+import io.quorate.server.rpc.RpcException;
+import io.quorate.server.rpc.RpcMethod;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * Serves one call of an {@link RpcMethod} in the format of grpc-gateway 1. The body holds all
  * requests of the call, and each response of a stream is one HTTP chunk.
  */
-final class GatewayCall extends RpcDriver {
+final class GatewayCall extends RpcCall {
   private final HttpRequestExchange exchange;
   private final HttpConfig config;
   private final RequestMemoryLimiter.Reservation memory;

@@ -1,7 +1,9 @@
-package io.quorate.server.api;
+package io.quorate.server.rpc;
 
 import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
+import io.quorate.server.api.Caller;
+import io.quorate.server.api.RequestMemoryLimiter;
 import java.util.function.Consumer;
 
 /**

@@ -1,4 +1,4 @@
-package io.quorate.server.api;
+package io.quorate.server.rpc;
 
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

@@ -3,12 +3,9 @@ package io.quorate.server.rpc;
 import com.google.protobuf.Message;
 import com.google.rpc.Code;
 import io.quorate.server.api.Caller;
+import io.quorate.server.api.Deadline;
 import io.quorate.server.api.RequestException;
 import io.quorate.server.api.RequestMemoryLimiter;
-import io.quorate.server.api.RpcCall;
-import io.quorate.server.api.RpcException;
-import io.quorate.server.api.RpcMethod;
-import io.quorate.server.api.RpcStream;
 import io.quorate.server.concurrent.CoalescingSerialTask;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -17,9 +14,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Moves the messages of one call between a transport and an {@link RpcStream}, with flow control in
- * both directions. The abstract methods run on the call's executor.
+ * both directions.
+ *
+ * <p>The service uses the public methods, which are thread-safe once the call has been started on
+ * its executor. A subclass for gRPC or HTTP implements the protected ones, which run on that
+ * executor.
  */
-public abstract class RpcDriver implements RpcCall {
+public abstract class RpcCall {
   protected final RpcMethod method;
   protected final CoalescingSerialTask task;
   protected volatile boolean writeBegun;
@@ -36,13 +37,24 @@ public abstract class RpcDriver implements RpcCall {
   private Function<Message, CompletableFuture<?>> receiver = CompletableFuture::completedFuture;
   private boolean requestsEnded;
 
-  protected RpcDriver(RpcMethod method, Caller caller, Executor executor) {
+  protected RpcCall(RpcMethod method, Caller caller, Executor executor) {
     this.method = method;
     this.caller = caller;
     this.executor = executor;
     this.task =
         new CoalescingSerialTask(work -> AsyncCalls.executeOrRun(executor, work), this::step);
   }
+
+  /** Returns the client's deadline for the whole call, or null if it has none. */
+  public abstract @Nullable Deadline deadline();
+
+  /** Returns an entry of the call's metadata, given its name in lowercase. */
+  public abstract @Nullable String metadata(String name);
+
+  /** Returns whether the call arrived as JSON on the HTTP port. */
+  public abstract boolean isHttp();
+
+  public abstract boolean isEncrypted();
 
   /** Applies the transport's own limits to the authorized caller, and starts to read requests. */
   protected abstract void onAdmitted(boolean authenticated);
@@ -146,23 +158,31 @@ public abstract class RpcDriver implements RpcCall {
     fail(new RpcException(Code.CANCELLED, "the client canceled the call"));
   }
 
-  @Override
+  /** Notes that the call may take effect, so that a lack of memory must not reject its reply. */
   public final void beginWrite() {
     writeBegun = true;
   }
 
-  @Override
+  /** Sets how failures are reported. Until then, the call may fail only with an RpcException. */
   public final void mapErrors(Function<Throwable, RpcException> mapper) {
     errors = mapper;
   }
 
-  @Override
+  /**
+   * Replaces the caller, and throws unless the transport's limits and protections allow the call.
+   *
+   * @param authenticated whether the method requires authentication
+   */
   public final void admit(Caller verified, boolean authenticated) {
     caller = verified;
     onAdmitted(authenticated);
   }
 
-  @Override
+  /**
+   * Starts to exchange messages on an admitted call.
+   *
+   * @param receiver checks each request, and passes it to {@link RpcStream#receive}
+   */
   public final void start(
       RpcStream<?, ? extends Message> service, Function<Message, CompletableFuture<?>> requests) {
     receiver = requests;
@@ -170,7 +190,7 @@ public abstract class RpcDriver implements RpcCall {
     task.signalInline();
   }
 
-  @Override
+  /** Ends the call with an error, unless it has already ended. */
   public final void fail(Throwable cause) {
     if (failure == null) {
       failure = cause;
@@ -178,27 +198,25 @@ public abstract class RpcDriver implements RpcCall {
     wake();
   }
 
-  @Override
+  /** Returns a future that completes on {@link #executor} when the call ends for any reason. */
   public final CompletableFuture<Void> ended() {
     return ended;
   }
 
-  @Override
   public final Caller caller() {
     return caller;
   }
 
-  @Override
+  /** Returns the executor that runs the call's tasks one at a time. They must not block. */
   public final Executor executor() {
     return executor;
   }
 
-  @Override
+  /** Makes the transport poll the call's {@link RpcStream} once it can send a response. */
   public final void wake() {
     task.signal();
   }
 
-  @Override
   public final RpcMethod method() {
     return method;
   }
