@@ -1,7 +1,7 @@
 package io.quorate.server.http;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.quorate.server.api.RequestMemoryLimiter;
+import io.quorate.server.concurrent.CoalescingSerialTask;
 import io.quorate.server.http.route.ApiJson;
 import io.quorate.server.http.route.EventSource;
 import io.quorate.server.rpc.AsyncCalls;
@@ -16,9 +16,6 @@ import org.eclipse.jetty.util.Callback;
  * Writes an {@link EventSource} to a response as server-sent events. It takes more events only
  * after the previous write has completed, so a slow client holds one small batch and no thread.
  * Jetty's idle timeout fails a write that makes no progress, which ends the stream.
- *
- * <p>At most one step runs or waits for its write at a time, so only the wake-up state needs a
- * lock.
  */
 final class EventStreamWriter {
   static final String MEDIA_TYPE = "text/event-stream";
@@ -32,17 +29,13 @@ final class EventStreamWriter {
   private final RequestMemoryLimiter.Reservation memory;
   private final Callback callback;
   private final Queue<ByteBuffer> unsent = new ArrayDeque<>();
+  private final CoalescingSerialTask task = new CoalescingSerialTask(AsyncCalls.SCANS, this::step);
 
   /** Whether {@link #unsent} ends with an error event, which is the last event of a stream. */
   private boolean failed;
 
-  /** Whether a step is scheduled, running or waiting for its write. */
-  @GuardedBy("this")
-  private boolean active;
-
-  /** Whether the source has signaled since the current step began. */
-  @GuardedBy("this")
-  private boolean signaled;
+  /** Whether a write is in progress. It stays true after the last write, or one that failed. */
+  private volatile boolean writing;
 
   /**
    * Creates a writer that owns the source.
@@ -67,41 +60,30 @@ final class EventStreamWriter {
     wake();
   }
 
-  private synchronized void wake() {
-    signaled = true;
-    if (!active) {
-      active = true;
-      scheduleStep();
+  private void wake() {
+    if (!writing) {
+      task.signal();
     }
   }
 
-  /** Runs each step as a task of its own, so that a busy stream does not starve the others. */
-  private void scheduleStep() {
-    AsyncCalls.SCANS.execute(this::step);
-  }
-
   private void step() {
-    synchronized (this) {
-      signaled = false;
+    if (writing) {
+      return;
     }
     if (unsent.isEmpty()) {
       takeBatch();
     }
     ByteBuffer chunk = unsent.poll();
-    if (chunk == null) {
-      pause();
-    } else if (failed && unsent.isEmpty()) {
-      response.write(true, chunk, callback);
-    } else {
-      response.write(false, chunk, Callback.from(this::scheduleStep, callback::failed));
+    if (chunk != null) {
+      writing = true;
+      boolean last = failed && unsent.isEmpty();
+      response.write(last, chunk, last ? callback : Callback.from(this::resume, callback::failed));
     }
   }
 
-  private synchronized void pause() {
-    active = false;
-    if (signaled) {
-      wake();
-    }
+  private void resume() {
+    writing = false;
+    task.signal();
   }
 
   private void takeBatch() {

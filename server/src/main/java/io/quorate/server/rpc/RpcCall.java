@@ -181,7 +181,7 @@ public abstract class RpcCall {
   /**
    * Starts to exchange messages on an admitted call.
    *
-   * @param receiver checks each request, and passes it to {@link RpcStream#receive}
+   * @param requests checks each request, and passes it to {@link RpcStream#receive}
    */
   public final void start(
       RpcStream<?, ? extends Message> service, Function<Message, CompletableFuture<?>> requests) {
