@@ -43,6 +43,14 @@ def test_keys_and_conditions(client: Client, name: str) -> None:
         client.put(name, "", ttl=0)
 
 
+def test_largest_value_of_control_characters(client: Client, name: str) -> None:
+    value = bytes(1536 << 10)
+    client.put(name, value)
+    found = client.get(name)
+    assert found and found.value == value
+    client.delete(name)
+
+
 def test_scans_any_bytes_across_pages(
     client: Client, name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -1,12 +1,16 @@
 """Converts keys, values and durations to the forms that the HTTP API uses."""
 
 import base64
+import contextlib
 import math
 from numbers import Real
 from typing import Any
 
 from ._transport import Json
 from ._values import json_value, wrong_type
+
+# JSON needs six bytes for a control character, so longer text could exceed the limit of a request.
+_MAX_TEXT_BYTES = 1 << 20
 
 
 def to_bytes(name: str, data: str | bytes) -> bytes:
@@ -16,14 +20,14 @@ def to_bytes(name: str, data: str | bytes) -> bytes:
 
 
 def encode(name: str, data: str | bytes | None) -> Json:
-    """Returns the field `name` for UTF-8 text, and `name_base64` for other data."""
+    """Returns the field `name` for UTF-8 text, and `name_base64` for other or very long data."""
     if data is None:
         return {}
     raw = to_bytes(name, data)
-    try:
-        return {name: raw.decode()}
-    except UnicodeDecodeError:
-        return {f"{name}_base64": base64.b64encode(raw).decode()}
+    if len(raw) <= _MAX_TEXT_BYTES:
+        with contextlib.suppress(UnicodeDecodeError):
+            return {name: raw.decode()}
+    return {f"{name}_base64": base64.b64encode(raw).decode()}
 
 
 def key_range(
