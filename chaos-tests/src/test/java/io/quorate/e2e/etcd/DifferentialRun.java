@@ -88,7 +88,7 @@ final class DifferentialRun {
             .setRevision(requests.revision())
             .setPhysical(requests.oneIn(4))
             .build();
-    if (KnownDifferences.isComparable(request, stores.compactRevision())) {
+    if (KnownDifferences.isComparable(request, stores)) {
       stores.call(KVGrpc.getCompactMethod(), request);
     }
   }

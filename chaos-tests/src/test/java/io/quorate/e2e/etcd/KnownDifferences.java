@@ -39,9 +39,14 @@ final class KnownDifferences {
   /**
    * Excludes revision 0 before the first compaction. It removes nothing, and etcd accepts it only
    * once, but Quorate stores 0 for "never compacted".
+   *
+   * <p>Also excludes the revisions of transactions. etcd keeps only one change per key at the
+   * compaction revision, whereas a watch that starts there receives all changes from Quorate.
    */
-  static boolean isComparable(CompactionRequest request, long compactRevision) {
-    return request.getRevision() != 0 || compactRevision > 0;
+  static boolean isComparable(CompactionRequest request, StorePair stores) {
+    return request.getRevision() == 0
+        ? stores.compactRevision() > 0
+        : !stores.isTransaction(request.getRevision());
   }
 
   /** Returns requests that etcd accepts, and that Quorate must refuse without any change. */
@@ -98,8 +103,7 @@ final class KnownDifferences {
       // etcd lists the leases by expiry, which depends on the clock.
       case LeaseLeasesRequest _ -> sort(reply.path("leases"));
       // Clients resume a broken watch from this header, so Quorate does not announce revisions that
-      // it
-      // has yet to deliver. See findings/jetcd-watch-skips-history-after-reconnect.sh.
+      // it has yet to deliver. See findings/jetcd-watch-skips-history-after-reconnect.sh.
       case WatchCreateRequest watch when watch.getStartRevision() > 0 && reply.has("created") -> {
         long revision =
             Math.clamp(watch.getStartRevision() - 1, 1, reply.at("/header/revision").asLong());

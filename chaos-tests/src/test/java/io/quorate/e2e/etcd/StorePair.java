@@ -15,11 +15,14 @@ import com.google.protobuf.util.JsonFormat;
 import io.grpc.MethodDescriptor;
 import io.quorate.etcd.proto.CompactionRequest;
 import io.quorate.etcd.proto.PutRequest;
+import io.quorate.etcd.proto.TxnRequest;
 import java.io.UncheckedIOException;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Function;
 
@@ -46,6 +49,7 @@ final class StorePair {
 
   private final SplittableRandom random;
   private final Multiset<String> outcomes = HashMultiset.create();
+  private final Set<Long> transactionRevisions = new HashSet<>();
 
   /** The first example of each kind of difference. */
   private final Map<String, String> differences = new LinkedHashMap<>();
@@ -90,7 +94,9 @@ final class StorePair {
           replies.quorate.at("/header/revision"),
           "the stores have diverged");
     }
-    revision = Math.max(revision, replies.etcd.at("/header/revision").asLong());
+    long reported = replies.etcd.at("/header/revision").asLong();
+    if (request instanceof TxnRequest && reported > revision) transactionRevisions.add(reported);
+    revision = Math.max(revision, reported);
     if (request instanceof CompactionRequest compaction && replies.etcd.has("header")) {
       compactRevision = compaction.getRevision();
     }
@@ -205,6 +211,10 @@ final class StorePair {
 
   long revision() {
     return revision;
+  }
+
+  boolean isTransaction(long pastRevision) {
+    return transactionRevisions.contains(pastRevision);
   }
 
   long compactRevision() {
