@@ -43,6 +43,7 @@ class LoadIT {
               .nodes(2)
               .mirror("m1", "n1")
               .tls()
+              .set("etcd.enabled", "true")
               .set("log.slow_request_threshold", "1ms"));
 
   private final Cluster cluster = SHARED.get();
@@ -155,6 +156,23 @@ class LoadIT {
     await().until(() -> run("top").expect(0).err().contains("(see --mirror): m1"));
     assertTrue(run("top --sort cost").err().contains("sort must be requests, bytes or time"));
     run("watches --limit 0").expect(2);
+  }
+
+  @Test
+  void anEtcdReadAtARevisionCountsOnce() throws Exception {
+    ClusterNode node = cluster.followers().getFirst();
+    await().untilAsserted(() -> send(etcdRange(node, 0)));
+    long revision = cluster.client().kv().put("k", "v").revision();
+    send(etcdRange(node, revision).header("User-Agent", "past"));
+    JsonNode list = send(request(node, "/v1/cluster/clients?client=past"));
+    assertEquals(1, list.at("/clients/0/load/requests").asInt(), list::toString);
+    String top = run("top --limit 1000").expect(0).out();
+    assertFalse(top.contains("history"), top);
+  }
+
+  private HttpRequest.Builder etcdRange(ClusterNode node, long revision) {
+    return request(node, "/v3/kv/range")
+        .POST(BodyPublishers.ofString("{\"key\":\"aw==\",\"revision\":" + revision + "}"));
   }
 
   @Test

@@ -65,6 +65,11 @@ record TrackedKv(KvApi api, LoadTracker tracker) implements WriteApi, ReadApi, W
     var batch = new Batch(context.caller());
     var timer = new RequestTimer(context.trace(), 1);
     var reply = api.reads().read(request, context.withTrace(timer));
+    if (request.hasHistory()) {
+      // etcd's API makes this read as a step of another request, so only its execution time counts.
+      return reply.whenComplete(
+          (_, _) -> tracker.add(batch.client, List.of(), timer.cost(0, 0), tracker.now()));
+    }
     return batch.track(request, request.getKindCase(), timer, reply);
   }
 
