@@ -46,7 +46,7 @@ record Target(Kind kind, String name) {
     return switch (watch.getTargetCase()) {
       case KEY -> key(watch.getKey());
       case COLLECTION -> collection(watch.getCollection());
-      case RANGE -> of(Kind.RANGE, watch.getRange().getStart());
+      case RANGE -> prefixOrRange(watch.getRange().getStart(), watch.getRange().getEnd());
       case PREFIX, TARGET_NOT_SET -> of(Kind.PREFIX, watch.getPrefix());
     };
   }
@@ -117,6 +117,15 @@ record Target(Kind kind, String name) {
   private static Target range(ByteString start, ByteString end) {
     boolean single = KeySource.isSingleKey(Bytes.copyOf(start), Bytes.copyOf(end));
     return of(single ? Kind.KEY : Kind.RANGE, start);
+  }
+
+  /** etcd's clients send a prefix as a range, and the empty prefix as all keys from a zero byte. */
+  private static Target prefixOrRange(ByteString start, ByteString end) {
+    if (end.isEmpty() && start.size() == 1 && start.byteAt(0) == 0) {
+      return of(Kind.PREFIX, ByteString.EMPTY);
+    }
+    boolean prefix = Bytes.copyOf(start).prefixEnd().toByteString().equals(end);
+    return of(prefix ? Kind.PREFIX : Kind.RANGE, start);
   }
 
   private static Target collection(String name) {

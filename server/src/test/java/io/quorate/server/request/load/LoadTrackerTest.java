@@ -16,6 +16,7 @@ import io.quorate.proto.v1.Operation;
 import io.quorate.proto.v1.Put;
 import io.quorate.proto.v1.TopReport;
 import io.quorate.proto.v1.TopRequest;
+import io.quorate.proto.v1.WatchRequest;
 import io.quorate.proto.v1.WriteReply;
 import io.quorate.proto.v1.WriteRequest;
 import io.quorate.server.api.Caller;
@@ -103,6 +104,23 @@ class LoadTrackerTest {
     assertEquals(50_000, report.getWindowMs());
     nanos.set(Duration.ofSeconds(60).toNanos());
     assertEquals(0, top("").getTotal().getRequests());
+  }
+
+  @Test
+  void aWatchedRangeThatEqualsAPrefixIsListedAsThatPrefix() {
+    assertEquals(new Target(Target.Kind.PREFIX, "app/"), watched("app/", "app0"));
+    assertEquals(new Target(Target.Kind.PREFIX, ""), watched("\0", ""));
+    assertEquals(new Target(Target.Kind.RANGE, "app/"), watched("app/", "app1"));
+    assertEquals(new Target(Target.Kind.RANGE, "app/"), watched("app/", ""));
+  }
+
+  private static Target watched(String start, String end) {
+    var watch = WatchRequest.newBuilder();
+    watch
+        .getRangeBuilder()
+        .setStart(ByteString.copyFromUtf8(start))
+        .setEnd(ByteString.copyFromUtf8(end));
+    return Target.of(watch.build());
   }
 
   @Test
